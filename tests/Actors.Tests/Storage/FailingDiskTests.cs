@@ -44,7 +44,7 @@ public sealed class FailingDiskTests : IDisposable
         using var disk = Disk.Image(_folder, Path.Combine(blocks.Path, "image"), megabytes: 64);
         using var store = disk.OpenStore();
         var failure = Assert.Throws<StoreFailedException>(() => store.Append(1, 32, size: MiB));
-        Assert.Contains("Input/output error", failure.Message, StringComparison.Ordinal);
+        Assert.Matches("write failed: .*(Input/output error|No space left on device)", failure.Message);      // some kernels pass on the error of the disk below
         blocks.Resize(megabytes: 100);
         Assert.Contains("takes no more writes", Assert.Throws<StoreFailedException>(() => store.Append(1, 1)).Message, StringComparison.Ordinal);
     }

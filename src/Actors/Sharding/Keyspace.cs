@@ -166,7 +166,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     /// <param name="send">Sends the request to a group, with the rest of the time-out.</param>
     public async Task<GroupReply> SendAsync(byte[] place, TimeSpan? limit, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
     {
-        if (_routes is { } routes && await SendNowAsync(routes, limit).ConfigureAwait(false) is { Outcome: not Outcome.Elsewhere } reply)
+        if (_routes is { } routes && await SendNowAsync(routes, place, limit, send).ConfigureAwait(false) is { Outcome: not Outcome.Elsewhere } reply)
             return reply;
         var (start, most, pause) = (Time.GetTimestamp(), limit ?? timeout, FirstPause);
         try
@@ -176,7 +176,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
                 var left = most - Time.GetElapsedTime(start);
                 if (left <= TimeSpan.Zero)
                     return new GroupReply(Outcome.Unavailable, default, 0, default, $"the shard of the key was not served within {most.TotalSeconds} s: its range is being handed over, or is not confirmed after a loss");
-                reply = await SendNowAsync(routes, left).ConfigureAwait(false);
+                reply = await SendNowAsync(routes, place, left, send).ConfigureAwait(false);
                 if (reply.Outcome is not Outcome.Elsewhere)
                     return reply;
                 Refresh();
@@ -188,12 +188,12 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         {
             return new GroupReply(e.Outcome, default, 0, default, e.Message);
         }
-
-        Task<GroupReply> SendNowAsync(Routes routes, TimeSpan? left)
-            => order.RegionOf(place) is { Length: > 0 } region && routes.Map.Shards[routes.Map.Find(place)].Home != region
-                ? Task.FromResult(new GroupReply(Outcome.Failed, default, 0, default, $"a key of keyspace '{Name}' must begin with one of its regions, not with '{region}': {string.Join(", ", routes.Map.Shards.Select(shard => shard.Home).Distinct())}"))
-                : send(routes.Of(place), left);
     }
+
+    private Task<GroupReply> SendNowAsync(Routes routes, byte[] place, TimeSpan? left, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
+        => order.RegionOf(place) is { Length: > 0 } region && routes.Map.Shards[routes.Map.Find(place)].Home != region
+            ? Task.FromResult(new GroupReply(Outcome.Failed, default, 0, default, $"a key of keyspace '{Name}' must begin with one of its regions, not with '{region}': {string.Join(", ", routes.Map.Shards.Select(shard => shard.Home).Distinct())}"))
+            : send(routes.Of(place), left);
 
     /// <summary>Watches the changes under <paramref name="space"/>, which begins with one place.</summary>
     public async IAsyncEnumerable<GroupEvent> WatchAsync(byte[] space, ReadOnlyMemory<byte> prefix, long? after, bool withPositions, [EnumeratorCancellation] CancellationToken cancellation)

@@ -68,11 +68,8 @@ internal sealed class Call(RequestKind kind, ReadOnlyMemory<byte> token, ReadOnl
 
     public TimeSpan RetryAt { get; set; }
 
-    /// <summary>The replica that a stale read asks first, because it is near; none before the read is sent.</summary>
+    /// <summary>The replica that a stale read asks first, because it is near; none when that replica has answered or failed.</summary>
     public NodeId Near { get; set; }
-
-    /// <summary>True for a stale read that the near replica cannot answer.</summary>
-    public bool LeftNear { get; set; }
 
     public void Sent(long number, TimeSpan now, TimeSpan retryAt)
     {

@@ -26,13 +26,13 @@ internal sealed partial class GroupClient
             PumpSoon();
     }
 
-    /// <summary>A stale read asks the target from now on.</summary>
+    /// <summary>Notes that the near replica has not answered a stale read. The read asks the target from now on.</summary>
     private void LeaveNear(Call call)
     {
-        if (call.Kind is not RequestKind.StaleRead || call.LeftNear)
+        if (call.Near.IsNone)
             return;
-        call.LeftNear = true;
-        _near.Failed(call.Near, Now - call.SentAt, Now);
+        _near.Failed(call.Near, call.Sends == 0 ? TimeSpan.Zero : Now - call.SentAt, Now);
+        call.Near = default;
     }
 
     private void Answered(Call call)
@@ -56,8 +56,9 @@ internal sealed partial class GroupClient
     {
         if (call.Sends == 1)
             _roundTrip.Sample(Now - call.SentAt);
-        if (call.Kind is RequestKind.StaleRead && !call.LeftNear)
+        if (!call.Near.IsNone)
             _near.Answered(call.Near, Now - call.SentAt, Now);
+        call.Near = default;
         var result = reply.Result;
         if (call.Kind is RequestKind.Register)
         {
@@ -279,6 +280,7 @@ internal sealed partial class GroupClient
     private void Finish(Call call, GroupReply reply)
     {
         Answered(call);
+        LeaveNear(call);
         if (call.Number == 0)
             _toSend.Remove(call);
         Remove(call);

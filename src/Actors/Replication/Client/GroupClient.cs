@@ -162,11 +162,14 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             ReadMode.Barrier => RequestKind.BarrierRead,
             _ => RequestKind.Read,
         };
-        var call = new Call(kind, default, m.Content, Deadline(m.Timeout), m.Complete) { Sequence = _nextRead++ };
+        var call = new Call(kind, default, m.Content, Deadline(m.Timeout), m.Complete) { Sequence = _nextRead++, Near = kind is RequestKind.StaleRead ? ChooseNear() : default };
         _reads.Add(call.Sequence, call);
         _toSend.Add(call);
         PumpSoon();
     }
+
+    private NodeId ChooseNear() =>
+        !_home.IsNone ? _home : _nodes.Where(node => !_outside.Contains(node)).ToList() is { Count: > 0 } inside ? _near.Choose(inside, Now) : _target;
 
     private TimeSpan Deadline(TimeSpan? timeout) => Now + (timeout ?? _settings.RequestTimeout);
 
@@ -225,8 +228,6 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private void SendAll()
     {
-        foreach (var call in _toSend.Where(call => call.Kind is RequestKind.StaleRead && call.Near.IsNone))
-            call.Near = !_home.IsNone ? _home : _nodes.Where(node => !_outside.Contains(node)).ToList() is { Count: > 0 } inside ? _near.Choose(inside, Now) : _target;
         for (var from = 0; from < _toSend.Count;)
         {
             var (to, bytes, first) = (from, 0, _toSend[from]);
@@ -265,7 +266,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private NodeId NodeFor(Call call) => call.Kind switch
     {
-        RequestKind.StaleRead when !call.LeftNear && !call.Near.IsNone => call.Near,
+        RequestKind.StaleRead when !call.Near.IsNone => call.Near,
         RequestKind.Read when !_reader.IsNone => _reader,
         _ => _target,
     };

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -58,9 +59,8 @@ internal sealed class Report : IDisposable
         Console.WriteLine();
         Console.WriteLine($"Measured on: {machine}");
         Console.WriteLine($"Again with:  {command}");
-#if DEBUG
-        Console.WriteLine("This is a debug build: its figures mean nothing. Use -c Release.");
-#endif
+        if (typeof(Report).Assembly.GetCustomAttribute<DebuggableAttribute>() is { IsJITOptimizerDisabled: true })
+            Console.WriteLine("This build is not optimized: its figures mean nothing. Build without -p:Optimize=false.");
         if (_jsonFile is not null)
             File.WriteAllText(_jsonFile, JsonSerializer.Serialize(new { command, machine, results }, Json));
     }

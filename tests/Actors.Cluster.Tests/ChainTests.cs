@@ -3,6 +3,7 @@ using Actors.TestKit;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Kills and pauses processes of a chain of five while clients work at every node. No acknowledged write may be lost, none may be applied twice, and every history must be linearizable.</summary>
+[Collection(nameof(Undisturbed))]
 public class ChainTests(ITestOutputHelper output)
 {
     private const int Links = 5;

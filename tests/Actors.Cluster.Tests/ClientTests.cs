@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Actors.Cluster.Tests;
 
 /// <summary>An application that replicates nothing itself, in a network namespace of its own. Needs root.</summary>
+[Collection(nameof(Undisturbed))]
 public sealed class ClientTests(ITestOutputHelper output)
 {
     private const int Nodes = 3;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Actors.Cluster.Tests;
 
 /// <summary>The effect of the settings <c>commit</c> and <c>min-in-view</c> when a backup is lost. <see cref="FaultTests"/> tests their defaults.</summary>
+[Collection(nameof(Undisturbed))]
 public class CommitRuleTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan PauseLimit = TimeSpan.FromSeconds(3);

@@ -79,7 +79,7 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task What_was_purged_stays_away_when_the_edge_is_killed_after_its_answer()
+    public async Task A_purged_response_stays_away_when_the_edge_is_killed_after_its_answer()
     {
         await StartAsync();
         await AssertWholeAsync("/1");

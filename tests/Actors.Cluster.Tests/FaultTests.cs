@@ -3,11 +3,12 @@ using Actors.TestKit;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Kills, pauses and stops real processes while clients work at every node. No acknowledged write may be lost, none may be applied twice, and every history must be linearizable.</summary>
+[Collection(nameof(Undisturbed))]
 public class FaultTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(8);     // by then a stopping node ends requests that it can no longer answer
 
-    [Fact]
+    [LongFact]
     public Task A_backup_that_missed_a_cut_of_the_log_gets_the_state_and_is_a_member_again() => Workload.RunAsync(output, async (cluster, work) =>
     {
         var primary = await cluster.WholeAsync();

@@ -1,6 +1,7 @@
 namespace Actors.Cluster.Tests;
 
 /// <summary>Groups that are created while the cluster runs, as a user does it.</summary>
+[Collection(nameof(MostlyWaiting))]
 public sealed class GroupsTests(ITestOutputHelper output) : IDisposable
 {
     private readonly Scratch _scratch = new();

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>After any kind of restart, all nodes end in one Akka cluster. The tests read that from Akka's log.</summary>
+[Collection(nameof(MostlyWaiting))]
 public partial class JoiningTests(ITestOutputHelper output)
 {
     /// <summary>Longer than the first node of a new cluster waits for an answer (2 s) before it founds the cluster alone.</summary>

@@ -29,7 +29,7 @@ public class KeyspaceTests(ITestOutputHelper output)
         spares: 2);
 
     /// <summary>Runs for half a minute, or for <c>ACTORS_CHAOS_MINUTES</c> minutes.</summary>
-    [SkippableFact]
+    [LongFact]
     public async Task While_ranges_move_and_nodes_are_killed_paused_and_cut_off_no_write_is_lost_or_repeated()
     {
         Needs.RootAndNetworkNamespaces();

@@ -1,6 +1,7 @@
 namespace Actors.Cluster.Tests;
 
 /// <summary><c>actors repair</c> and <c>actors accept-loss</c> on what <c>actors up</c> started.</summary>
+[Collection(nameof(MostlyWaiting))]
 public class LossTests(ITestOutputHelper output)
 {
     [LongFact]

@@ -1,6 +1,7 @@
 namespace Actors.Cluster.Tests;
 
 /// <summary>A group with durability = memory and commit = one: it continues to serve, and reports its losses.</summary>
+[Collection(nameof(Undisturbed))]
 public class LossyTests(ITestOutputHelper output)
 {
     private const int Writes = 20;

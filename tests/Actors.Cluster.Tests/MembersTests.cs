@@ -3,7 +3,7 @@ namespace Actors.Cluster.Tests;
 /// <summary><c>actors remove</c> and <c>actors join</c>, while clients at every node go on.</summary>
 public class MembersTests(ITestOutputHelper output)
 {
-    [Fact]
+    [LongFact]
     public Task A_node_is_removed_and_joins_again_the_primary_too() => Workload.RunAsync(output, async (cluster, work) =>
     {
         foreach (var isPrimary in (bool[])[false, true])

@@ -34,7 +34,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_program_installed_as_a_tool_runs_a_cluster_from_an_empty_folder()
     {
         var tools = _scratch.File("tools");
@@ -51,7 +51,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.All(nodes, node => Assert.False(Linux.IsAlive(node.Pid), $"{node.Name} still runs"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_sample_application_builds_and_runs_on_the_packages_alone()
     {
         var sample = Path.Combine(SourceTree.Root, "tests", "Actors.Sample");

@@ -4,6 +4,7 @@ using System.Globalization;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Runs nodes in separate network namespaces, and cuts one of them off together with its clients. Needs root.</summary>
+[Collection(nameof(Undisturbed))]
 public class PartitionTests(ITestOutputHelper output)
 {
     private const int AtOnce = 20;

@@ -4,6 +4,7 @@ using System.Net.ServerSentEvents;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A node behind nginx with default settings and compression.</summary>
+[Collection(nameof(MostlyWaiting))]
 public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

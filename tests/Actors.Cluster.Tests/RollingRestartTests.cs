@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Actors.Cluster.Tests;
 
 /// <summary><c>actors restart</c>: restarts nodes of an <c>up</c> while clients work at all of them.</summary>
+[Collection(nameof(Undisturbed))]
 public class RollingRestartTests(ITestOutputHelper output)
 {
     private const int Lines = 20_000;

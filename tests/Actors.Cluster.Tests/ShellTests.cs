@@ -4,6 +4,7 @@ using System.Text;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Commands in a shell and on a terminal: pipes that close, disks that are full, Ctrl-C.</summary>
+[Collection(nameof(MostlyWaiting))]
 public class ShellTests(ITestOutputHelper output)
 {
     private const string HideCursor = "\u001b[?25l";
@@ -37,8 +38,9 @@ public class ShellTests(ITestOutputHelper output)
     public async Task Ctrl_C_leaves_a_terminal_with_its_cursor()
     {
         using var folder = new Scratch();
+        // Tests that run as a background job ignore SIGINT, and so would the command without env.
         var command = string.Join(' ', NodeProgram.Built.Select(word => $"'{word}'"));
-        using var terminal = new Process { StartInfo = NodeProgram.StartInfo(["script", "--quiet", "--flush", "--command", $"exec {command} simulate --seeds 1-100000000", "/dev/null"], folder.Path) };
+        using var terminal = new Process { StartInfo = NodeProgram.StartInfo(["script", "--quiet", "--flush", "--command", $"exec env --default-signal=INT {command} simulate --seeds 1-100000000", "/dev/null"], folder.Path) };
         terminal.StartInfo.Environment["TERM"] = "xterm";
         terminal.StartInfo.RedirectStandardInput = true;
         terminal.StartInfo.RedirectStandardOutput = true;

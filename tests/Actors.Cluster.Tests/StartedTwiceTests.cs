@@ -1,6 +1,7 @@
 namespace Actors.Cluster.Tests;
 
 /// <summary>Somebody starts the same cluster a second time, on the same ports but with other data.</summary>
+[Collection(nameof(Undisturbed))]
 public class StartedTwiceTests(ITestOutputHelper output)
 {
     [LongTheory]

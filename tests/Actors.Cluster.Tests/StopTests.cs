@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A node that is told to stop.</summary>
+[Collection(nameof(Undisturbed))]
 public class StopTests(ITestOutputHelper output)
 {
     /// <summary>What <c>docker stop</c> waits before it kills.</summary>

@@ -3,6 +3,7 @@ using System.Diagnostics;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Tests <c>actors up</c>, and the commands that work with its nodes.</summary>
+[Collection(nameof(MostlyWaiting))]
 public class UpTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan OrphanLimit = TimeSpan.FromSeconds(30);
@@ -46,7 +47,7 @@ public class UpTests(ITestOutputHelper output)
         Assert.All(status.Nodes, node => Assert.False(Linux.IsAlive(node.Pid), $"{node.Name} still runs"));
     });
 
-    [Fact]
+    [LongFact]
     public Task The_end_of_a_terminal_stops_all_nodes_in_order() => RealUp.WithAsync(output, async (up, folder) =>
     {
         var status = await up.WholeAsync();
@@ -57,7 +58,7 @@ public class UpTests(ITestOutputHelper output)
             Assert.Contains($"{node.Name} stops", await File.ReadAllTextAsync(folder.File($"data/{node.Name}.log")), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [LongFact]
     public async Task A_user_without_a_home_folder_can_run_a_cluster_and_learns_which_commands_do_not_work()
     {
         using var folder = new Scratch();

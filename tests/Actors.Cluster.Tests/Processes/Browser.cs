@@ -1,8 +1,9 @@
+using Actors.Browsers;
 using Microsoft.Playwright;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Debian's Chromium, driven by Playwright. It may reach nothing but this machine.</summary>
+/// <summary>Debian's Chromium, driven by Playwright.</summary>
 internal sealed class Browser : IAsyncDisposable
 {
     private readonly IPlaywright _playwright;
@@ -13,11 +14,7 @@ internal sealed class Browser : IAsyncDisposable
     public static async Task<Browser> StartAsync()
     {
         var playwright = await Playwright.CreateAsync();
-        return new Browser(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
-        {
-            ExecutablePath = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "chromium")).First(File.Exists),
-            Args = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync", "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1"],
-        }));
+        return new Browser(playwright, await Chromium.LaunchAsync(playwright));
     }
 
     /// <summary>Opens a page. Errors of its scripts go to <paramref name="output"/>.</summary>

@@ -9,12 +9,15 @@ internal static class Ports
     private const int First = 20_000;
     private const int Last = 32_000;
 
+    private static int _given = Random.Shared.Next(Last - First);
+
     /// <summary>The first of <paramref name="count"/> ports in a row that nobody listens on.</summary>
+    /// <remarks>Each call continues after the last one, so that a test does not get the ports of a node that another test has just killed.</remarks>
     public static int FreeInARow(int count)
     {
         for (var attempt = 0; attempt < 100; attempt++)
         {
-            var first = Random.Shared.Next(First, Last - count);
+            var first = First + ((Interlocked.Add(ref _given, count) - count) % (Last - First));
             if (Enumerable.Range(first, count).All(port => new NodeAddress("127.0.0.1", port).CanListen(out _)))
                 return first;
         }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Actors.Cluster.Tests;
 
 /// <summary>The node program as it was released, built from the history of this repository.</summary>
@@ -7,9 +9,12 @@ internal static class ReleasedCommit
     public const string First = "d515b1d";
 
     private static readonly string[] Sources = ["src", "config", "Directory.Build.props", "Directory.Packages.props", "README.md"];
+    private static readonly ConcurrentDictionary<string, Lazy<Task<NodeBuild>>> Builds = [];
 
     /// <summary>Builds a commit, once: the result stays in the system's temporary folder for later runs.</summary>
-    public static async Task<NodeBuild> BuildAsync(string commit)
+    public static Task<NodeBuild> BuildAsync(string commit) => Builds.GetOrAdd(commit, new Lazy<Task<NodeBuild>>(() => BuildIfMissingAsync(commit))).Value;
+
+    private static async Task<NodeBuild> BuildIfMissingAsync(string commit)
     {
         var folder = Path.Combine(Path.GetTempPath(), $"actors-released-{commit}");
         if (Directory.Exists(folder))

@@ -1,2 +1,0 @@
-// Every test runs three processes. Several tests at the same time would cause time-outs.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]

@@ -7,6 +7,7 @@ using Actors.Benchmarks.Failover;
 using Actors.Benchmarks.Latency;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Moves;
+using Actors.Benchmarks.Page;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks;
@@ -30,6 +31,7 @@ internal static class Program
             Soak(args),
             Busy(args),
             Idle(args),
+            PageCommand(args),
             Links(args),
             Transfer(args),
             Start(args),
@@ -145,6 +147,13 @@ internal static class Program
         return Run(new Command("idle", "CPU and memory of servers that receive no requests") { against, seconds, groups }, args,
             (parsed, report, cancellation) => IdleRun.RunAsync(
                 new IdleRun.Options(parsed.GetRequiredValue(against), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(groups)), report, cancellation));
+    }
+
+    private static Command PageCommand(string[] args)
+    {
+        var seconds = Number("--seconds", "Length of each measurement of CPU time in seconds", 30);
+        return Run(new Command("page", "How fast the page of a node appears and draws, and the CPU time that it costs the node") { seconds }, args,
+            (parsed, report, cancellation) => PageRun.RunAsync(parsed.GetRequiredValue(seconds), report, cancellation));
     }
 
     private static Command Links(string[] args)

@@ -6,6 +6,7 @@ namespace Actors.Benchmarks.Systems;
 /// <summary>A program that the benchmarks need, and the Debian package it comes from.</summary>
 internal sealed partial record Tool(string Executable, string Package)
 {
+    public static readonly Tool Chromium = new("chromium", "chromium");
     public static readonly Tool Etcd = new("etcd", "etcd-server");
     public static readonly Tool Redis = new("redis-server", "redis-server");
     public static readonly Tool Nginx = new("nginx", "nginx");

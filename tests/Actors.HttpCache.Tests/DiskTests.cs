@@ -95,7 +95,7 @@ public sealed class DiskTests : IDisposable
     }
 
     [Fact]
-    public async Task What_was_purged_or_changed_does_not_come_back_after_a_restart()
+    public async Task A_purged_or_changed_response_does_not_come_back_after_a_restart()
     {
         await using var site = await Site.StartAsync(Bytes(5), OnDisk);
         string[] paths = ["/a", "/b", "/images/a", "/images/b", "/kept"];

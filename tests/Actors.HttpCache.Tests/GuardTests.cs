@@ -72,7 +72,7 @@ public sealed class GuardTests
     [InlineData("GET", "/", 40_000, 0, 431)]
     [InlineData("GET", "/{long}", 0, 0, 414)]
     [InlineData("POST", "/", 0, 100_000_000, 413)]
-    public async Task What_is_too_long_is_refused_with_its_own_status(string method, string path, int header, int body, int status)
+    public async Task A_request_that_is_too_long_is_refused_with_its_own_status(string method, string path, int header, int body, int status)
     {
         await using var site = await StartAsync(_ => { });
         var answer = await site.SendRawAsync(

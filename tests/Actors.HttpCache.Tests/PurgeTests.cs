@@ -79,7 +79,7 @@ public sealed class PurgeTests : IDisposable
     [InlineData("/a")]
     [InlineData("tag:")]
     [InlineData("ftp://a.test/")]
-    public async Task What_cannot_be_purged_is_refused(string target)
+    public async Task A_target_that_cannot_be_purged_is_refused(string target)
     {
         await using var site = await Site.StartAsync(Tagged);
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => site.PurgeAsync(target));

@@ -6,7 +6,7 @@ namespace Actors.Museum;
 /// <param name="Mistake">One sentence.</param>
 /// <param name="SeenIn">The public system and issue; empty when the mistake is only known from papers.</param>
 /// <param name="CaughtBy">The properties that should catch it.</param>
-/// <param name="Protocol">Whose swarm is run; primary-backup unless the head says otherwise.</param>
+/// <param name="Protocol">The protocol to simulate; primary-backup unless the head says otherwise.</param>
 internal sealed record Exhibit(string Name, string Path, string Mistake, string SeenIn, string CaughtBy, string Protocol)
 {
     /// <summary>Reads the head of a patch: lines <c>Field: text</c>, further lines of a field indented, up to the first line of the diff.</summary>

@@ -28,7 +28,7 @@ internal sealed record RangeMove(long Number, PlaceRange Range, GroupId Source, 
 {
     public MoveState State { get; init; }
 
-    /// <summary>The version of the map that decided who owns the range; 0 before.</summary>
+    /// <summary>The version of the map that decided which shard owns the range; 0 before.</summary>
     public long Decision { get; init; }
 
     /// <summary>The source's last revision in the range. The target's later changes have higher ones.</summary>

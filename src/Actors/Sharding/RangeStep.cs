@@ -20,7 +20,7 @@ internal enum RangeStepKind : byte
     /// <summary>To the target: the copy is complete.</summary>
     Complete = 144,
 
-    /// <summary>To both: the map has decided who owns which places.</summary>
+    /// <summary>To both: the map has decided which shard owns which places.</summary>
     Decide = 145,
 
     /// <summary>To both: remove some of the data that the group does not own. The reply says whether nothing is left, or the key after which the next step continues.</summary>

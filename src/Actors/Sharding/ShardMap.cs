@@ -178,7 +178,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         return Begin(part, holder.Group, home, settings.Name, HoldersOf(home, 0, settings));
     }
 
-    /// <summary>Decides who owns the range of a hand-over. Nothing changes when that is decided already.</summary>
+    /// <summary>Decides which shard owns the range of a hand-over. Nothing changes when that is decided already.</summary>
     public ShardMap Decide(long number, bool isTaken, long revision = 0, long completeAt = 0)
     {
         if (Moves.FirstOrDefault(move => move.Number == number) is not { State: MoveState.Open } open)

@@ -20,7 +20,7 @@ internal sealed class ReplicaMeter
         "actors.refusals", "{request}", "Requests that this replica, as primary, refused because its queue was full");
 
     private static readonly Histogram<double> Silence = Meter.CreateHistogram<double>(
-        "actors.heartbeat.silence", "s", "In each heartbeat interval, how long at most nothing was heard of whom this replica follows");
+        "actors.heartbeat.silence", "s", "The longest silence of the member that this replica follows, in each heartbeat interval");
 
     private static readonly Counter<long> Lost = Meter.CreateCounter<long>(
         "actors.lost.entries", "{entry}", "Entries of a lossy group that it is known to have gone on without, as counted by the primary that did");

@@ -41,6 +41,21 @@ internal sealed class DevelopmentCertificates(string folder)
             WriteSecret(NodeIdentity.TokenFile, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes)) + "\n");
     }
 
+    /// <summary>Adds an Ed25519 key pair for each of <paramref name="members"/>.</summary>
+    /// <exception cref="IOException">A member already has a key, which may be in use.</exception>
+    public void CreateMemberKeys(IReadOnlyList<string> members)
+    {
+        Directory.CreateDirectory(folder);
+        if (members.SelectMany(name => new[] { name + Ed25519Keys.PrivateEnding, name + Ed25519Keys.PublicEnding }).Select(FileOf).FirstOrDefault(File.Exists) is { } taken)
+            throw new IOException($"{taken} already exists: to create a new key, remove both files of this member");
+        foreach (var name in members)
+        {
+            var (privateKey, publicKey) = Ed25519Keys.NewPair();
+            WriteSecret(name + Ed25519Keys.PrivateEnding, privateKey);
+            File.WriteAllText(FileOf(name + Ed25519Keys.PublicEnding), publicKey);
+        }
+    }
+
     /// <summary>A certificate and its key in PEM, for both sides of a connection.</summary>
     public static (string Certificate, string Key) SelfSigned(string name, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to)
     {

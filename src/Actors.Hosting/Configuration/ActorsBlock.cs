@@ -48,7 +48,7 @@ internal static class ActorsBlock
         KeyspaceBlock.AddAll(options, actors, stateMachines);
         var broadcast = actors.Block("broadcast");
         foreach (var name in broadcast.Names)
-            BroadcastBlock.Add(options, name, broadcast);
+            BroadcastBlock.Add(options, name, broadcast, notes);
         return options;
     }
 

@@ -58,19 +58,21 @@ internal static class BroadcastBlock
 
     private static readonly string[] Views = ["fixed", "agreed"];
 
-    public static void Add(ReplicationOptions options, string name, SettingsBlock groups)
+    public static void Add(ReplicationOptions options, string name, SettingsBlock groups, ICollection<string> notes)
     {
         var block = groups.Block(
-            name, "reliability", "ordering", "faults", "dissemination", "children", "acknowledgement", "ordered-by", "members", "views", "max-message-bytes", "window", "max-buffered-bytes",
+            name, "reliability", "ordering", "faults", "dissemination", "children", "acknowledgement", "ordered-by", "members", "views", "keys", "max-message-bytes", "window", "max-buffered-bytes",
             "digest-interval", "stability-timeout", "batch-delay", "heartbeat-interval", "election-timeout", "min-retransmit", "delivered-kept");
         var spec = Spec(block);
         var viewsChange = ActorsBlock.Word(block, "views", Views) == "agreed";
         var members = block.Has("members") ? block.List("members").Select(m => new NodeId(m)).ToList() : null;
+        var keys = block.Has("keys") ? FolderName.Read(block, "keys", "", Directory.Exists, notes) : null;
         options.AddBroadcast(name, defaults => defaults with
         {
             Spec = spec,
             Members = members ?? defaults.Members,
             MayJoin = viewsChange ? [.. defaults.Members.Except(members ?? defaults.Members)] : null,
+            Keys = keys is null ? null : Keys(block, keys, new NodeId(options.Node), members ?? defaults.Members),
             MaxMessageBytes = block.SmallBytes("max-message-bytes", defaults.MaxMessageBytes),
             Window = block.Count("window", defaults.Window),
             MaxBufferedBytes = block.Bytes("max-buffered-bytes", defaults.MaxBufferedBytes),
@@ -82,6 +84,18 @@ internal static class BroadcastBlock
             MinRetransmit = block.Duration("min-retransmit", defaults.MinRetransmit),
             DeliveredKept = block.Count("delivered-kept", defaults.DeliveredKept),
         });
+    }
+
+    private static Ed25519Keys Keys(SettingsBlock block, string folder, NodeId node, IReadOnlyList<NodeId> members)
+    {
+        try
+        {
+            return Ed25519Keys.Load(folder, node, members);
+        }
+        catch (ConfigurationException e)
+        {
+            throw block.Fault("keys", $"= {folder}: {e.Message}");
+        }
     }
 
     private static BroadcastSpec Spec(SettingsBlock block)

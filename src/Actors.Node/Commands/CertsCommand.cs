@@ -3,10 +3,11 @@ using Actors.Membership;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors certs new DIR NODE=HOST...</c>: certificates and a token for development.</summary>
+/// <summary><c>actors certs new DIR NODE=HOST...</c>: certificates and a token for development. <c>actors certs keys DIR NODE...</c>: keys for a broadcast group.</summary>
 internal static class CertsCommand
 {
     private static readonly string[] ExampleNodes = ["n1=127.0.0.1", "n2=127.0.0.1", "n3=127.0.0.1"];
+    private static readonly string[] ExampleMembers = ["n1", "n2", "n3", "n4"];
 
     public static Command Create(Terminal terminal)
     {
@@ -30,7 +31,31 @@ internal static class CertsCommand
             await terminal.Error.WriteLineAsync($"{set.Folder} has certificates for {string.Join(", ", given.Select(node => node.Split('=')[0]))}; each node needs its own .pem and .key, trusted.pem and token; clients use --certs {set.Folder}");
             return ExitCode.Ok;
         });
-        return new Command("certs", "Creates certificates for nodes that other machines can reach") { make };
+        return new Command("certs", "Creates certificates for nodes that other machines can reach") { make, Keys(terminal) };
+    }
+
+    private static Command Keys(Terminal terminal)
+    {
+        var folder = new Argument<string>("DIR") { Description = "The folder, for the setting actors.broadcast.NAME.keys; created if it does not exist" };
+        var nodes = new Argument<string[]>("NODE") { Description = $"The names of the members [default: {string.Join(' ', ExampleMembers)}]", Arity = ArgumentArity.ZeroOrMore };
+        var keys = new Command("keys", "Creates an Ed25519 key for each member of a broadcast group with faults = byzantine") { folder, nodes };
+        keys.SetAction(async parsed =>
+        {
+            var members = parsed.GetValue(nodes) is { Length: > 0 } some ? [.. some.Distinct()] : ExampleMembers;
+            var set = new DevelopmentCertificates(UserPath.Folder(parsed.GetValue(folder)!));
+            try
+            {
+                set.CreateMemberKeys([.. members.Select(name => new NodeId(name).Value)]);
+            }
+            catch (Exception e) when (e is IOException or ArgumentException)
+            {
+                throw new CommandException(ExitCode.Usage, e.Message);
+            }
+
+            await terminal.Error.WriteLineAsync($"{set.Folder} has keys for {string.Join(", ", members)}; each member needs its own .ed25519 and the .ed25519.pub of all members");
+            return ExitCode.Ok;
+        });
+        return keys;
     }
 
     private static (string Name, string[] Hosts) Parse(string text)

@@ -52,7 +52,7 @@ internal static class SimulateCommand
             if (given.GetValue(scene) is not null && given.GetValue(view) is null)
                 given.AddError("--scene needs --view, the file for the page or picture.");
             if (Swarm.Find(given.GetValue(protocol)!) is { HasMembers: false } && (given.GetValue(nodes) is not null || given.GetValue(down) > 0))
-                given.AddError($"--nodes and --down are for groups; --protocol {given.GetValue(protocol)} has no members.");
+                given.AddError($"--nodes and --down do not apply: --protocol {given.GetValue(protocol)} chooses its nodes itself.");
             var stay = given.GetValue(down) ?? 0;
             if (stay == 0)
                 return;

@@ -17,6 +17,7 @@ internal sealed class BroadcastChecker
     private readonly IReadOnlyList<NodeId> _founders;
     private readonly Dictionary<NodeId, TimeSpan> _left = [];
     private readonly Dictionary<string, Message> _messages = new(StringComparer.Ordinal);
+    private readonly Dictionary<MessageId, string> _bodies = [];        // with liars: the first delivery under each id
     private readonly List<Member> _members = [];
     private readonly List<string> _order = [];      // uniform total order: the first delivery at each place decides
     private readonly Dictionary<string, string> _names = [];
@@ -27,6 +28,8 @@ internal sealed class BroadcastChecker
         foreach (var guarantee in spec.Guarantees)
             _names[guarantee.Name[^1] switch
             {
+                '4' when spec.IsByzantine => "consistency",
+                '5' when guarantee.Name == "BRB5" => "4",       // totality is agreement among the correct members
                 '5' when guarantee.Name.Contains("TOB", StringComparison.Ordinal) => "order",
                 '5' => guarantee.Name,
                 var number => number.ToString(),
@@ -79,6 +82,9 @@ internal sealed class BroadcastChecker
         _messages.Add(text, new Message(node, life, past, _simulation.Now));
     }
 
+    /// <summary>A liar has sent a text in its own name. Members may deliver the text, but need not.</summary>
+    public void OnLie(NodeId node, string text) => _messages.Add(text, new Message(node, 0, null, _simulation.Now));
+
     public void OnResult(string text, BroadcastResult result, MessageId id)
     {
         var message = _messages[text];
@@ -100,9 +106,10 @@ internal sealed class BroadcastChecker
         if (_spec.Reliability is not Reliability.BestEffort)
         {
             var isUniform = uniform ?? _spec.IsUniform;
+            var seen = new HashSet<string>(StringComparer.Ordinal);
             foreach (var by in isUniform ? _members : there)
             {
-                foreach (var text in by.Texts.Where(text => isUniform || by.TextsAsMember.Contains(text)))
+                foreach (var text in by.Texts.Where(text => (isUniform || by.TextsAsMember.Contains(text)) && seen.Add(text)))
                 {
                     if (there.Find(member => !member.Has(text) && !member.IsExcused(_messages[text])) is { } without)
                         return (uniform is true ? "URB4 uniform agreement" : _names["4"], $"'{text.TrimEnd()}', which {by} delivered, was not delivered by {without}");
@@ -220,6 +227,8 @@ internal sealed class BroadcastChecker
                 return;
             }
 
+            if (checker._spec.IsByzantine && !checker._bodies.TryAdd(id, text) && checker._bodies[id] != text)
+                checker.Fail(checker._names["consistency"], $"{this} delivered '{text.TrimEnd()}' as {id}, and another member '{checker._bodies[id].TrimEnd()}'");
             message.Id = id;
             message.LastDelivery = checker._simulation.Now;
             if (!_delivered.Add(text))

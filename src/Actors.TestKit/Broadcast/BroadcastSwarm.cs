@@ -16,6 +16,10 @@ public static class BroadcastSwarm
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
     private static readonly BroadcastSpec[] Specs = [.. BroadcastSpec.Legal()];
 
+    /// <summary>The faults of the omission model, besides crashes.</summary>
+    internal static readonly FaultKind[] Omissions =
+        [FaultKind.Pause, FaultKind.Suspend, FaultKind.Isolate, FaultKind.Partition, FaultKind.CutOneWay, FaultKind.Ring, FaultKind.Clog, FaultKind.FalseSuspicion, FaultKind.ClockDrift];
+
     /// <summary>The specification of a seed.</summary>
     public static BroadcastSpec SpecOf(long seed) => Specs[(int)(seed % Specs.Length)];
 
@@ -153,7 +157,7 @@ public static class BroadcastSwarm
             Nodes = settings.Members,
             Duration = Duration - TimeSpan.FromSeconds(5),
             MaxEvents = 10,
-            Kinds = [FaultKind.Pause, FaultKind.Suspend, FaultKind.Isolate, FaultKind.Partition, FaultKind.CutOneWay, FaultKind.Ring, FaultKind.Clog, FaultKind.FalseSuspicion, FaultKind.ClockDrift],
+            Kinds = Omissions,
         }.Draw(random);
         return options.Change(drawn with { Events = [.. drawn.Events.Concat(crashes).OrderBy(e => e.At)] });
     }
@@ -228,7 +232,7 @@ public static class BroadcastSwarm
     ];
 
     /// <summary>After all faults have ended, every message that must be delivered is delivered, and nothing else happens.</summary>
-    private static void Converge(Simulation simulation, SimBroadcast group)
+    internal static void Converge(Simulation simulation, SimBroadcast group)
     {
         var until = simulation.Now + LivenessLimit;
         (string Property, string Detail)? lacking;

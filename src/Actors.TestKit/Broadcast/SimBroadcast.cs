@@ -14,6 +14,7 @@ public sealed class SimBroadcast
     private readonly Simulation _simulation;
     private readonly BroadcastSettings _settings;
     private readonly Action<SimBroadcast, SimNodeContext>? _started;
+    private readonly Conspiracy? _liars;
     private readonly Dictionary<NodeId, int> _sent = [];
     private readonly Dictionary<NodeId, ListState> _states = [];
 
@@ -31,7 +32,8 @@ public sealed class SimBroadcast
         ArgumentNullException.ThrowIfNull(simulation);
         ArgumentNullException.ThrowIfNull(settings);
         ArgumentNullException.ThrowIfNull(options);
-        (_simulation, _settings, _started) = (simulation, settings.Validated(), started);
+        (_simulation, _settings, _started) = (simulation, WithKeys(settings, default, 0).Validated(), started);
+        _liars = options.Liars;
         KeepsState = settings.State is not null;
         Checker = new BroadcastChecker(simulation, settings.Spec, settings.Members);
         options.Observer = m => Sent?.Invoke(m);
@@ -109,8 +111,17 @@ public sealed class SimBroadcast
         return null;
     }
 
+    /// <summary>Gives a member of a Byzantine group the keys of the simulation.</summary>
+    private static BroadcastSettings WithKeys(BroadcastSettings settings, NodeId node, int life) => settings.Spec.IsByzantine ? settings with { Keys = new SimKeys(node, life) } : settings;
+
     private void Start(SimNodeContext context)
     {
+        if (_liars?.Members.Contains(context.Id) is true)
+        {
+            _liars.Start(this, context);
+            return;
+        }
+
         var seed = context.Random.Next();
         var replicas = StartReplicas(context);
         var environment = new BroadcastEnvironment
@@ -123,7 +134,7 @@ public sealed class SimBroadcast
             Views = new ReplicatedRegister(replicas, ReplicatedRegister.Views),
         };
         var settings = KeepsState ? _settings with { State = () => _states[context.Id] = new ListState(_simulation) } : _settings;
-        var node = context.ActorOf(BroadcastNode.Props(environment, [settings]), BroadcastNode.Name);
+        var node = context.ActorOf(BroadcastNode.Props(environment, [WithKeys(settings, context.Id, context.Life)]), BroadcastNode.Name);
         context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
         var member = Checker.Begin(context.Id, context.Life);
         Listen(node, member, 0);
@@ -169,6 +180,9 @@ public sealed class SimBroadcast
 /// <summary>Connects a simulation's codec with the broadcast group in it.</summary>
 public sealed class SimBroadcastOptions
 {
+    /// <summary>The members that lie instead of running a participant. Null for none.</summary>
+    internal Conspiracy? Liars { get; set; }
+
     internal Action<BroadcastMessage> Observer { get; set; } = _ => { };
 
     internal Action<ReplicationMessage> LogObserver { get; set; } = _ => { };

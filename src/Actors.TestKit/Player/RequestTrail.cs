@@ -27,6 +27,7 @@ internal sealed class RequestTrail
         Data m => [.. m.Items.Select(NumberOf)],
         Broadcast.Submit m => [.. m.Items.Select(NumberOf)],
         Ordered m => [.. m.Places.Select(place => place.Item).OfType<Item>().Select(NumberOf)],
+        VoteMessage m => [.. m.Votes.Select(vote => Known(vote.Id)).OfType<int>()],
         Received m => [.. m.Ids.Select(id => Known(id)).OfType<int>()],
         _ => [],
     };

@@ -90,8 +90,8 @@ internal sealed class RunPicture
         var angle = Math.Atan2(y2 - y1, x2 - x1);
         string Wing(double turn) => string.Create(CultureInfo.InvariantCulture, $"{x2 - (9 * Math.Cos(angle + turn)):0.#} {y2 - (9 * Math.Sin(angle + turn)):0.#}");
         Add($"""<path class="message{(isLost ? " lost" : "")}" d="M{x1:0.#} {y1}L{x2:0.#} {y2}M{Wing(0.4)}L{x2:0.#} {y2}L{Wing(-0.4)}"/>""");
-        // All arrows of a broadcast have the same name: the first one has it written on it.
-        if (_run.Messages.Find(other => other.Message.GetType() == message.Message.GetType()) == message || _run.Messages.Select(other => other.Message.GetType()).Distinct().Count() > 1)
+        // A step of a broadcast has many arrows with the same name: the last one has it written on it.
+        if (_run.Messages.FindLast(other => other.At == message.At && other.Message.GetType() == message.Message.GetType()) == message || message.Message is not Broadcast.BroadcastMessage)
             Add($"""<text class="kind" x="{x1 + ((x2 - x1) * 0.42):0.#}" y="{y1 + ((y2 - y1) * 0.42) + 4:0.#}">{message.Message.GetType().Name}</text>""");
     }
 
@@ -101,7 +101,7 @@ internal sealed class RunPicture
         if (note.What == "crash")
             Add($"""<path class="crash" d="M{x + CrashWidth - 7:0.#} {y - 7}l14 14m0-14l-14 14"/>""");
         else
-            Add($"""<circle class="note" cx="{x:0.#}" cy="{y}" r="4.5"/><text class="does" x="{x + 7:0.#}" y="{y - 8}">{Escape(note.What.StartsWith(Delivers, StringComparison.Ordinal) ? Delivers : note.What)}</text>""");
+            Add($"""<circle class="note" cx="{x:0.#}" cy="{y}" r="4.5"/><text class="does" x="{x + 7:0.#}" y="{y - 8}">{Escape(note.What.StartsWith(Delivers, StringComparison.Ordinal) && !_run.ShowsTexts ? Delivers : note.What)}</text>""");
     }
 
     /// <summary>The nodes that take another role than they had at the beginning.</summary>

@@ -21,6 +21,9 @@ public sealed class RunRecording
     /// <summary>The nodes of a picture, from top to bottom. Empty for all that have sent or received a message.</summary>
     internal IReadOnlyList<string> Shown { get; set; } = [];
 
+    /// <summary>True when a picture says which text each member delivers.</summary>
+    internal bool ShowsTexts { get; set; }
+
     /// <summary>Writes a page that shows the run. It is one file, which works without a server and loads nothing.</summary>
     /// <param name="to">Gets the page.</param>
     /// <param name="title">A short text about the run.</param>
@@ -58,7 +61,7 @@ public sealed class RunRecording
         Violation = null;
     }
 
-    internal void Add(Sent message) => Messages.Add(message);
+    internal void Add(Sent message) => Messages.Add(message.Message is Broadcast.Authenticated envelope ? message with { Message = envelope.Read() ?? envelope } : message);
 
     internal void Add(long now, Standing standing)
     {

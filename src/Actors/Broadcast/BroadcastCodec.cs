@@ -34,6 +34,11 @@ internal static class BroadcastCodec
         OrderAck => "a",
         Propose => "V",
         Promised => "v",
+        LinkOffer => "k",
+        Authenticated => "A",
+        Echo => "E",
+        Ready => "Y",
+        Repeat => "t",
         _ => throw new ArgumentException($"no codec for {message.GetType().Name}"),
     };
 
@@ -127,6 +132,22 @@ internal static class BroadcastCodec
             case Promised m:
                 w.Bool(m.Granted);
                 break;
+            case LinkOffer m:
+                w.Bool(m.Asks);
+                w.Block(m.PublicKey.Span);
+                w.Block(m.Signature.Span);
+                break;
+            case Authenticated m:
+                w.Block(m.Content.Span);
+                w.Block(m.Tag.Span);
+                break;
+            case VoteMessage m:
+                Write(w, m.Votes, Write);
+                break;
+            case Repeat m:
+                Write(w, m.Origin);
+                w.Int64(m.After);
+                break;
         }
     }
 
@@ -155,6 +176,11 @@ internal static class BroadcastCodec
             case "s": return new StatePart(group, from, r.Int64(), Position(ref r), Extents(ref r), r.Int32(), Offset(ref r), r.Block());
             case "l": return new Lacking(group, from, Participant(ref r), Sequences(ref r), Participants(ref r));
             case "c": return new Cut(group, from, SequenceOrNone(ref r), Extents(ref r));
+            case "k": return new LinkOffer(group, from, r.Bool(), r.Block(), r.Block());
+            case "A": return new Authenticated(group, from, r.Block(), r.Block());
+            case "E": return new Echo(group, from, Votes(ref r));
+            case "Y": return new Ready(group, from, Votes(ref r));
+            case "t": return new Repeat(group, from, Participant(ref r), SequenceOrNone(ref r));
         }
 
         var epoch = new Epoch(NotNegative(ref r));
@@ -242,6 +268,13 @@ internal static class BroadcastCodec
         w.Int64(extent.Top);
     }
 
+    private static void Write(ByteWriter w, BodyVote vote)
+    {
+        Write(w, vote.Id);
+        w.UInt128(vote.Hash.First);
+        w.UInt128(vote.Hash.Second);
+    }
+
     private static string Name(ref ByteReader r)
     {
         var name = r.Text();
@@ -271,6 +304,8 @@ internal static class BroadcastCodec
     private static MessageId[] Ids(ref ByteReader r) => ByteReader.Array(ref r, SmallestId, Id);
 
     private static Extent[] Extents(ref ByteReader r) => ByteReader.Array(ref r, SmallestParticipant + 16, (ref ByteReader r) => new Extent(Participant(ref r), SequenceOrNone(ref r), SequenceOrNone(ref r)));
+
+    private static BodyVote[] Votes(ref ByteReader r) => ByteReader.Array(ref r, SmallestId + BodyHash.Bytes, (ref ByteReader r) => new BodyVote(Id(ref r), new BodyHash(r.UInt128(), r.UInt128())));
 
     private static GroupView View(ref ByteReader r) => new(Sequence(ref r), Participants(ref r), Offset(ref r), Offset(ref r), r.Bool()) { After = Position(ref r) };
 

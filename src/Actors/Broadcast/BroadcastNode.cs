@@ -41,11 +41,13 @@ public sealed class BroadcastNode : UntypedActor
     {
         foreach (var group in _groups)
         {
-            var props = group.Spec.OrderedBy is Orderer.Log
-                ? Akka.Actor.Props.Create(() => new LogParticipant(_environment, group, _lives))
-                : group.Spec.IsTotal
-                ? Akka.Actor.Props.Create(() => new SequencedParticipant(_environment, group, _lives))
-                : Akka.Actor.Props.Create(() => new SpreadParticipant(_environment, group, _lives));
+            var props = group.Spec switch
+            {
+                { IsByzantine: true } => Akka.Actor.Props.Create(() => new BrachaParticipant(_environment, group, _lives)),
+                { OrderedBy: Orderer.Log } => Akka.Actor.Props.Create(() => new LogParticipant(_environment, group, _lives)),
+                { IsTotal: true } => Akka.Actor.Props.Create(() => new SequencedParticipant(_environment, group, _lives)),
+                _ => Akka.Actor.Props.Create(() => new SpreadParticipant(_environment, group, _lives)),
+            };
             _participants[group.Id] = Context.ActorOf(props.WithDispatcher(ActorsConfig.ReplicaDispatcher), $"g-{group.Id}");
         }
     }
@@ -67,7 +69,7 @@ public sealed class BroadcastNode : UntypedActor
         if (_participants.TryGetValue(group, out var participant))
             participant.Tell(message, ActorRefs.NoSender);
         else
-            Participant.CountRefused(default, "an unknown group", _log, group);      // the name comes from outside, so it gets no tag
+            ParticipantBase.CountRefused(default, "an unknown group", _log, group);      // the name comes from outside, so it gets no tag
     }
 
     private void PassToAll(object message)

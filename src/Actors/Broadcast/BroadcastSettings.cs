@@ -73,6 +73,9 @@ public sealed record BroadcastSettings
     /// </summary>
     public Func<IBroadcastState>? State { get; init; }
 
+    /// <summary>This node's private key and the public keys of all members. <see cref="FaultModel.Byzantine"/> needs them, and other fault models refuse them.</summary>
+    public IMemberKeys? Keys { get; init; }
+
     /// <summary>Checks every value and combination.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting as in HOCON, and the allowed range.</exception>
     public BroadcastSettings Validated()
@@ -88,6 +91,14 @@ public sealed record BroadcastSettings
             Require(false, "members:", e.Message);
         }
 
+        if (Spec.IsByzantine)
+        {
+            Require(MayJoin is null, "views", "= agreed is refused with faults = byzantine: the group that stores the views trusts its members");
+            Require(State is null, "state", "is refused with faults = byzantine: a member could take the state of a liar");
+            Require(Keys is not null, "keys", "is missing: faults = byzantine needs a key for each member, such as 'actors certs keys DIR' makes");
+        }
+
+        Require(Keys is null || Spec.IsByzantine, "keys", "would protect nothing: only faults = byzantine uses them");
         if (MayJoin is not null)
         {
             Require(Members.Concat(MayJoin).Distinct().Count() == Members.Count + MayJoin.Count, "views", "name a node twice: a node that may join must not be in 'members' too");

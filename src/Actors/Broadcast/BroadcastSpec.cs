@@ -20,7 +20,7 @@ public enum Reliability
     /// <summary>If a sender lies, no two correct members deliver different messages from it. Not available yet.</summary>
     ByzantineConsistent,
 
-    /// <summary>As <see cref="ByzantineConsistent"/>, and either all correct members deliver or none. Not available yet.</summary>
+    /// <summary>As <see cref="ByzantineConsistent"/>, and either all correct members deliver or none. This is what <see cref="Reliable"/> means under <see cref="FaultModel.Byzantine"/>.</summary>
     ByzantineReliable,
 }
 
@@ -56,7 +56,7 @@ public enum FaultModel
     /// <summary>Members crash and do not come back, or pause. Links lose, duplicate, delay and reorder messages, and may be cut. Running members may be suspected.</summary>
     Omission,
 
-    /// <summary>Members may lie. Not available yet.</summary>
+    /// <summary>As <see cref="Omission"/>, and fewer than a third of the members may lie, also together. Needs <see cref="BroadcastSettings.Keys"/>.</summary>
     Byzantine,
 }
 
@@ -184,6 +184,8 @@ public sealed record BroadcastSpec
 
     internal bool IsTotal => Ordering.HasFlag(Ordering.Total);
 
+    internal bool IsByzantine => Faults is FaultModel.Byzantine;
+
     internal bool IsUniform => Reliability is Reliability.UniformReliable;
 
     /// <summary>
@@ -197,6 +199,8 @@ public sealed record BroadcastSpec
         if (members == 1)
             return new BroadcastCost(0, 0, 0);
         long n = members;
+        if (IsByzantine)
+            return new BroadcastCost((n - 1) * (2 * n + 1), 3, IdBytes + BodyHash.Bytes + AuthenticatedLinks.TagBytes);
         if (OrderedBy is Orderer.Log)
             return new BroadcastCost(2 * n, 4, IdBytes + LogBytes);     // the commit index travels with the next entry or heartbeat
         if (IsTotal)
@@ -214,6 +218,8 @@ public sealed record BroadcastSpec
     /// <exception cref="ArgumentException">The group cannot keep it. The message is one line that says why.</exception>
     internal void RequireMembers(int members)
     {
+        if (IsByzantine && members < 4)
+            throw new ArgumentException($"a group of {members} survives no liar, because f liars need 3f + 1 members: name at least 4");
         if (NeedsMajority && members == 2)
             throw new ArgumentException("a majority of 2 members is both of them, so the group would stop when one crashes: name at least 3 members, or only 1");
     }
@@ -225,7 +231,7 @@ public sealed record BroadcastSpec
     public override string ToString() =>
         $"{Reliability} {Ordering} {Faults} {Dissemination}" + (IsUniform && !IsTotal ? $" acknowledged by {(Acknowledgement is Acknowledgement.All ? "all" : "a majority")}" : "") + (OrderedBy is Orderer.Log ? " ordered by a log" : "");
 
-    /// <summary>All legal combinations, with trees of <paramref name="treeDegree"/> children.</summary>
+    /// <summary>All legal combinations for members that know and trust each other, with trees of <paramref name="treeDegree"/> children.</summary>
     internal static IEnumerable<BroadcastSpec> Legal(int treeDegree = 2)
     {
         Ordering[] orderings = [Ordering.None, Ordering.Fifo, Ordering.Causal, Ordering.Total, Ordering.Total | Ordering.Fifo, Ordering.Total | Ordering.Causal];
@@ -237,7 +243,7 @@ public sealed record BroadcastSpec
                where reliability is Reliability.UniformReliable || acknowledgement is Acknowledgement.Majority
                from orderedBy in Enum.GetValues<Orderer>()
                let spec = TryCreate(reliability, ordering, faults, dissemination, acknowledgement, orderedBy)
-               where spec is not null
+               where spec is { IsByzantine: false }
                select spec;
     }
 
@@ -256,16 +262,18 @@ public sealed record BroadcastSpec
     /// <summary>Why the choices cannot be combined. Null when they can.</summary>
     private string? Refusal()
     {
-        if (Reliability is Reliability.Probabilistic or Reliability.ByzantineConsistent or Reliability.ByzantineReliable)
-            return $"reliability {Reliability} is not available yet: there are BestEffort, Reliable and UniformReliable";
-        if (Faults is FaultModel.Byzantine)
-            return $"fault model {Faults} is not available yet: there are CrashStop, Omission and CrashRecovery";
+        if (Reliability is Reliability.Probabilistic or Reliability.ByzantineConsistent)
+            return $"reliability {Reliability} is not available yet: there are BestEffort, Reliable, UniformReliable and ByzantineReliable";
         if (Dissemination.Kind is DisseminationKind.Plumtree or DisseminationKind.Gossip)
             return $"dissemination {Dissemination.Kind} is not available yet: there are Direct, Eager and Tree";
         if (!Enum.IsDefined(Reliability) || !Enum.IsDefined(Faults) || !Enum.IsDefined(Dissemination.Kind) || !Enum.IsDefined(Acknowledgement) || !Enum.IsDefined(OrderedBy) || ((int)Ordering & ~7) != 0)
             return "a choice has a value that is not defined";
         if (Dissemination.Kind is DisseminationKind.Tree && Dissemination.Degree < 1)
             return $"a tree with {Dissemination.Degree} children cannot reach anybody: it must have at least 1";
+        if (IsByzantine && ByzantineRefusal() is { } byzantine)
+            return byzantine;
+        if (Reliability is Reliability.ByzantineReliable && !IsByzantine)
+            return $"reliability ByzantineReliable is refused under {Faults}, where no member lies: take the fault model Byzantine, or Reliable";
         if (Reliability is Reliability.BestEffort && Ordering.HasFlag(Ordering.Causal))
             return "causal order over best effort is refused: a member that misses a message could never deliver the messages that depend on it; take Reliable";
         if (Reliability is Reliability.BestEffort && IsTotal)
@@ -289,20 +297,34 @@ public sealed record BroadcastSpec
         return null;
     }
 
+    private string? ByzantineRefusal() => this switch
+    {
+        { Reliability: Reliability.BestEffort } => "best effort is refused under Byzantine: a sender could give each member another message; take Reliable",
+        { IsUniform: true } => "uniform reliability is refused under Byzantine: a liar can deliver anything, so its deliveries cannot bind the others; take Reliable",
+        { IsTotal: true } or { OrderedBy: Orderer.Log } => "total order is refused under Byzantine: a sequencer or the primary of a log could give each member another order; take Fifo",
+        { Ordering: not (Ordering.None or Ordering.Fifo) } => "causal order is refused under Byzantine: a liar can hide which messages it has delivered; take Fifo",
+        { Dissemination.Kind: not DisseminationKind.Direct } => $"dissemination {Dissemination} is refused under Byzantine: a liar could change or drop the messages that it passes on; take Direct",
+        { Acknowledgement: Acknowledgement.All } => "acknowledgement by all is refused under Byzantine: one silent liar would stop the group; leave it out",
+        _ => null,
+    };
+
     private IEnumerable<Guarantee> Named()
     {
         var level = (Reliability, IsTotal) switch
         {
             (_, true) => IsUniform ? "UTOB" : "TOB",
+            _ when IsByzantine => "BRB",
             (Reliability.BestEffort, _) => "BEB",
             (Reliability.Reliable, _) => "RB",
             _ => "URB",
         };
         yield return new Guarantee(level + "1", "validity");
         yield return new Guarantee(level + "2", "no duplication");
-        yield return new Guarantee(level + "3", "no creation");
+        yield return new Guarantee(level + "3", IsByzantine ? "integrity" : "no creation");
         if (Reliability is not Reliability.BestEffort)
-            yield return new Guarantee(level + "4", IsUniform ? "uniform agreement" : "agreement");
+            yield return new Guarantee(level + "4", IsByzantine ? "consistency" : IsUniform ? "uniform agreement" : "agreement");
+        if (IsByzantine)
+            yield return new Guarantee(level + "5", "totality");
         if (IsTotal)
             yield return new Guarantee(level + "5", IsUniform ? "uniform total order" : "total order");
         // The sequencer orders each sender's messages as they were sent, and never a message before one that it depends on.

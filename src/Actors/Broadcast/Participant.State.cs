@@ -54,7 +54,7 @@ internal abstract partial class Participant
     {
         if (_state is null)
             return;
-        var delivered = new Delivered(_delivered.Last + 1, item.Id, item.Payload);
+        var delivered = new Delivered(Deliveries.Last + 1, item.Id, item.Payload);
         if (_lacksState && (_bytesWhileLacking += item.Payload.Length) <= Settings.MaxBufferedBytes)
             _whileLacking.Add(delivered);
         if (item.Id.Sequence > CoveredOf(item.Id.Origin))
@@ -178,7 +178,7 @@ internal abstract partial class Participant
         {
             var included = taking.Delivered.FirstOrDefault(other => other.Origin == extent.Origin).UpTo;
             var before = beyond.Count;
-            beyond.AddRange(_delivered.Of(extent.Origin, included).UnionBy(_whileLacking.Where(delivered => delivered.Id.Origin == extent.Origin && delivered.Id.Sequence > included), delivered => delivered.Id));
+            beyond.AddRange(Deliveries.Of(extent.Origin, included).UnionBy(_whileLacking.Where(delivered => delivered.Id.Origin == extent.Origin && delivered.Id.Sequence > included), delivered => delivered.Id));
             if (extent.UpTo > included && beyond.Count - before < extent.UpTo - included)
             {
                 EndTaking(isFruitless: true);   // this member delivered messages that the state lacks, and no longer has them all: another state may include them

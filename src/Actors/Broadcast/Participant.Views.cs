@@ -26,6 +26,10 @@ internal abstract partial class Participant
     /// <summary>True when each member of the view is known to have all messages that the others had when the view began.</summary>
     protected virtual bool IsWhole => true;
 
+    protected sealed override BroadcastView KnownView => new(View?.Number ?? 0, Founders, View is not null && IsWhole);
+
+    protected sealed override bool IsOutside => ViewsChange && !IsMember;
+
     /// <summary>The view has changed. <paramref name="before"/>: the previous view.</summary>
     protected virtual void OnView(GroupView? before)
     {
@@ -155,12 +159,9 @@ internal abstract partial class Participant
     protected bool IsOver(ParticipantId life) =>
         (life.Node == Id.Node ? Id.Incarnation : Peers.FirstOrDefault(peer => peer.Node == life.Node)?.Incarnation ?? _outside.GetValueOrDefault(life.Node).Incarnation) > life.Incarnation;
 
-    private void OnAskMembers(AskMembers m) => m.Answer(new BroadcastView(View?.Number ?? 0, Founders, View is not null && IsWhole));
-
     private void OnChangeMembers(ChangeMembers m)
     {
-        var refusal = !ViewsChange ? $"the members of '{Settings.Id}' are fixed: it is not configured with views = agreed"
-            : RankOf(m.Node) < 0 ? $"{m.Node} is not one of the group's nodes: {string.Join(", ", Nodes)} are"
+        var refusal = RankOf(m.Node) < 0 ? $"{m.Node} is not one of the group's nodes: {string.Join(", ", Nodes)} are"
             : !Counts ? $"{Id.Node} was restarted and does not count as a member: ask another node{(View is null ? "" : $", of {string.Join(", ", Members)}")}"
             : _change is not null ? "another change is under way here: try again"
             : "";

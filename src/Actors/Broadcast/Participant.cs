@@ -34,7 +34,7 @@ public sealed record BroadcastEnvironment
     internal IRegister? Views { get; init; }
 }
 
-/// <summary>The common part of all participants: identity, peers, the founding of the group, deliveries and listeners.</summary>
+/// <summary>The common part of participants that know and trust all members: peers, and the founding of the group.</summary>
 /// <remarks>
 /// Where a majority must acknowledge, only founders count: the incarnations that met before the group existed. A later incarnation, for example after a crash,
 /// delivers and broadcasts but counts in no majority, because it has forgotten what its predecessor acknowledged. When every founder has been replaced by a
@@ -42,48 +42,22 @@ public sealed record BroadcastEnvironment
 /// the same incarnations. A member that has seen a later incarnation never goes back to an earlier one. So two different foundings cannot both have the same
 /// number, except one that a single member made and lost when it crashed.
 /// </remarks>
-internal abstract partial class Participant : UntypedActor, IWithTimers
+internal abstract partial class Participant : ParticipantBase
 {
-    private readonly DeliveredLog _delivered;
-    private readonly KeyValuePair<string, object?> _groupTag;
-    private readonly Dictionary<MessageId, Action<BroadcastResult, MessageId>> _pending = [];     // own messages that are not delivered here yet
-    private readonly Lives _lives;
     private ulong _ranks = ulong.MaxValue;      // one bit for each member
     private ParticipantId[] _told = [];         // the founders that this member has proposed to the others
-    private bool _flushQueued;
 
-    protected Participant(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives)
+    protected Participant(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives) : base(environment, settings, lives)
     {
-        (Environment, Settings) = (environment, settings);
-        _lives = lives;
-        Id = new ParticipantId(environment.Node, lives.Next());
-        Random = new Random(environment.Seed);
-        Log = Context.GetLogger();
         Members = [.. settings.Members.Order()];
         Nodes = settings.MayJoin is null ? Members : [.. settings.Members.Concat(settings.MayJoin).Order()];
         Peers = Members.Contains(environment.Node) ? [.. Members.Where(node => node != environment.Node).Select(NewPeer)] : [];
-        _delivered = new DeliveredLog(settings.DeliveredKept);
         _state = settings.State?.Invoke();
-        _groupTag = new KeyValuePair<string, object?>("group", settings.Id.Value);
-        BroadcastMetrics.Begin(_groupTag);
         _views = settings.MayJoin is null ? null : environment.Views
             ?? throw new ArgumentException($"broadcast group '{settings.Id}' needs a register for its list of members, and this node has none");
         if (Members.Count == 1 && !ViewsChange)
             Found(GroupView.Found(1, [Id]));
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    protected BroadcastEnvironment Environment { get; }
-
-    protected BroadcastSettings Settings { get; }
-
-    /// <summary>The id of this incarnation.</summary>
-    protected ParticipantId Id { get; }
-
-    protected Random Random { get; }
-
-    protected ILoggingAdapter Log { get; }
 
     /// <summary>All nodes that are or may become members, sorted by name. A node's index here is its rank.</summary>
     protected IReadOnlyList<NodeId> Nodes { get; }
@@ -106,11 +80,6 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
     /// <summary>The latest known incarnation of each member, sorted by name. This member takes messages from no others.</summary>
     protected ParticipantId[] Heard => [.. Peers.Select(p => new ParticipantId(p.Node, p.Incarnation)).Append(Id).Order()];
 
-    protected TimeSpan Now => Environment.Clock.Elapsed;
-
-    /// <summary>How many own messages are not delivered here yet.</summary>
-    protected int Pending => _pending.Count;
-
     protected override void PreStart()
     {
         foreach (var node in ViewsChange ? Nodes : Members)
@@ -119,29 +88,17 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
             Timers.StartPeriodicTimer(HelloTick.Instance, HelloTick.Instance, Settings.DigestInterval);
     }
 
-    protected override void PostStop() => GiveUpPending();
-
-    protected override void PreRestart(Exception reason, object message)
-    {
-        _delivered.EndFor(Self);
-        base.PreRestart(reason, message);
-    }
-
-    protected sealed override void OnReceive(object message)
+    protected sealed override void Handle(object message)
     {
         switch (message)
         {
             case BroadcastMessage m: OnMessage(m); break;
-            case BroadcastRequest m: OnRequest(m); break;
-            case Listen m: OnListen(m); break;
             case PeerHint m: OnHint(m); break;
             case ChangeMembers m: OnChangeMembers(m); break;
-            case AskMembers m: OnAskMembers(m); break;
             case RegisterRead m: OnRegisterRead(m); break;
             case RegisterWritten m: OnRegisterWritten(m); break;
             case HelloTick: OnHelloTick(); break;
             case StateTick: OnStateTick(); break;
-            case FlushNow: OnFlushNow(); break;
             default: OnOther(message); break;
         }
     }
@@ -149,18 +106,8 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
     /// <summary>Handles a message from the latest incarnation of a peer.</summary>
     protected abstract void OnMessage(Peer peer, BroadcastMessage message);
 
-    /// <summary>Accepts a message of this node. It is sent and delivered later.</summary>
-    /// <returns>The id of the message. Null when too many messages are on their way.</returns>
-    protected abstract MessageId? Broadcast(ReadOnlyMemory<byte> payload);
-
-    /// <summary>Sends everything that has queued up.</summary>
-    protected abstract void Flush();
-
     /// <summary>Handles a timer or a message that the base class does not know.</summary>
     protected abstract void OnOther(object message);
-
-    /// <summary>Adds a listener.</summary>
-    protected virtual void OnListen(Listen m) => _delivered.Add(m);
 
     /// <summary>A peer is suspected, or no longer suspected, or has a new incarnation.</summary>
     protected virtual void OnPeerChanged(Peer peer)
@@ -184,61 +131,11 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
             Send(peer, message);
     }
 
-    /// <summary>Plans a flush. All messages that queue up until then travel together.</summary>
-    protected void QueueFlush(TimeSpan delay)
+    protected sealed override void Deliver(Item item)
     {
-        if (_flushQueued)
-            return;
-        _flushQueued = true;
-        if (delay == TimeSpan.Zero)
-            Self.Tell(FlushNow.Instance);
-        else
-            Timers.StartSingleTimer(FlushNow.Instance, FlushNow.Instance, delay);
-    }
-
-    protected void Deliver(Item item)
-    {
-        BroadcastMetrics.Delivered.Add(1, _groupTag);
         ApplyToState(item);
-        _delivered.Add(item.Id, item.Payload);
-        Settle(item.Id);
+        base.Deliver(item);
     }
-
-    /// <summary>This member, or all others, have delivered an own message: completes its request.</summary>
-    protected void Settle(MessageId id)
-    {
-        if (_pending.Remove(id, out var done))
-            done(BroadcastResult.Delivered, id);
-    }
-
-    private void GiveUpPending()
-    {
-        foreach (var (id, done) in _pending)
-            done(BroadcastResult.Unknown, id);
-        _pending.Clear();
-    }
-
-    /// <summary>Tells listeners that messages are missing here. <paramref name="at"/>: the position of this marker. Null for the next position.</summary>
-    protected void Miss(ParticipantId origin, long upTo, long missed, long? at = null)
-    {
-        BroadcastMetrics.Missed.Add(missed, _groupTag);
-        Log.Warning("[{0}] this member misses {1} messages of {2} up to number {3}: it came late, was away for longer than stability-timeout, or all members that had them crashed", Settings.Id, missed, origin, upTo);
-        if (at is { } position)
-            _delivered.GoOnAfter(position - 1);
-        _delivered.Add(new MessageId(origin, upTo), default, missed);
-    }
-
-    /// <summary>Refuses a message: counts it by reason, and logs it at debug level.</summary>
-    protected void Refuse(string reason, object what) => CountRefused(Settings.Id, reason, Log, what);
-
-    internal static void CountRefused(GroupId group, string reason, ILoggingAdapter log, object what)
-    {
-        BroadcastMetrics.Refused(group, reason);
-        if (log.IsDebugEnabled)
-            log.Debug("[{0}] refused, {1}: {2}", group, reason, what);
-    }
-
-    protected void CountDuplicate() => BroadcastMetrics.Duplicates.Add(1, _groupTag);
 
     protected int RankOf(NodeId node)
     {
@@ -309,16 +206,6 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
         Refuse("an old incarnation", m.From);
         if (m is Hello { Asks: true })
             Environment.Peers.Participant(m.From.Node, Settings.Id).Tell(new Digest(Settings.Id, Id, false, [new Extent(new ParticipantId(m.From.Node, latest), 0, 0)]), ActorRefs.NoSender);
-    }
-
-    /// <summary>Restarts this participant with a higher incarnation when another member knows a later one.</summary>
-    /// <exception cref="EarlierLifeException">Another member knows a later incarnation.</exception>
-    protected void RequireLatest(ParticipantId known)
-    {
-        if (known.Node != Id.Node || known.Incarnation <= Id.Incarnation)
-            return;
-        _lives.Heard(known.Incarnation);
-        throw new EarlierLifeException(Id, known);
     }
 
     private void OnHello(Peer peer, Hello m)
@@ -400,38 +287,6 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
         ForgetGiving();
     }
 
-    private void OnRequest(BroadcastRequest m)
-    {
-        if (ViewsChange && !IsMember)
-        {
-            Refuse("not a member", Id);
-            m.Done(BroadcastResult.NotAMember, default);
-            return;
-        }
-
-        if (m.Payload.Length > Settings.MaxMessageBytes)
-        {
-            Refuse("too long", m.Payload.Length);
-            m.Done(BroadcastResult.TooLong, default);
-            return;
-        }
-
-        if (Pending >= Settings.Window || Broadcast(m.Payload) is not { } id)
-        {
-            Refuse("overloaded", Id);
-            m.Done(BroadcastResult.Overloaded, default);
-            return;
-        }
-
-        _pending.Add(id, m.Done);
-    }
-
-    private void OnFlushNow()
-    {
-        _flushQueued = false;
-        Flush();
-    }
-
     private void OnHint(PeerHint m)
     {
         if (m.Suspected)
@@ -443,11 +298,6 @@ internal abstract partial class Participant : UntypedActor, IWithTimers
             return;
         (peer.IsSuspected, peer.SuspectedAt) = (m.Suspected, Now);
         OnPeerChanged(peer);
-    }
-
-    private sealed class FlushNow : INoSerializationVerificationNeeded
-    {
-        public static readonly FlushNow Instance = new();
     }
 
     private sealed class HelloTick : INoSerializationVerificationNeeded

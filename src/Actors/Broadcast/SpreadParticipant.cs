@@ -1,6 +1,5 @@
 using Actors.Delivery;
 using Actors.Membership;
-using Akka.Actor;
 
 namespace Actors.Broadcast;
 
@@ -367,14 +366,4 @@ internal sealed partial class SpreadParticipant : Participant
     }
 
     private static int BytesOfHead(Item item) => (1 + item.After.Count) * 96;     // the most: a name of 64 bytes, and numbers
-
-    private sealed class DigestTick : INoSerializationVerificationNeeded
-    {
-        public static readonly DigestTick Instance = new();
-    }
-
-    private sealed class RepairTick : INoSerializationVerificationNeeded
-    {
-        public static readonly RepairTick Instance = new();
-    }
 }

@@ -12,10 +12,11 @@ internal sealed class BroadcastStory : IDisposable
 
     private readonly MeterListener _meters = new();
 
-    public BroadcastStory(BroadcastSpec spec, int nodes = 3, Func<BroadcastSettings, BroadcastSettings>? change = null, TimeSpan? latency = null)
+    public BroadcastStory(BroadcastSpec spec, int nodes = 3, Func<BroadcastSettings, BroadcastSettings>? change = null, TimeSpan? latency = null, int liars = 0)
     {
         var wiring = new SimBroadcastOptions();
         Simulation = new Simulation(seed: 1, wiring.Apply());
+        Liars = wiring.Liars = new Conspiracy(Simulation, [.. Enumerable.Range(1, liars).Select(N)]);
         if (latency is { } each)
             Simulation.Network.Faults = new LinkFaults { MinDelay = each, MaxDelay = each };
         var settings = new BroadcastSettings
@@ -34,6 +35,9 @@ internal sealed class BroadcastStory : IDisposable
     public Simulation Simulation { get; }
 
     public SimBroadcast Group { get; }
+
+    /// <summary>The first members, if they lie. They are silent until the test lets them speak.</summary>
+    public Conspiracy Liars { get; }
 
     /// <summary>Sees each message as it leaves.</summary>
     public Action<BroadcastMessage>? OnSend { get; set; }

@@ -10,17 +10,19 @@ public sealed class BroadcastSwarmTests
 {
     private const int SweptSeeds = 312;
 
-    [Fact]
-    public async Task Every_property_holds_on_all_seeds_and_the_sweep_covers_all_cases()
+    [Theory]
+    [InlineData("broadcast", SweptSeeds)]
+    [InlineData("byzantine", 100)]
+    public async Task Every_property_holds_on_all_seeds_and_the_sweep_covers_all_cases(string protocol, int count)
     {
-        var seeds = SeedsAttribute.Swept(SweptSeeds);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Broadcast, StopsAtFirst = true };
+        var seeds = SeedsAttribute.Swept(count);
+        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Find(protocol)!, StopsAtFirst = true };
 
         await sweep.RunAsync();
 
         if (sweep.Violations is [var violation, ..])
-            Assert.Fail($"{BroadcastSwarm.SpecOf(violation.Seed)}: {violation.Failure!.Message}\na smaller plan that also fails:\n{sweep.Smaller(violation)}\nto repeat: SEED={violation.Seed} dotnet test");
-        if (seeds.Count >= SweptSeeds)
+            Assert.Fail($"{(sweep.Swarm == Swarm.Broadcast ? BroadcastSwarm.SpecOf(violation.Seed) : protocol)}: {violation.Failure!.Message}\na smaller plan that also fails:\n{sweep.Smaller(violation)}\nto repeat: SEED={violation.Seed} dotnet test");
+        if (seeds.Count >= count)
             Assert.Empty(sweep.NeverSeen);
     }
 

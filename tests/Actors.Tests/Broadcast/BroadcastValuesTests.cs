@@ -170,6 +170,8 @@ public sealed class BroadcastValuesTests
             new Ordered(group, A, epoch, position, 6, 5, [new Place(epoch, item), new Place(epoch, null)]), new Resume(group, A, epoch, position, [new Extent(B, 3, 3)]),
             new OrderAck(group, A, epoch, true, 7, 6), new Propose(group, A, epoch, position), new Promised(group, A, epoch, true),
             new AskState(group, A, 2, 100), new StatePart(group, A, 2, position, [new Extent(B, 3, 3)], 300, 100, Encoding.UTF8.GetBytes("state")),
+            new LinkOffer(group, A, true, new byte[32], new byte[64]), new Authenticated(group, A, item.Payload, new byte[32]), new Repeat(group, A, B, 4),
+            new Echo(group, A, [new BodyVote(item.Id, BodyHash.Of("a"u8))]), new Ready(group, A, [new BodyVote(item.Id, BodyHash.Of("b"u8))]),
         ];
         Assert.Equal(typeof(BroadcastMessage).Assembly.GetTypes().Count(type => type.IsSubclassOf(typeof(BroadcastMessage)) && !type.IsAbstract), messages.DistinctBy(message => message.GetType()).Count());
 
@@ -189,7 +191,7 @@ public sealed class BroadcastValuesTests
     public void Garbage_is_refused_before_anything_is_allocated_for_it() =>
         Gen.Byte.Array[0, 100].Sample(bytes =>
         {
-            foreach (var manifest in new[] { "h", "D", "r", "g", "p", "c", "l", "q", "s", "S", "O", "R", "a", "V", "v", "?" })
+            foreach (var manifest in new[] { "h", "D", "r", "g", "p", "c", "l", "q", "s", "S", "O", "R", "a", "V", "v", "k", "A", "E", "Y", "t", "?" })
             {
                 try
                 {

@@ -56,7 +56,7 @@ public sealed class SimulateCommandTests
     }
 
     [Theory]
-    [InlineData("--protocol paxos", "--protocol 'paxos' is unknown; known are: primary-backup, chain, lossy, delivery, broadcast, keyspace.")]
+    [InlineData("--protocol paxos", "--protocol 'paxos' is unknown; known are: primary-backup, chain, lossy, delivery, broadcast, byzantine, keyspace.")]
     [InlineData("--seeds 9-1", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seeds 1-x", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seed 1-2", "--seed must be a number of at least 0.")]
@@ -66,7 +66,7 @@ public sealed class SimulateCommandTests
     [InlineData("--parallel 0", "--parallel must be a number from 1 to 64.")]
     [InlineData("--nodes 5 --down 3", "--down must be from 0 to 2, a minority of --nodes 5: without a majority, the group could not work.")]
     [InlineData("--down 1", "--down needs --nodes, because it must be a minority of the members.")]
-    [InlineData("--protocol delivery --nodes 3", "--nodes and --down are for groups; --protocol delivery has no members.")]
+    [InlineData("--protocol delivery --nodes 3", "--nodes and --down do not apply: --protocol delivery chooses its nodes itself.")]
     [InlineData("--trace", "--trace needs --seed, because it writes the trace of one run.")]
     public async Task An_error_is_one_line_with_the_option_and_its_range(string options, string line) =>
         Assert.Equal((2, "", $"{line} See: actors simulate --help\n"), await RunAsync($"simulate {options}"));

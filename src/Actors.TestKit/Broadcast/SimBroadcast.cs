@@ -135,7 +135,8 @@ public sealed class SimBroadcast
         };
         var settings = KeepsState ? _settings with { State = () => _states[context.Id] = new ListState(_simulation) } : _settings;
         var node = context.ActorOf(BroadcastNode.Props(environment, [WithKeys(settings, context.Id, context.Life)]), BroadcastNode.Name);
-        context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
+        if (_settings.Members.Count <= BroadcastSettings.MaxMembers)        // hints cost time for each pair of nodes, so a large group does without them
+            context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
         var member = Checker.Begin(context.Id, context.Life);
         Listen(node, member, 0);
         _started?.Invoke(this, context);

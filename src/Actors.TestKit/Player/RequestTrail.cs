@@ -28,6 +28,7 @@ internal sealed class RequestTrail
         Broadcast.Submit m => [.. m.Items.Select(NumberOf)],
         Ordered m => [.. m.Places.Select(place => place.Item).OfType<Item>().Select(NumberOf)],
         VoteMessage m => [.. m.Votes.Select(vote => Known(vote.Id)).OfType<int>()],
+        Gossip m => [.. m.Payloads.Select((payload, i) => NumberOf(new Item(m.First with { Sequence = m.First.Sequence + i }, [], payload)))],
         Received m => [.. m.Ids.Select(id => Known(id)).OfType<int>()],
         _ => [],
     };

@@ -24,11 +24,14 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>Broadcast in a group in which fewer than a third of the members lie.</summary>
     public static readonly Swarm Byzantine = new("byzantine", ByzantineSwarm.Run) { HasMembers = false };
 
+    /// <summary>Broadcast by Plumtree over the partial views of HyParView.</summary>
+    public static readonly Swarm Plumtree = new("plumtree", PlumtreeSwarm.Run) { HasMembers = false };
+
     /// <summary>Ranges that move between the shards of a keyspace; see <see cref="KeyspaceSwarm"/>.</summary>
     public static readonly Swarm Keyspace = new("keyspace", KeyspaceSwarm.Run) { HasMembers = false };
 
     /// <summary>All protocols, the default one first.</summary>
-    public static readonly IReadOnlyList<Swarm> All = [PrimaryBackup, Chain, Lossy, Delivery, Broadcast, Byzantine, Keyspace];
+    public static readonly IReadOnlyList<Swarm> All = [PrimaryBackup, Chain, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>
     public bool HasMembers { get; init; } = true;

@@ -39,6 +39,16 @@ internal static class BroadcastCodec
         Echo => "E",
         Ready => "Y",
         Repeat => "t",
+        JoinOverlay => "j",
+        ForwardJoin => "J",
+        Neighbor => "n",
+        Disconnect => "d",
+        Shuffle => "U",
+        ShuffleReply => "u",
+        Gossip => "G",
+        IHave => "i",
+        Graft => "f",
+        Prune => "P",
         _ => throw new ArgumentException($"no codec for {message.GetType().Name}"),
     };
 
@@ -148,6 +158,40 @@ internal static class BroadcastCodec
                 Write(w, m.Origin);
                 w.Int64(m.After);
                 break;
+            case ForwardJoin m:
+                Write(w, m.Node);
+                w.Byte(m.Steps);
+                break;
+            case Neighbor m:
+                w.Bool(m.Asks);
+                w.Bool(m.Urgent);
+                break;
+            case Shuffle m:
+                Write(w, m.Origin);
+                w.Byte(m.Steps);
+                Write(w, m.Nodes, Write);
+                break;
+            case ShuffleReply m:
+                Write(w, m.Nodes, Write);
+                break;
+            case Gossip m:
+                Write(w, m.First);
+                w.Byte(m.Depth);
+                w.Bool(m.Skips);
+                w.Bool(m.More);
+                Write(w, m.Payloads, static (w, payload) => w.Block(payload.Span));
+                break;
+            case IHave m:
+                w.Bool(m.Asks);
+                Write(w, m.Announcements, Write);
+                break;
+            case Graft m:
+                Write(w, m.Origin);
+                w.Int64(m.After);
+                break;
+            case Prune m:
+                Write(w, m.Origin);
+                break;
         }
     }
 
@@ -181,6 +225,16 @@ internal static class BroadcastCodec
             case "E": return new Echo(group, from, Votes(ref r));
             case "Y": return new Ready(group, from, Votes(ref r));
             case "t": return new Repeat(group, from, Participant(ref r), SequenceOrNone(ref r));
+            case "j": return new JoinOverlay(group, from);
+            case "J": return new ForwardJoin(group, from, Node(ref r), r.Byte());
+            case "n": return new Neighbor(group, from, r.Bool(), r.Bool());
+            case "d": return new Disconnect(group, from);
+            case "U": return new Shuffle(group, from, Node(ref r), r.Byte(), Nodes(ref r));
+            case "u": return new ShuffleReply(group, from, Nodes(ref r));
+            case "G": return new Gossip(group, from, Id(ref r), r.Byte(), r.Bool(), r.Bool(), ByteReader.Array(ref r, 4, (ref ByteReader r) => r.Block()));
+            case "i": return new IHave(group, from, r.Bool(), ByteReader.Array(ref r, SmallestId + 1, (ref ByteReader r) => new Announcement(Id(ref r), r.Byte())));
+            case "f": return new Graft(group, from, Participant(ref r), SequenceOrNone(ref r));
+            case "P": return new Prune(group, from, Participant(ref r));
         }
 
         var epoch = new Epoch(NotNegative(ref r));
@@ -217,6 +271,8 @@ internal static class BroadcastCodec
         foreach (var item in list)
             write(w, item);
     }
+
+    private static void Write(ByteWriter w, NodeId node) => w.Text(node.Value);
 
     private static void Write(ByteWriter w, ParticipantId id)
     {
@@ -275,13 +331,23 @@ internal static class BroadcastCodec
         w.UInt128(vote.Hash.Second);
     }
 
+    private static void Write(ByteWriter w, Announcement announcement)
+    {
+        Write(w, announcement.Last);
+        w.Byte(announcement.Depth);
+    }
+
     private static string Name(ref ByteReader r)
     {
         var name = r.Text();
         return Membership.Name.IsValid(name) ? name : throw new MalformedException("a name has a length or a character that names may not have");
     }
 
-    private static ParticipantId Participant(ref ByteReader r) => new(new NodeId(Name(ref r)), r.Int64());
+    private static NodeId Node(ref ByteReader r) => new(Name(ref r));
+
+    private static NodeId[] Nodes(ref ByteReader r) => ByteReader.Array(ref r, 4, Node);
+
+    private static ParticipantId Participant(ref ByteReader r) => new(Node(ref r), r.Int64());
 
     private static MessageId Id(ref ByteReader r) => new(Participant(ref r), Sequence(ref r));
 

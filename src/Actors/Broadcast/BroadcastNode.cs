@@ -44,6 +44,7 @@ public sealed class BroadcastNode : UntypedActor
             var props = group.Spec switch
             {
                 { IsByzantine: true } => Akka.Actor.Props.Create(() => new BrachaParticipant(_environment, group, _lives)),
+                { IsPlumtree: true } => Akka.Actor.Props.Create(() => new PlumtreeParticipant(_environment, group, _lives)),
                 { OrderedBy: Orderer.Log } => Akka.Actor.Props.Create(() => new LogParticipant(_environment, group, _lives)),
                 { IsTotal: true } => Akka.Actor.Props.Create(() => new SequencedParticipant(_environment, group, _lives)),
                 _ => Akka.Actor.Props.Create(() => new SpreadParticipant(_environment, group, _lives)),

@@ -8,13 +8,16 @@ public sealed record BroadcastSettings
     /// <summary>The upper limit of <see cref="MaxMessageBytes"/>. A message of this length fits Akka.Remote's frame of 128,000 bytes with its header.</summary>
     public const int MaxMessageBytesLimit = 64 << 10;
 
-    /// <summary>The largest number of members in a group.</summary>
+    /// <summary>The largest number of members in a group, except with <see cref="Dissemination.Plumtree"/>.</summary>
     public const int MaxMembers = 64;
+
+    /// <summary>The largest number of members with <see cref="Dissemination.Plumtree"/>.</summary>
+    public const int MaxPlumtreeMembers = 10_000;
 
     /// <summary>The group's name.</summary>
     public required GroupId Id { get; init; }
 
-    /// <summary>The nodes that form the group, or found it if members may join later: 1 to 64, the same on each node.</summary>
+    /// <summary>The nodes that form the group, or found it if members may join later: 1 to 64, or to 10,000 with Plumtree, the same on each node.</summary>
     public required IReadOnlyList<NodeId> Members { get; init; }
 
     /// <summary>
@@ -80,7 +83,8 @@ public sealed record BroadcastSettings
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting as in HOCON, and the allowed range.</exception>
     public BroadcastSettings Validated()
     {
-        Require(Members.Count is > 0 and <= MaxMembers, "members", $"must name 1 to {MaxMembers} nodes, names {Members.Count}");
+        var most = Spec.IsPlumtree ? MaxPlumtreeMembers : MaxMembers;
+        Require(Members.Count > 0 && Members.Count <= most, "members", $"must name 1 to {most} nodes, names {Members.Count}{(Members.Count > most && !Spec.IsPlumtree ? ": more need dissemination = plumtree" : "")}");
         Require(Members.Distinct().Count() == Members.Count, "members", "names a node twice");
         try
         {
@@ -96,6 +100,12 @@ public sealed record BroadcastSettings
             Require(MayJoin is null, "views", "= agreed is refused with faults = byzantine: the group that stores the views trusts its members");
             Require(State is null, "state", "is refused with faults = byzantine: a member could take the state of a liar");
             Require(Keys is not null, "keys", "is missing: faults = byzantine needs a key for each member, such as 'actors certs keys DIR' makes");
+        }
+
+        if (Spec.IsPlumtree)
+        {
+            Require(MayJoin is null, "views", "= agreed is refused with plumtree, whose views are partial: name all nodes in members, and start each one when it is needed");
+            Require(State is null, "state", "is not available with plumtree");
         }
 
         Require(Keys is null || Spec.IsByzantine, "keys", "would protect nothing: only faults = byzantine uses them");

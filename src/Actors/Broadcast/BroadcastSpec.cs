@@ -91,6 +91,9 @@ public readonly record struct Dissemination(DisseminationKind Kind, int Degree =
     /// <summary>Every recipient sends the message on to all others once (Hadzilacos and Toueg's classic algorithm; "eager reliable broadcast").</summary>
     public static Dissemination Eager => new(DisseminationKind.Eager);
 
+    /// <summary>For thousands of members: each member talks to five neighbors. Messages travel down trees, and gossip repairs the trees.</summary>
+    public static Dissemination Plumtree => new(DisseminationKind.Plumtree);
+
     /// <summary>The message travels down a tree with the sender at its root. An inner node has <paramref name="children"/> children, at least 1.</summary>
     public static Dissemination Tree(int children) => new(DisseminationKind.Tree, children);
 
@@ -112,7 +115,7 @@ public enum DisseminationKind
     /// <summary>See <see cref="Dissemination.Tree"/>.</summary>
     Tree,
 
-    /// <summary>Epidemic broadcast trees (Leitão, Pereira and Rodrigues, SRDS 2007). Not available yet.</summary>
+    /// <summary>See <see cref="Dissemination.Plumtree"/>.</summary>
     Plumtree,
 
     /// <summary>Each recipient sends the message on to some members drawn at random. Not available yet.</summary>
@@ -186,11 +189,13 @@ public sealed record BroadcastSpec
 
     internal bool IsByzantine => Faults is FaultModel.Byzantine;
 
+    internal bool IsPlumtree => Dissemination.Kind is DisseminationKind.Plumtree;
+
     internal bool IsUniform => Reliability is Reliability.UniformReliable;
 
     /// <summary>
     /// What one broadcast costs among <paramref name="members"/> members while nothing fails. The sender is assumed to be neither the sequencer nor the primary
-    /// of the log.
+    /// of the log. For Plumtree, the trees are stable, announcements are not included, and the steps are those of the flattest possible tree.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="members"/> is below 1.</exception>
     public BroadcastCost Cost(int members)
@@ -206,7 +211,7 @@ public sealed record BroadcastSpec
         if (IsTotal)
             return IsUniform ? new BroadcastCost(3 * n - 2, 4, IdBytes + OrderBytes) : new BroadcastCost(n, 2, IdBytes + OrderBytes);
         var bytes = IdBytes + (Ordering.HasFlag(Ordering.Causal) ? IdBytes * (members - 1) : 0);
-        var depth = Dissemination.Kind is DisseminationKind.Tree ? TreeDepth(members) : 1;
+        var depth = IsPlumtree ? HyParView.LeastDepth(members) : Dissemination.Kind is DisseminationKind.Tree ? TreeDepth(members) : 1;
         if (IsUniform)
             return new BroadcastCost(n * (n - 1), depth + 1, bytes);
         if (Reliability is Reliability.BestEffort)
@@ -264,8 +269,8 @@ public sealed record BroadcastSpec
     {
         if (Reliability is Reliability.Probabilistic or Reliability.ByzantineConsistent)
             return $"reliability {Reliability} is not available yet: there are BestEffort, Reliable, UniformReliable and ByzantineReliable";
-        if (Dissemination.Kind is DisseminationKind.Plumtree or DisseminationKind.Gossip)
-            return $"dissemination {Dissemination.Kind} is not available yet: there are Direct, Eager and Tree";
+        if (Dissemination.Kind is DisseminationKind.Gossip)
+            return $"dissemination {Dissemination.Kind} is not available yet: there are Direct, Eager, Tree and Plumtree";
         if (!Enum.IsDefined(Reliability) || !Enum.IsDefined(Faults) || !Enum.IsDefined(Dissemination.Kind) || !Enum.IsDefined(Acknowledgement) || !Enum.IsDefined(OrderedBy) || ((int)Ordering & ~7) != 0)
             return "a choice has a value that is not defined";
         if (Dissemination.Kind is DisseminationKind.Tree && Dissemination.Degree < 1)
@@ -282,6 +287,10 @@ public sealed record BroadcastSpec
             return $"dissemination {Dissemination} of best effort is refused: {(Dissemination.Kind is DisseminationKind.Eager ? "sending every message on makes it reliable" : "when an inner member of the tree crashes, the members below it get no messages")}; take Reliable";
         if (IsTotal && Dissemination.Kind is not DisseminationKind.Direct)
             return $"dissemination {Dissemination} of total order is refused: the sequencer sends to everybody itself; take Direct";
+        if (IsPlumtree && IsUniform)
+            return "uniform reliability over plumtree is refused: a member hears only its neighbors, so it cannot count a majority; take Reliable";
+        if (IsPlumtree && Ordering.HasFlag(Ordering.Causal))
+            return "causal order over plumtree is refused: a message might have to name thousands of others that it depends on; take Fifo";
         if (OrderedBy is Orderer.Log && !IsTotal)
             return $"a log gives a total order, which ordering {Ordering} does not need: take Total, or no log";
         if (OrderedBy is Orderer.Log && !IsUniform)

@@ -96,6 +96,13 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
             Timers.StartSingleTimer(FlushNow.Instance, FlushNow.Instance, delay);
     }
 
+    /// <summary>Plans a <see cref="RepairTick"/>, unless one is planned.</summary>
+    protected void PlanRepair()
+    {
+        if (!Timers.IsTimerActive(RepairTick.Instance))
+            Timers.StartSingleTimer(RepairTick.Instance, RepairTick.Instance, Backoff.Tick(Settings));
+    }
+
     protected virtual void Deliver(Item item)
     {
         BroadcastMetrics.Delivered.Add(1, _groupTag);

@@ -92,7 +92,7 @@ internal sealed class RealCluster : IDisposable
 
     /// <summary>A cluster that the test starts itself.</summary>
     /// <param name="example">What the nodes have in common; null for the example of primary-backup.</param>
-    public static RealCluster Stopped(string? example = null) => new(network: null, settings: "", certs: null, links: 0, spares: 0, NodeBuild.Current, example);
+    public static RealCluster Stopped(string? example = null, int nodes = Replicas) => new(network: null, settings: "", certs: null, links: 0, spares: nodes - Replicas, NodeBuild.Current, example);
 
     /// <summary>A running cluster. Every node is a member of the view.</summary>
     /// <param name="output">Gets the nodes' logs if the cluster does not start.</param>

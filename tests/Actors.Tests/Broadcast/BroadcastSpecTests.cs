@@ -25,7 +25,6 @@ public sealed class BroadcastSpecTests
     [Fact]
     public void Unavailable_or_unsuitable_kinds_of_dissemination_are_refused_with_the_reason()
     {
-        Assert.StartsWith("dissemination Plumtree is not available yet", Refusal(() => new BroadcastSpec(dissemination: new(DisseminationKind.Plumtree))), StringComparison.Ordinal);
         Assert.StartsWith("dissemination Gossip is not available yet", Refusal(() => new BroadcastSpec(dissemination: new(DisseminationKind.Gossip, 3))), StringComparison.Ordinal);
         Assert.StartsWith("a tree with 0 children", Refusal(() => new BroadcastSpec(dissemination: Dissemination.Tree(0))), StringComparison.Ordinal);
         Assert.StartsWith("dissemination eager of best effort is refused", Refusal(() => new BroadcastSpec(Reliability.BestEffort, dissemination: Dissemination.Eager)), StringComparison.Ordinal);

@@ -13,6 +13,7 @@ public sealed class BroadcastSwarmTests
     [Theory]
     [InlineData("broadcast", SweptSeeds)]
     [InlineData("byzantine", 100)]
+    [InlineData("plumtree", 60)]
     public async Task Every_property_holds_on_all_seeds_and_the_sweep_covers_all_cases(string protocol, int count)
     {
         var seeds = SeedsAttribute.Swept(count);

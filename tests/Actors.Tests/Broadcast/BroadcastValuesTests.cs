@@ -172,6 +172,8 @@ public sealed class BroadcastValuesTests
             new AskState(group, A, 2, 100), new StatePart(group, A, 2, position, [new Extent(B, 3, 3)], 300, 100, Encoding.UTF8.GetBytes("state")),
             new LinkOffer(group, A, true, new byte[32], new byte[64]), new Authenticated(group, A, item.Payload, new byte[32]), new Repeat(group, A, B, 4),
             new Echo(group, A, [new BodyVote(item.Id, BodyHash.Of("a"u8))]), new Ready(group, A, [new BodyVote(item.Id, BodyHash.Of("b"u8))]),
+            new JoinOverlay(group, A), new ForwardJoin(group, A, B.Node, 3), new Neighbor(group, A, true, false), new Disconnect(group, A), new Shuffle(group, A, B.Node, 2, [C.Node]), new ShuffleReply(group, A, [B.Node]),
+            new Gossip(group, A, item.Id, 3, true, false, [item.Payload]), new IHave(group, A, true, [new Announcement(item.Id, 3)]), new Graft(group, A, B, 4), new Prune(group, A, B),
         ];
         Assert.Equal(typeof(BroadcastMessage).Assembly.GetTypes().Count(type => type.IsSubclassOf(typeof(BroadcastMessage)) && !type.IsAbstract), messages.DistinctBy(message => message.GetType()).Count());
 
@@ -191,7 +193,7 @@ public sealed class BroadcastValuesTests
     public void Garbage_is_refused_before_anything_is_allocated_for_it() =>
         Gen.Byte.Array[0, 100].Sample(bytes =>
         {
-            foreach (var manifest in new[] { "h", "D", "r", "g", "p", "c", "l", "q", "s", "S", "O", "R", "a", "V", "v", "k", "A", "E", "Y", "t", "?" })
+            foreach (var manifest in new[] { "h", "D", "r", "g", "p", "c", "l", "q", "s", "S", "O", "R", "a", "V", "v", "k", "A", "E", "Y", "t", "j", "J", "n", "d", "U", "u", "G", "i", "f", "P", "?" })
             {
                 try
                 {

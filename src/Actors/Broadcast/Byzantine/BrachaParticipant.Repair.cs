@@ -56,12 +56,6 @@ internal sealed partial class BrachaParticipant
             AskForVotes(stream);
     }
 
-    private void PlanRepair()
-    {
-        if (!Timers.IsTimerActive(RepairTick.Instance))
-            Timers.StartSingleTimer(RepairTick.Instance, RepairTick.Instance, Backoff.Tick(Settings));
-    }
-
     private void OnRepairTick()
     {
         foreach (var stream in Streams.Where(stream => stream.Waits))

@@ -21,12 +21,25 @@ internal static class GroupLevel
         => InvariantViolation.Require(level <= known, $"the group is at level {level}, and this program knows levels up to {known}: run the version that the other nodes run");
 }
 
+/// <summary>The highest levels that some replicas all know.</summary>
+/// <param name="Group">See <see cref="GroupLevel"/>.</param>
+/// <param name="Machine">See <see cref="IStateMachine.HighestLevel"/>.</param>
+internal readonly record struct KnownLevels(int Group, int Machine)
+{
+    public static readonly KnownLevels First = new(GroupLevel.First, GroupLevel.First);
+
+    public static KnownLevels Common(KnownLevels a, KnownLevels b) => new(Math.Min(a.Group, b.Group), Math.Min(a.Machine, b.Machine));
+}
+
 /// <summary>The level and limits for the entries that follow. They are the payload of a terms entry, and a record of the state. The first level has no terms, and uses the limits of the last view entry.</summary>
 /// <param name="Level">See <see cref="GroupLevel"/>.</param>
 /// <param name="Limits">The limits.</param>
 /// <param name="MaxTokenBytes">The bytes of the state that idempotency tokens may take.</param>
 internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBytes)
 {
+    /// <summary>See <see cref="IStateReader.Level"/>.</summary>
+    public int MachineLevel { get; init; } = GroupLevel.First;
+
     public static GroupTerms Of(GroupSettings settings) => new(GroupLevel.Newest, GroupLimits.Of(settings), settings.MaxTokenBytes);
 
     public byte[] Encode()
@@ -35,6 +48,8 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
         writer.Byte((byte)Level);
         Limits.Write(writer);
         writer.Int64(MaxTokenBytes);
+        if (MachineLevel > GroupLevel.First)
+            writer.Byte((byte)MachineLevel);      // programs without this field must store the same bytes
         return writer.ToArray();
     }
 
@@ -44,6 +59,6 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
         var reader = new ByteReader(bytes);
         var level = reader.Byte();
         GroupLevel.Require(level, known);
-        return new GroupTerms(level, GroupLimits.Read(ref reader), reader.Int64());
+        return new GroupTerms(level, GroupLimits.Read(ref reader), reader.Int64()) { MachineLevel = reader.Remaining > 0 ? reader.Byte() : GroupLevel.First };
     }
 }

@@ -10,6 +10,10 @@ namespace Actors.Replication;
 /// </remarks>
 public interface IStateMachine
 {
+    /// <summary>The highest level that this version of the state machine knows, from 1 to 255. Raise it with each version that applies a command differently.</summary>
+    /// <remarks>The state machine must behave as <see cref="IStateReader.Level"/> says, because other replicas may still run an earlier version.</remarks>
+    byte HighestLevel => 1;
+
     /// <summary>Applies one committed command. It is called once for each entry, in the same order on every replica.</summary>
     /// <remarks>An exception is a deterministic result: all changes of the call are undone, and the client gets a failed reply with the message.</remarks>
     /// <param name="command">The bytes that the client submitted.</param>
@@ -54,6 +58,9 @@ internal interface IDividedMachine
 /// <summary>An ordered map from bytes to bytes, which a state machine reads. Keys are compared as unsigned bytes.</summary>
 public interface IStateReader
 {
+    /// <summary>The level of the state machine in this group. It begins at 1, and rises at one log entry when every node has a higher <see cref="IStateMachine.HighestLevel"/>.</summary>
+    int Level => 1;
+
     /// <summary>The value under <paramref name="key"/>, or null. The array belongs to the space: do not change it.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 

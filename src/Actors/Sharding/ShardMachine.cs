@@ -21,6 +21,8 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
 
     private readonly RangeKeeper _range = new(founding);
 
+    public byte HighestLevel => inner.HighestLevel;
+
     public string NameOf(IStateReader state)
         => $"shard of {inner.GetType().FullName}: {_range.OwnerIn(state).Own?.ToString() ?? "no places"}, shard key of {order.Parts} parts{(order.IsSorted ? ", sorted" : "")}{(order.HasHomes ? ", with homes" : "")}";
 
@@ -129,6 +131,8 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
     /// <summary>The part of the state under one space. The state machine sees its keys without the space.</summary>
     private class SpaceReader(IStateReader state, byte[] space) : IStateReader
     {
+        public int Level => state.Level;
+
         public byte[]? Get(ReadOnlySpan<byte> key) => state.Get(Full(key));
 
         public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[]? to)

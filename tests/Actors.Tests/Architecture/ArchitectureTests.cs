@@ -24,6 +24,7 @@ public sealed class ArchitectureTests
         ["Broadcast"] = ["Delivery", "Membership", "Timing", "Storage", "Wire"],
         ["Regions"] = [],
         ["Replication"] = ["Membership", "Regions", "Timing", "Storage", "Wire"],
+        ["Typed"] = ["Membership", "Replication", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
         ["Sharding"] = ["Membership", "Replication", "Storage", "Wire"],
     };

@@ -36,7 +36,7 @@ public sealed class ReplicationCodecTests
             Applied = 9,
             Callers = [new Caller("akka://there/client", 5), default, new Caller("akka://elsewhere/client", 6), new Caller("akka://there/client", 7)],
         },
-        new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = 2 },
+        new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = new(2, 1) },
         new PassReads(Group, Epoch, Self, Other, 7, 5, [new CallerRead("akka://there/client", 5, "query"u8.ToArray()), new CallerRead("akka://there/client", 6, default)]),
         new ReadsPassed(Group, Epoch, Self, 7),
         new LendState(Group, Epoch, Self, Other, Member("n3", 4), 70),
@@ -145,9 +145,9 @@ public sealed class ReplicationCodecTests
     [Fact]
     public void A_message_of_version_0_1_0_lacks_later_fields()
     {
-        var bytes = ReplicationCodec.Encode(new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = 2 });
+        var bytes = ReplicationCodec.Encode(new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = new(2, 1) });
         var old = (Appended)ReplicationCodec.Decode("a", bytes.AsMemory(0, bytes.Length - BytesOfNoLosses - 1));
-        Assert.Equal((8, 5, 4, GroupLevel.First), (old.Number, old.Durable, old.Commit, old.LevelKnown));
+        Assert.Equal((8, 5, 4, KnownLevels.First), (old.Number, old.Durable, old.Commit, old.LevelKnown));
     }
 
     [Fact]

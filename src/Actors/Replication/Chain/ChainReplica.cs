@@ -112,7 +112,7 @@ internal sealed partial class ChainReplica : DirectedReplica
         AdvanceCommit();        // commits entries that waited while the tail had to be silent
     }
 
-    protected override int LevelKnown => Math.Min(base.LevelKnown, _down?.LevelKnown ?? base.LevelKnown);
+    protected override KnownLevels LevelKnown => KnownLevels.Common(base.LevelKnown, _down?.LevelKnown ?? base.LevelKnown);
 
     protected override MemberId SilentFollower => _down is not null && IsSilent(_down) ? _successor : default;
 }

@@ -66,8 +66,8 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
     /// <summary>The highest index that the sender knows to be committed. In a chain, the other members learn of commits in this way, from the tail to the head.</summary>
     public long Commit { get; init; }
 
-    /// <summary>The highest group level that is known to the sender and to every replica that takes entries through it.</summary>
-    public int LevelKnown { get; init; } = GroupLevel.First;
+    /// <summary>The highest levels that are known to the sender and to every replica that takes entries through it.</summary>
+    public KnownLevels LevelKnown { get; init; } = KnownLevels.First;
 }
 
 /// <summary>Backup → primary: the entry at <see cref="Append.Previous"/> is missing here or is a different one. The logs may agree at or before <paramref name="Last"/>.</summary>

@@ -96,7 +96,7 @@ internal static class ReplicationCodec
                 w.Int64(m.Number);
                 w.Int64(m.Durable);
                 w.Int64(m.Commit);
-                w.Byte((byte)m.LevelKnown);
+                w.Byte((byte)m.LevelKnown.Group);
                 break;
             case PassReads m:
                 ViewRecord.WriteId(w, m.To);
@@ -287,6 +287,8 @@ internal static class ReplicationCodec
 
         if (message is ReplicaMessage { Losses: { } losses })
             ViewRecord.WriteLosses(w, losses);
+        if (message is Appended { Losses: not null, LevelKnown.Machine: > GroupLevel.First and var level })
+            w.Byte((byte)level);
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -301,7 +303,7 @@ internal static class ReplicationCodec
             ReplicaMessage message = manifest switch
             {
                 "A" => ReadAppend(ref r, group, epoch, from),
-                "a" => new Appended(group, epoch, from, r.Int64(), r.Int64()) { Commit = r.Int64(), LevelKnown = r.Remaining > 0 ? r.Byte() : GroupLevel.First },
+                "a" => new Appended(group, epoch, from, r.Int64(), r.Int64()) { Commit = r.Int64(), LevelKnown = KnownLevels.First with { Group = r.Remaining > 0 ? r.Byte() : GroupLevel.First } },
                 "m" => new Mismatch(group, epoch, from, r.Int64(), Position(ref r)),
                 "V" => new RequestVote(group, epoch, from, r.Bool(), r.Bool(), Position(ref r)),
                 "v" => new Vote(group, epoch, from, r.Bool(), r.Bool()) { HeardOf = Position(ref r) },
@@ -321,6 +323,8 @@ internal static class ReplicationCodec
                 _ => new TakeOver(group, epoch, from, ViewRecord.ReadId(ref r)),
             };
             var losses = r.Remaining > 0 ? ViewRecord.ReadLosses(ref r) : null;
+            if (r.Remaining > 0 && message is Appended appended)
+                message = appended with { LevelKnown = appended.LevelKnown with { Machine = r.Byte() } };
             return losses is [] ? message : message with { Losses = losses };
         }
 

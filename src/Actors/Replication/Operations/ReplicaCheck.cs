@@ -26,4 +26,7 @@ public sealed class OperationFailedException : Exception
 
     /// <summary>Failed: refused, and a retry is refused as well. Unknown: perhaps done. Unavailable, Overloaded: not done, try again later.</summary>
     public Outcome Outcome { get; }
+
+    /// <summary>True when the request that failed is known to have changed nothing.</summary>
+    public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);
 }

@@ -34,7 +34,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     public long Answered { get; private set; }
 
     /// <summary>The highest group level that is known to the member and to every replica that takes entries through it.</summary>
-    public int LevelKnown { get; set; } = GroupLevel.First;
+    public KnownLevels LevelKnown { get; set; } = KnownLevels.First;
 
     /// <summary>When the member was last heard. Until it is heard, this is the time at which this replica began to lead.</summary>
     public TimeSpan HeardAt { get; private set; } = now;

@@ -8,27 +8,27 @@ internal abstract partial class Replica
     private readonly GroupTerms _wanted;
     private long _termsAt;      // the index of the last terms entry that this replica appended
 
-    /// <summary>The highest level that is known to this replica and to every replica that takes entries through it.</summary>
-    protected virtual int LevelKnown => _environment.LevelKnown;
+    /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
+    protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel);
 
     /// <summary>Called by the leader at each heartbeat: appends new terms when they are due.</summary>
     protected void KeepTerms(View view, IEnumerable<Progress> followers)
     {
         if (_applier.Terms == _wanted || _termsAt > _applier.Position.Index)
             return;
-        var level = Math.Max(_applier.Level, LevelOfAll(view, followers));
-        var terms = _wanted with { Level = level };
-        if (level == GroupLevel.First || terms == _applier.Terms)
+        var known = LevelOfAll(view, followers);
+        var terms = _wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };
+        if (terms.Level == GroupLevel.First || terms == _applier.Terms)
             return;
         _termsAt = _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode())).Index;
         PumpSoon();
     }
 
     // The level stays at the first one while a node is missing, because that node may come back with an older program.
-    private int LevelOfAll(View view, IEnumerable<Progress> followers)
+    private KnownLevels LevelOfAll(View view, IEnumerable<Progress> followers)
     {
         var present = view.Members.Concat(view.Learners).Select(m => m.Node).ToHashSet();
-        return view.Nodes.All(present.Contains) ? followers.Select(f => f.LevelKnown).Append(LevelKnown).Min() : GroupLevel.First;
+        return view.Nodes.All(present.Contains) ? followers.Select(f => f.LevelKnown).Aggregate(LevelKnown, KnownLevels.Common) : KnownLevels.First;
     }
 
     /// <summary>Called when the group has left the first level, or when a state above the first level is about to arrive.</summary>

@@ -50,8 +50,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _history = new LossHistory(_keys, () => LossesInLog);
         _log = new ReplicatedLog(environment.Store, _keys, settings.LogCacheBytes, settings.LogLimitBytes);
         _logTime = new LogTime(environment.Clock);
-        _wanted = GroupTerms.Of(settings);
-        _applier = new Applier(settings.StateMachine(), new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown);
+        var machine = settings.StateMachine();
+        _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
+        _applier = new Applier(machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown);
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);

@@ -57,6 +57,9 @@ internal sealed class Applier
     /// <summary>See <see cref="GroupLevel"/>.</summary>
     public int Level => Terms?.Level ?? GroupLevel.First;
 
+    /// <summary>See <see cref="IStateReader.Level"/>.</summary>
+    public int MachineLevel => _space.Level;
+
     /// <summary>The last applied view entry; null before the first.</summary>
     public ViewRecord? View { get; private set; }
 
@@ -107,7 +110,7 @@ internal sealed class Applier
         }
 
         if (_space.GetFull(TermsKey) is { } terms)
-            Terms = GroupTerms.Decode(terms, _levelKnown);
+            Adopt(terms);
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         FlushedIndex = Position.Index;
@@ -142,8 +145,7 @@ internal sealed class Applier
                     machine.OnAcceptedLoss(_context);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Terms:
-                Terms = GroupTerms.Decode(entry.Payload, _levelKnown);
-                _space.Set(TermsKey, Terms.Encode());
+                _space.Set(TermsKey, Adopt(entry.Payload).Encode());
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Register:
                 _sessions.Expire(Timestamp - Limits.SessionTimeoutMs);
@@ -204,6 +206,16 @@ internal sealed class Applier
         }
 
         return hash.GetCurrentHashAsUInt64();
+    }
+
+    private GroupTerms Adopt(ReadOnlyMemory<byte> bytes)
+    {
+        var terms = GroupTerms.Decode(bytes, _levelKnown);
+        InvariantViolation.Require(
+            terms.MachineLevel <= _machine.HighestLevel,
+            $"the state machine is at level {terms.MachineLevel}, and this program knows levels up to {_machine.HighestLevel}: run the version that the other nodes run");
+        _space.Level = terms.MachineLevel;
+        return Terms = terms;
     }
 
     private GroupLimits Limits => Terms?.Limits ?? View!.Limits;

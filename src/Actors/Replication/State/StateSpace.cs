@@ -34,6 +34,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>True while a batch is on its way to the store.</summary>
     public bool IsFlushing => _flushing is not null;
 
+    public int Level { get; set; } = GroupLevel.First;
+
     public byte[]? Get(ReadOnlySpan<byte> key) => GetFull([MachineSpace, .. key]);
 
     public void Put(byte[] key, byte[] value) => Set([MachineSpace, .. key], value);

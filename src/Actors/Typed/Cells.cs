@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Typed;
+
+/// <summary>The command or query that a typed state machine is handling.</summary>
+internal sealed class MachineCall(IValueCodec codec)
+{
+    private IStateReader? _state;
+    private ApplyContext? _context;
+
+    public IValueCodec Codec => codec;
+
+    public IStateReader State => _state ?? throw new InvalidOperationException("the state can be used only in Apply");
+
+    public ApplyContext Context => _context ?? throw new CommandRejectedException("a query cannot change the state or use the context: submit it as a command");
+
+    public void Begin(IStateReader state, ApplyContext? context) => (_state, _context) = (state, context);
+}
+
+/// <summary>The first byte of the keys of a collection. The numbers are stored, so they stay.</summary>
+internal enum CellKind : byte
+{
+    Dictionary = 1,
+    List = 2,
+    Set = 3,
+    Counter = 4,
+    Effects = 5,
+}
+
+/// <summary>The part of the state that belongs to one collection: a key for each item, and a key for their number.</summary>
+internal sealed class Cells
+{
+    private const byte Item = 1;
+
+    private readonly MachineCall _call;
+    private readonly byte[] _prefix;
+
+    public Cells(MachineCall call, CellKind kind, string name)
+    {
+        var prefix = new ByteWriter(32);
+        prefix.Byte((byte)kind);
+        prefix.Text(name);      // with its length, so that no name is the beginning of another one
+        (_call, _prefix) = (call, prefix.ToArray());
+    }
+
+    public IValueCodec Codec => _call.Codec;
+
+    /// <summary>The number of items, or the value of a counter.</summary>
+    public long Count
+    {
+        get => _call.State.Get(_prefix) is { } bytes ? BinaryPrimitives.ReadInt64BigEndian(bytes) : 0;
+        set
+        {
+            if (value == 0)
+                _call.Context.State.Delete(_prefix);
+            else
+                _call.Context.State.Put(_prefix, BytesOf(value));
+        }
+    }
+
+    /// <summary>Big-endian, so that numbers from 0 are in order as keys.</summary>
+    public static byte[] BytesOf(long number)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        return bytes;
+    }
+
+    public byte[]? Get(byte[] key) => _call.State.Get(Full(key));
+
+    /// <summary>Returns true when the key is new.</summary>
+    public bool Put(byte[] key, byte[] value)
+    {
+        var isNew = Get(key) is null;
+        _call.Context.State.Put(Full(key), value);
+        if (isNew)
+            Count++;
+        return isNew;
+    }
+
+    /// <summary>Returns true when the key was there.</summary>
+    public bool Remove(byte[] key)
+    {
+        if (Get(key) is null)
+            return false;
+        _call.Context.State.Delete(Full(key));
+        Count--;
+        return true;
+    }
+
+    public void Clear()
+    {
+        foreach (var key in All().Select(item => item.Key).ToList())
+            _call.Context.State.Delete(Full(key));
+        Count = 0;
+    }
+
+    public IEnumerable<(byte[] Key, byte[] Value)> All() => _call.State.Scan(Full([]), [.. _prefix, Item + 1]).Select(pair => (pair.Key[(_prefix.Length + 1)..], pair.Value));
+
+    private byte[] Full(byte[] key) => [.. _prefix, Item, .. key];
+}

@@ -1,0 +1,143 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+
+namespace Actors.Typed;
+
+/// <summary>A dictionary in the replicated state. Keys are compared and ordered by their encoded bytes.</summary>
+public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TValue> where TKey : notnull
+{
+    private readonly Cells _cells;
+
+    internal StateDictionary(Cells cells) => _cells = cells;
+
+    /// <inheritdoc/>
+    public int Count => checked((int)_cells.Count);
+
+    /// <inheritdoc/>
+    public IEnumerable<TKey> Keys => _cells.All().Select(item => _cells.Codec.Decode<TKey>(item.Key));
+
+    /// <inheritdoc/>
+    public IEnumerable<TValue> Values => _cells.All().Select(item => _cells.Codec.Decode<TValue>(item.Value));
+
+    /// <summary>Reads or stores the value of a key.</summary>
+    /// <exception cref="KeyNotFoundException">The key that is read is missing.</exception>
+    public TValue this[TKey key]
+    {
+        get => TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"the dictionary has no key '{key}'");
+        set => _cells.Put(_cells.Codec.Encode(key), _cells.Codec.Encode(value));
+    }
+
+    /// <inheritdoc/>
+    public bool ContainsKey(TKey key) => _cells.Get(_cells.Codec.Encode(key)) is not null;
+
+    /// <inheritdoc/>
+    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value)
+    {
+        var bytes = _cells.Get(_cells.Codec.Encode(key));
+        value = bytes is null ? default : _cells.Codec.Decode<TValue>(bytes);
+        return bytes is not null;
+    }
+
+    /// <summary>Adds a key. Returns false, and changes nothing, when the key is there already.</summary>
+    public bool TryAdd(TKey key, TValue value) => !ContainsKey(key) && _cells.Put(_cells.Codec.Encode(key), _cells.Codec.Encode(value));
+
+    /// <summary>Removes a key. Returns false when it was missing.</summary>
+    public bool Remove(TKey key) => _cells.Remove(_cells.Codec.Encode(key));
+
+    /// <summary>Removes all keys.</summary>
+    public void Clear() => _cells.Clear();
+
+    /// <inheritdoc/>
+    public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator()
+        => _cells.All().Select(item => KeyValuePair.Create(_cells.Codec.Decode<TKey>(item.Key), _cells.Codec.Decode<TValue>(item.Value))).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+}
+
+/// <summary>A set in the replicated state. Items are compared and ordered by their encoded bytes.</summary>
+public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
+{
+    private readonly Cells _cells;
+
+    internal StateSet(Cells cells) => _cells = cells;
+
+    /// <inheritdoc/>
+    public int Count => checked((int)_cells.Count);
+
+    /// <summary>True when the set has the item.</summary>
+    public bool Contains(T item) => _cells.Get(_cells.Codec.Encode(item)) is not null;
+
+    /// <summary>Adds an item. Returns false when it was there already.</summary>
+    public bool Add(T item) => _cells.Put(_cells.Codec.Encode(item), []);
+
+    /// <summary>Removes an item. Returns false when it was missing.</summary>
+    public bool Remove(T item) => _cells.Remove(_cells.Codec.Encode(item));
+
+    /// <summary>Removes all items.</summary>
+    public void Clear() => _cells.Clear();
+
+    /// <inheritdoc/>
+    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.Codec.Decode<T>(item.Key)).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+}
+
+/// <summary>A list in the replicated state.</summary>
+public sealed class StateList<T> : IReadOnlyList<T>
+{
+    private readonly Cells _cells;
+
+    internal StateList(Cells cells) => _cells = cells;
+
+    /// <inheritdoc/>
+    public int Count => checked((int)_cells.Count);
+
+    /// <summary>Reads or replaces an item.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The list has no such index.</exception>
+    public T this[int index]
+    {
+        get => _cells.Codec.Decode<T>(_cells.Get(KeyOf(index)));
+        set => _cells.Put(KeyOf(index), _cells.Codec.Encode(value));
+    }
+
+    /// <summary>Adds an item at the end.</summary>
+    public void Add(T item) => _cells.Put(Cells.BytesOf(Count), _cells.Codec.Encode(item));
+
+    /// <summary>Removes an item. All later items are written again.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The list has no such index.</exception>
+    public void RemoveAt(int index)
+    {
+        for (var last = Count - 1; index < last; index++)
+            _cells.Put(KeyOf(index), _cells.Get(KeyOf(index + 1))!);
+        _cells.Remove(KeyOf(index));
+    }
+
+    /// <summary>Removes all items.</summary>
+    public void Clear() => _cells.Clear();
+
+    /// <inheritdoc/>
+    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.Codec.Decode<T>(item.Value)).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private byte[] KeyOf(int index) => index >= 0 && index < Count ? Cells.BytesOf(index) : throw new ArgumentOutOfRangeException(nameof(index), index, $"the list has {Count} items");
+}
+
+/// <summary>A number in the replicated state.</summary>
+public sealed class StateCounter
+{
+    private readonly Cells _cells;
+
+    internal StateCounter(Cells cells) => _cells = cells;
+
+    /// <summary>Reads or stores the number.</summary>
+    public long Value
+    {
+        get => _cells.Count;
+        set => _cells.Count = value;
+    }
+
+    /// <summary>Adds to the number, and returns the sum.</summary>
+    /// <exception cref="OverflowException">The sum needs more than 64 bits.</exception>
+    public long Add(long amount) => Value = checked(Value + amount);
+}

@@ -1,0 +1,93 @@
+using System.Buffers;
+using Actors.Replication;
+
+namespace Actors.Typed;
+
+/// <summary>A state machine with typed commands, whose state is in named collections. <see cref="TypedGroup{TCommand, TReply}"/> is its client.</summary>
+/// <remarks>The rules of <see cref="IStateMachine"/> apply. A collection has no data of its own, so a field may keep it. A value that was read is a copy: store it again after a change.</remarks>
+/// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
+public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) : IStateMachine
+{
+    /// <inheritdoc/>
+    public virtual byte HighestLevel => 1;
+
+    /// <inheritdoc cref="IStateReader.Level"/>
+    protected int Level => Call.State.Level;
+
+    /// <summary>The index and the log time of the command. A query has no context.</summary>
+    protected ApplyContext Context => Call.Context;
+
+    private protected MachineCall Call { get; } = new(codec ?? JsonCodec.Default);
+
+    /// <inheritdoc/>
+    public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        Call.Begin(context.State, context);
+        reply.Write(Answer(command));
+    }
+
+    /// <inheritdoc/>
+    public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
+    {
+        Call.Begin(state, null);
+        reply.Write(Answer(query));
+    }
+
+    /// <summary>Applies a command, or answers it as a query. A query that tries to change the state is refused.</summary>
+    /// <exception cref="CommandRejectedException">Undoes the changes of the command. The client gets the message.</exception>
+    protected abstract TReply Apply(TCommand command);
+
+    /// <summary>The level that introduced <paramref name="command"/>. Below that level the command is refused, in the same words as by a version that cannot read it.</summary>
+    protected virtual int LevelOf(TCommand command) => 1;
+
+    /// <summary>The dictionary with this name. It is empty at first.</summary>
+    protected StateDictionary<TKey, TValue> Dictionary<TKey, TValue>(string name) where TKey : notnull => new(new Cells(Call, CellKind.Dictionary, name));
+
+    /// <summary>The list with this name. It is empty at first.</summary>
+    protected StateList<T> List<T>(string name) => new(new Cells(Call, CellKind.List, name));
+
+    /// <summary>The set with this name. It is empty at first.</summary>
+    protected StateSet<T> Set<T>(string name) where T : notnull => new(new Cells(Call, CellKind.Set, name));
+
+    /// <summary>The counter with this name. It is 0 at first.</summary>
+    protected StateCounter Counter(string name) => new(new Cells(Call, CellKind.Counter, name));
+
+    private byte[] Answer(ReadOnlySpan<byte> request) => request switch
+    {
+        [(byte)TypedRequest.Command, .. var bytes] when TryRead(bytes, out var command) && LevelOf(command) <= Level => Call.Codec.Encode(Apply(command)),
+        [(byte)TypedRequest.PeekEffect] => new EffectOutbox(Call).Peek(),
+        [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
+        _ => throw new CommandRejectedException($"the state machine does not know this command at level {Level}: check the client's types and codec, or upgrade all nodes"),
+    };
+
+    private bool TryRead(ReadOnlySpan<byte> bytes, out TCommand command)
+    {
+        try
+        {
+            command = Call.Codec.Decode<TCommand>(bytes);
+            return command is not null;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            command = default!;
+            return false;
+        }
+    }
+}
+
+/// <summary>A typed state machine whose commands have effects outside the group, such as a mail. A <c>ReplicatedActor</c> carries them out.</summary>
+/// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
+public abstract class StateMachine<TCommand, TReply, TEffect>(IValueCodec? codec = null) : StateMachine<TCommand, TReply>(codec)
+{
+    /// <summary>Stores an effect of at most 8,000 bytes with the other changes of the command. It stays in the state until it has been carried out.</summary>
+    protected void Emit(TEffect effect) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect));
+}
+
+/// <summary>The first byte of a request to a typed state machine. The numbers are in logs, so they stay.</summary>
+internal enum TypedRequest : byte
+{
+    Command = 1,
+    PeekEffect = 2,
+    ClaimEffect = 3,
+}

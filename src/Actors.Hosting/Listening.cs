@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 
 namespace Actors.Hosting;
 
@@ -36,6 +37,17 @@ internal static class Listening
         }
     }
 
+    /// <summary>True when Akka.Remote uses TLS.</summary>
+    public static bool HasTls(Config config) => !config.IsEmpty && config.GetBoolean($"{Tcp}.enable-ssl");
+
+    /// <summary>True when Akka.Remote will listen on the very address in <c>actors.nodes</c>. Behind a port mapping, the node's address belongs to another machine.</summary>
+    public static bool BindsOwnAddress(NodeSettings settings, Config config)
+    {
+        return settings.Address != NodeAddress.FromCluster && (config.IsEmpty || !(IsMapped("hostname") || IsMapped("port")));
+
+        bool IsMapped(string name) => config.GetString($"{Tcp}.public-{name}") is not (null or "" or "0") and var shown && shown != config.GetString($"{Tcp}.{name}");
+    }
+
     /// <summary>Takes the node's port before anything else starts. If another process has the port, Akka.Remote would report it only with pages of stack traces.</summary>
     /// <exception cref="ConfigurationException">The port is in use, or this machine does not have the address.</exception>
     public static HeldPort Hold(NodeSettings settings)
@@ -56,11 +68,17 @@ internal static class Listening
         var address = system.Provider.DefaultAddress;
         if (address.Port is not { } port)
             throw new ConfigurationException($"replication needs Akka.Remote: call WithRemoting(\"{settings.Address.Host}\", {settings.Address.Port})");
-        RequireHostName(system.Settings.Config, settings.MayBeReached);
-        if (settings.Tls is not null && !system.Settings.Config.GetBoolean($"{Tcp}.enable-ssl"))
+        var config = system.Settings.Config;
+        var isAllowed = settings.Insecure || HasTls(config);
+        if (settings.Tls is not null && !HasTls(config))
             throw new ConfigurationException($"actors.tls is set, but {Tcp}.enable-ssl is off: remove that setting");
+        RequireHostName(config, isAllowed);
         var actual = new NodeAddress(address.Host, port);
-        if (actual != settings.Address)
+        if (settings.Address != NodeAddress.FromCluster && actual != settings.Address)
             throw new ConfigurationException($"actors.nodes.{settings.Node} = {settings.Address}, but this system listens on {actual}: give Akka.Remote the same address");
+        RequireAllowed($"{Tcp}.public-hostname", actual.Host, actual.Host, isAllowed);
+        var open = !HasTls(config) && !actual.IsLoopback ? actual : settings is { Tls: null, Http.IsLoopback: false } ? settings.Http : null;
+        if (open is not null)
+            system.Log.Warning("insecure = on: connections of {0} are neither encrypted nor authenticated; anybody who can reach {1} can read and write everything", settings.Node, open);
     }
 }

@@ -6,7 +6,7 @@ using Akka.Remote;
 
 namespace Actors.Hosting;
 
-/// <summary>Tells replicas and participants what Akka.Cluster and Akka.Remote notice about other nodes. Nothing else uses these events.</summary>
+/// <summary>Tells replicas and participants what Akka.Cluster and Akka.Remote notice about other nodes.</summary>
 /// <remarks>
 /// These are hints, never votes. A hint about the primary starts an election at once, before the election time-out. A wrong hint costs one election that nobody
 /// wins. When a process is killed, its sockets close at once, seconds before the cluster's failure detector notices. Events about downed or removed members are

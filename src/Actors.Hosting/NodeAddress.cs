@@ -20,6 +20,9 @@ public readonly record struct NodeAddress(string Host, int Port)
     /// <summary>True for addresses that only this machine can reach.</summary>
     public bool IsLoopback => Host == "localhost" || (IPAddress.TryParse(Host, out var ip) && IPAddress.IsLoopback(ip));
 
+    /// <summary>Stands for the address of a node until the Akka cluster has reported it.</summary>
+    internal static NodeAddress FromCluster { get; } = new(ReplicationOptions.FromCluster, 0);
+
     /// <summary>True for <c>0.0.0.0</c> and <c>::</c>, where a program can listen but not connect.</summary>
     internal bool IsWildcard => IPAddress.TryParse(Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any));
 

@@ -9,7 +9,7 @@ namespace Actors.Hosting;
 
 /// <summary>Finds the actors of the other nodes: node name → address → ActorRef. Thread-safe.</summary>
 /// <remarks>
-/// Addresses use the protocol and system name of this system, so the transport may change. Refs of other nodes are resolved once. Actors of this node are
+/// Addresses use the protocol and system name of this system, so the transport may change. Refs of other nodes are resolved once for each address. Actors of this node are
 /// looked up for each call: a local ref ends with the actor's incarnation, but a remote ref names only the path.
 /// </remarks>
 internal sealed class RemotePeers : IPeers
@@ -18,7 +18,8 @@ internal sealed class RemotePeers : IPeers
 
     private readonly IActorRefProvider _provider;
     private readonly DirectConnections _connections;
-    private readonly IReadOnlyDictionary<NodeId, NodeAddress> _nodes;
+    private readonly ConcurrentDictionary<NodeId, NodeAddress> _nodes;
+    private readonly Lock _moving = new();      // keeps a ref to the old address of a node out of the caches
     private readonly ConcurrentDictionary<NodeId, Target> _replicas = new();
     private readonly ConcurrentDictionary<NodeId, Target> _participants = new();
     private readonly ConcurrentDictionary<string, Target> _clients = new();
@@ -34,7 +35,7 @@ internal sealed class RemotePeers : IPeers
         (_delayTo, _scheduler) = (delayTo, system.Scheduler);
         _provider = system.Provider;
         _connections = DirectConnections.Of(system);
-        _nodes = nodes;
+        _nodes = new(nodes.Where(node => node.Value != NodeAddress.FromCluster));
     }
 
     // Messages go to the node's top-level actor, which passes them on. Akka.Remote caches resolved refs, and a replica's own ref ends when the replica restarts.
@@ -100,13 +101,32 @@ internal sealed class RemotePeers : IPeers
     /// <summary>The address of a node's actor system.</summary>
     public Address AddressOf(NodeAddress node) => _provider.DefaultAddress.WithHost(node.Host).WithPort(node.Port);
 
+    /// <summary>Sends further messages for <paramref name="node"/> to <paramref name="address"/>. Returns false when they go there already.</summary>
+    public bool Move(NodeId node, Address address)
+    {
+        lock (_moving)
+        {
+            var before = NodeAt(address);
+            if (before == node)
+                return false;
+            foreach (var moved in (NodeId[])[before, node])     // a container may get the address that another node had
+            {
+                _nodes.TryRemove(moved, out _);
+                _replicas.TryRemove(moved, out _);
+                _participants.TryRemove(moved, out _);
+            }
+
+            _nodes[node] = new NodeAddress(address.Host, address.Port!.Value);
+            return true;
+        }
+    }
+
     private IActorRef OfNode(NodeId node, ConcurrentDictionary<NodeId, Target> known, string actor)
     {
         if (known.TryGetValue(node, out var target))
             return Ref(target);
-        if (!_nodes.TryGetValue(node, out var at))
-            return _provider.DeadLetters;
-        return Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / actor));
+        lock (_moving)
+            return _nodes.TryGetValue(node, out var at) ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / actor)) : _provider.DeadLetters;
     }
 
     private Target Resolve(ActorPath path)

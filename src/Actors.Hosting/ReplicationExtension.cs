@@ -21,12 +21,12 @@ namespace Actors.Hosting;
 /// <summary>The settings, port and store that <c>WithReplication</c> passes to the actor system that is about to start.</summary>
 internal sealed class ReplicationSetup : Setup
 {
-    private ReplicationSetup(NodeSettings settings, HeldPort port, RocksDbStore store) => (Settings, Port, Store) = (settings, port, store);
+    private ReplicationSetup(NodeSettings settings, HeldPort? port, RocksDbStore store) => (Settings, Port, Store) = (settings, port, store);
 
     public NodeSettings Settings { get; }
 
-    /// <summary>Released when Akka.Remote listens on the port.</summary>
-    public HeldPort Port { get; }
+    /// <summary>Released when Akka.Remote listens on the port. Null when Akka.Remote listens on another address than the settings name.</summary>
+    public HeldPort? Port { get; }
 
     public RocksDbStore Store { get; }
 
@@ -34,16 +34,16 @@ internal sealed class ReplicationSetup : Setup
     /// <exception cref="ConfigurationException">The port is in use.</exception>
     /// <exception cref="DataFolderException">The data folder is in use, or is another node's.</exception>
     /// <exception cref="StoreFailedException">The data folder is damaged.</exception>
-    public static ReplicationSetup Take(NodeSettings settings)
+    public static ReplicationSetup Take(NodeSettings settings, Config config)
     {
-        var port = Listening.Hold(settings);
+        var port = Listening.BindsOwnAddress(settings, config) ? Listening.Hold(settings) : null;
         try
         {
             return new ReplicationSetup(settings, port, RocksDbStore.Open(settings.DataDirectory, new StoreIdentity(settings.Cluster, settings.Node), Random.Shared));
         }
         catch
         {
-            port.Dispose();
+            port?.Dispose();
             throw;
         }
     }
@@ -63,18 +63,21 @@ internal sealed class ReplicationExtension : IExtension
         var setup = system.Settings.Setup.Get<ReplicationSetup>();
         if (!setup.HasValue)
             throw new ConfigurationException($"actor system '{system.Name}' has no replication: call WithReplication(...) in AddAkka(...)");
-        setup.Value.Port.Dispose();
+        setup.Value.Port?.Dispose();
         var store = setup.Value.Store;
         system.RegisterOnTermination(store.Dispose);
         IsNew = !store.Scan(Table.Meta, [], null).Any();
 
         Settings = setup.Value.Settings;
+        ClusterAddresses.RequireMember(system, Settings);
         Listening.RequireListening(system, Settings);
-        if (Settings is { Tls: null, IsLoopback: false })
-            system.Log.Warning("insecure = on: connections of {0} are neither encrypted nor authenticated; anybody who can reach {1} can read and write everything", Settings.Node, Settings.Address);
+        DowningAdvice.Log(system, Settings);
         RefusedPeers.Survive(system);
         Store = new SlowableStore(store);
         Peers = new RemotePeers(system, Settings.Nodes, Settings.DelayTo);
+        Peers.Move(Settings.Node, system.Provider.DefaultAddress);
+        if (Settings.NodesFromCluster.Count > 0)
+            system.ActorOf(ClusterAddresses.Props(Settings, Peers), "replication-addresses");
         var labels = Labels(Settings);
         Peers.OnDetours(text => labels["detours"] = text);
         // Not on the scheduler's thread: a stalled disk would stop all timers.

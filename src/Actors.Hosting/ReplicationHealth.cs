@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 using Akka.Actor;
@@ -15,27 +16,32 @@ internal static class ReplicationHealth
     public static async Task<HealthCheckResult> Ready(ActorSystem system)
     {
         var replication = ReplicationExtension.Of(system).Replication;
-        var own = (await Own(replication).ConfigureAwait(false)).ToLookup(status => status.Group);
+        var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         var troubles = replication.Groups.Concat(replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards))
-            .Select(group => own[group].FirstOrDefault() is { } status ? Trouble(status) : $"{group}: the replica does not answer")
-            .Concat(replication.Keyspaces.Select(name => (replication.Keyspace(name) as Keyspace)?.Trouble))
-            .OfType<string>()
+            .Select(group => OfGroup(group, replication.Node, [.. statuses[group]]))
+            .Concat(replication.Keyspaces.Select(name => (replication.Keyspace(name) as Keyspace)?.Trouble).OfType<string>().Select(trouble => HealthCheckResult.Unhealthy(trouble)))
+            .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
-        return troubles.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(string.Join("; ", troubles));
+        return troubles.Count == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(troubles.Min(result => result.Status), string.Join("; ", troubles.Select(result => result.Description)));
+    }
+
+    /// <summary>The health of one group on <paramref name="node"/>. A group without a primary is only degraded while enough members answer to elect one.</summary>
+    public static HealthCheckResult OfGroup(GroupId group, NodeId node, IReadOnlyList<ReplicaStatus> answers)
+    {
+        if (answers.FirstOrDefault(status => status.Node == node) is not { } own)
+            return HealthCheckResult.Unhealthy($"{group}: the replica does not answer");
+        var voters = answers.Count(status => own.Members.Contains(status.Node) && status.Members.Contains(status.Node));
+        if (own is { Primary.IsNone: true, Condition: "" } && own.Members.Contains(node) && voters > own.Members.Count / 2)
+            return HealthCheckResult.Degraded($"{group}: an election runs");
+        return Trouble(own) is { } trouble ? HealthCheckResult.Unhealthy(trouble) : HealthCheckResult.Healthy();
     }
 
     /// <summary>Live while the replicas answer. A replica that is out of service also answers, because a restart would not help it.</summary>
     public static async Task<HealthCheckResult> Live(ActorSystem system)
     {
         var replication = ReplicationExtension.Of(system).Replication;
-        var own = await Own(replication).ConfigureAwait(false);
-        return own.Count > 0 || replication.Groups.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"no replica of {replication.Node} answered within {Limit.TotalMilliseconds} ms");
-    }
-
-    private static async Task<List<ReplicaStatus>> Own(IReplication replication)
-    {
         var statuses = await replication.StatusAsync(Limit).ConfigureAwait(false);
-        return [.. statuses.Where(s => s.Node == replication.Node)];
+        return statuses.Any(status => status.Node == replication.Node) || replication.Groups.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"no replica of {replication.Node} answered within {Limit.TotalMilliseconds} ms");
     }
 
     private static string? Trouble(ReplicaStatus status)

@@ -44,7 +44,7 @@ public static class ReplicationHosting
 
     /// <summary>Adds the groups of <paramref name="options"/>. Opens the data folder now, starts the replicas with the actor system, and hands primary roles over before the system stops.</summary>
     /// <remarks>
-    /// Adds the health checks <c>replication</c> (tag <c>ready</c>: every group has a primary and this node is a member) and <c>replication-live</c> (tag <c>live</c>).
+    /// Adds the health checks <c>replication</c> (tag <c>ready</c>: every group has a primary and this node is a member; degraded during an election) and <c>replication-live</c> (tag <c>live</c>).
     /// The system needs Akka.Remote on this node's address. With Akka.Cluster, membership events start elections at once. Without it, elections start after missing heartbeats.
     /// </remarks>
     /// <exception cref="ConfigurationException">A setting is not valid, or the node's port is in use. The message is one line.</exception>
@@ -54,15 +54,23 @@ public static class ReplicationHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
+        var config = builder.Configuration.GetOrElse(Config.Empty);
+        options.HasOwnTls = Listening.HasTls(config);
         var settings = options.Validated();
-        Listening.RequireHostName(builder.Configuration.GetOrElse(Config.Empty), settings.MayBeReached);
+        Listening.RequireHostName(config, settings.MayBeReached);
         if (settings.Tls is { } tls)
             builder.AddHocon("akka.remote.dot-netty.tcp.enable-ssl = on", HoconAddMode.Prepend).AddSetup(tls.ToSetup());
-        var setup = ReplicationSetup.Take(settings);
-        if (settings.Address.EndPoint.AddressFamily is AddressFamily.InterNetworkV6)
-            builder.AddHocon("akka.remote.dot-netty.tcp.dns-use-ipv6 = on", HoconAddMode.Append);      // Akka.Remote looks up names in one family
+        if (settings.Address == NodeAddress.FromCluster)
+            builder.AddHocon(ClusterAddresses.Roles(config, settings.Node), HoconAddMode.Prepend);
+        var setup = ReplicationSetup.Take(settings, config);
+        if (setup.Port is not null)
+        {
+            builder.AddHocon("akka.remote.dot-netty.tcp.tcp-reuse-addr = on", HoconAddMode.Prepend);       // for HeldPort
+            if (settings.Address.EndPoint.AddressFamily is AddressFamily.InterNetworkV6)
+                builder.AddHocon("akka.remote.dot-netty.tcp.dns-use-ipv6 = on", HoconAddMode.Append);      // Akka.Remote looks up names in one family
+        }
+
         return builder
-            .AddHocon("akka.remote.dot-netty.tcp.tcp-reuse-addr = on", HoconAddMode.Prepend)        // for HeldPort
             .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
             .AddSetup(setup)
             .WithActors((system, registry) => registry.Register<IReplication>(ReplicationExtension.Of(system).Node))
@@ -89,7 +97,7 @@ public static class ReplicationHosting
     }
 
     /// <summary>
-    /// Registers <see cref="IReplication"/> and <see cref="IBroadcast"/> as services of the application. Call it in addition to <c>AddAkka</c> with
+    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/> and <see cref="IBroadcast"/> as services of the application. Call it in addition to <c>AddAkka</c> with
     /// <c>WithReplication</c>.
     /// </summary>
     /// <remarks>It is a separate call because Akka.Hosting runs its builder when no more services can be registered.</remarks>
@@ -97,6 +105,7 @@ public static class ReplicationHosting
     {
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetReplication());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
+        services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
         return services;
     }
 
@@ -123,6 +132,8 @@ public static class ReplicationHosting
         var options = ReplicationOptions.Read(config, stateMachines);
         options.AddCatalog();
         var node = options.Validated();
+        if (node.NodesFromCluster is [var unknown, ..])
+            throw new ConfigurationException($"actors.nodes.{unknown} = {ReplicationOptions.FromCluster} is for an application with its own Akka cluster: a whole node needs an address, such as \"127.0.0.1:4051\"");
         services.AddAkka(node.Cluster, (akka, provider) => akka
             .AddHocon(config, HoconAddMode.Append)
             .AddHocon(NodeDefaults, HoconAddMode.Append)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Actors.Broadcast;
 using Actors.GroupDirectory;
 using Actors.Hosting.Configuration;
@@ -13,6 +14,9 @@ namespace Actors.Hosting;
 /// <summary>The settings of one node: its groups, and the other nodes. They come from code or from the HOCON block <c>actors</c>, and the same rules apply to both.</summary>
 public sealed class ReplicationOptions
 {
+    /// <summary>Takes the place of an address in <see cref="Nodes"/>. The node then has the address of its member in the Akka cluster, which may change at each start.</summary>
+    public const string FromCluster = "cluster";
+
     private readonly List<(string Name, Func<BroadcastSettings, BroadcastSettings> With)> _broadcastGroups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With)> _groups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With)> _keyspaces = [];
@@ -26,7 +30,8 @@ public sealed class ReplicationOptions
     /// <summary>The folder of this node's log and state. It is created if it does not exist. Only one process may use it at a time.</summary>
     public string DataDirectory { get; set; } = "";
 
-    /// <summary>All nodes, including this one: name → <c>host:port</c> of the node's Akka.Remote. Only loopback addresses, unless there is <see cref="TlsFolder"/> or <see cref="Insecure"/>.</summary>
+    /// <summary>All nodes, including this one: name → <c>host:port</c> of the node's Akka.Remote, or <see cref="FromCluster"/>.</summary>
+    /// <remarks>An address beyond loopback needs the application's own TLS for Akka.Remote, <see cref="TlsFolder"/> or <see cref="Insecure"/>.</remarks>
     public IDictionary<string, string> Nodes { get; } = new SortedDictionary<string, string>(StringComparer.Ordinal);
 
     /// <summary>
@@ -78,6 +83,16 @@ public sealed class ReplicationOptions
         _groups.Add((name, stateMachine, with ?? (settings => settings)));
     }
 
+    /// <summary>Adds a replicated group. The application gets it as <see cref="IRequiredGroup{TKey}"/>.</summary>
+    /// <inheritdoc cref="AddGroup(string, Func{IStateMachine}, Func{GroupSettings, GroupSettings}?)"/>
+    /// <exception cref="ConfigurationException">Another group has the key.</exception>
+    public void AddGroup<TKey>(string name, Func<IStateMachine> stateMachine, Func<GroupSettings, GroupSettings>? with = null)
+    {
+        if (!GroupKeys.TryAdd(typeof(TKey), name))
+            throw new ConfigurationException($"actors.groups.{name}: the key {typeof(TKey).Name} belongs to group '{GroupKeys[typeof(TKey)]}': give each group its own type");
+        AddGroup(name, stateMachine, with);
+    }
+
     /// <summary>Adds a keyspace: data that is spread over many groups.</summary>
     /// <param name="name">The name of the keyspace, the same on every node.</param>
     /// <param name="stateMachine">Creates the state machine of a replica. It sees only the data of one shard key at a time.</param>
@@ -106,6 +121,7 @@ public sealed class ReplicationOptions
     {
         ArgumentNullException.ThrowIfNull(config);
         var options = ActorsBlock.Read(config, stateMachines ?? new Dictionary<string, Func<IStateMachine>>());
+        options.HasOwnTls = Listening.HasTls(config);
         options.Validated();
         if (options._groups.Count == 0 && options._broadcastGroups.Count == 0 && options._keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
@@ -123,6 +139,12 @@ public sealed class ReplicationOptions
     /// <summary>The region, zone and tags of this node, as roles in the Akka cluster.</summary>
     internal IReadOnlyList<string> Roles { get; set; } = [];
 
+    /// <summary>True when the application has switched on TLS for Akka.Remote itself.</summary>
+    internal bool HasOwnTls { get; set; }
+
+    /// <summary>The names of groups by their keys for injection.</summary>
+    private Dictionary<Type, string> GroupKeys { get; } = [];
+
     /// <summary>Warnings about folders from reading the HOCON, for <see cref="Warning"/>.</summary>
     internal IReadOnlyList<string> Notes { get; init; } = [];
 
@@ -132,7 +154,7 @@ public sealed class ReplicationOptions
     {
         try
         {
-            return Settings();
+            return Settings() with { HasOwnTls = HasOwnTls, GroupKeys = GroupKeys.ToImmutableDictionary() };
         }
         catch (ArgumentException e)
         {
@@ -150,14 +172,15 @@ public sealed class ReplicationOptions
         var nodes = new SortedDictionary<NodeId, NodeAddress>();
         foreach (var (name, text) in Nodes)
             nodes.Add(new NodeId(name), Address(name, text));
-        if (nodes.GroupBy(n => n.Value).FirstOrDefault(same => same.Count() > 1) is { } twice)
+        if (nodes.Where(n => n.Value != NodeAddress.FromCluster).GroupBy(n => n.Value).FirstOrDefault(same => same.Count() > 1) is { } twice)
             throw new ConfigurationException($"actors.nodes: {string.Join(" and ", twice.Select(n => n.Key))} have the same address {twice.Key}");
         RequireKnown("actors.node", Node);
         if (string.IsNullOrWhiteSpace(DataDirectory))
             throw new ConfigurationException("actors.data-directory is missing: the folder of this node's log and state, such as data/n1");
         if (Http is { } http)
             Listening.RequireAllowed("actors.http", http.ToString(), http.Host, Insecure || tls is { Token.Length: > 0 });
-        tls?.RequireHost($"actors.nodes.{Node}", nodes[new NodeId(Node)].Host);
+        if (Nodes[Node] != FromCluster)
+            tls?.RequireHost($"actors.nodes.{Node}", nodes[new NodeId(Node)].Host);
         if (nodes.FirstOrDefault(n => n.Value == Http) is { Key.IsNone: false } taken)
             throw new ConfigurationException($"actors.http = {Http} is the address of {taken.Key} in actors.nodes: HTTP needs a port of its own");
         if (_groups.FirstOrDefault(g => g.Name.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal) && !(HasCatalog && g.Name == GroupCatalog.Name)) is { Name: { } reserved })
@@ -282,9 +305,11 @@ public sealed class ReplicationOptions
 
     private NodeAddress Address(string name, string text)
     {
+        if (text == FromCluster)
+            return NodeAddress.FromCluster;
         if (!NodeAddress.TryParse(text, out var address, out var error))
             throw new ConfigurationException($"actors.nodes.{name} = {text} {error}");
-        Listening.RequireAllowed($"actors.nodes.{name}", text, address.Host, Insecure || TlsFolder.Length > 0);
+        Listening.RequireAllowed($"actors.nodes.{name}", text, address.Host, Insecure || HasOwnTls || TlsFolder.Length > 0);
         if (address.IsWildcard)
             throw new ConfigurationException($"actors.nodes.{name} = {text} is not an address that other nodes can connect to: write the address of the machine, such as \"10.0.0.1:{address.Port}\"");
         return address;
@@ -340,9 +365,15 @@ internal sealed record NodeSettings(
         _ => null,
     };
 
-    /// <summary>True when this node may listen on addresses that other machines can reach.</summary>
-    public bool MayBeReached => Insecure || Tls is not null;
+    /// <summary>As of <see cref="ReplicationOptions.HasOwnTls"/>.</summary>
+    public bool HasOwnTls { get; init; }
 
-    /// <summary>True when this node listens only on loopback addresses.</summary>
-    public bool IsLoopback => Address.IsLoopback && Http is null or { IsLoopback: true };
+    /// <summary>The names of groups by their keys for injection.</summary>
+    public IReadOnlyDictionary<Type, string> GroupKeys { get; init; } = ImmutableDictionary<Type, string>.Empty;
+
+    /// <summary>The nodes whose addresses come from the Akka cluster.</summary>
+    public IReadOnlyList<NodeId> NodesFromCluster => [.. Nodes.Where(n => n.Value == NodeAddress.FromCluster).Select(n => n.Key)];
+
+    /// <summary>True when this node may listen on addresses that other machines can reach.</summary>
+    public bool MayBeReached => Insecure || HasOwnTls || Tls is not null;
 }

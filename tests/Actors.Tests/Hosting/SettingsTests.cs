@@ -136,7 +136,7 @@ public class SettingsTests
         var settings = ReplicationOptions.Read(ConfigurationFactory.ParseString(text), OwnMachines).Validated();
 
         Assert.Equal(new NodeAddress("10.0.0.2", 4052), settings.Nodes[new NodeId("n2")]);
-        Assert.False(settings.IsLoopback);
+        Assert.True(settings.MayBeReached);
     }
 
     [Fact]

@@ -1,0 +1,21 @@
+using Actors.Membership;
+using Actors.Replication;
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace Actors.Hosting;
+
+/// <summary>Gives a constructor the group that was added with <see cref="ReplicationOptions.AddGroup{TKey}"/>. <see cref="ReplicationHosting.AddReplication"/> registers this service.</summary>
+/// <typeparam name="TKey">Any type that stands for the group, such as its state machine.</typeparam>
+public interface IRequiredGroup<TKey>
+{
+    /// <summary>The client of the group.</summary>
+    IReplicatedGroup Group { get; }
+}
+
+internal sealed class RequiredGroup<TKey>(ActorSystem system) : IRequiredGroup<TKey>
+{
+    public IReplicatedGroup Group { get; } = ReplicationExtension.Of(system).Settings.GroupKeys.TryGetValue(typeof(TKey), out var name)
+        ? system.GetReplication().Group(new GroupId(name))
+        : throw new ConfigurationException($"no group has the key {typeof(TKey).Name}: call options.AddGroup<{typeof(TKey).Name}>(...) in WithReplication(...)");
+}

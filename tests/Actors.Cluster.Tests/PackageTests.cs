@@ -21,14 +21,17 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [InlineData("Actors.Persistence", "lib/net10.0/Actors.Persistence.xml")]
     [InlineData("Actors.TestKit", "lib/net10.0/Actors.TestKit.xml")]
     [InlineData("Actors.Node", "tools/net10.0/any/config/primary-backup.conf")]
-    public void A_package_has_its_description_and_its_dependencies(string name, string content)
+    public void A_package_has_its_description_icon_symbols_and_a_README_without_relative_links(string name, string content)
     {
         using var package = ZipFile.OpenRead(packages.FileOf(name));
         using var specification = package.GetEntry($"{name}.nuspec")!.Open();
         var metadata = XDocument.Load(specification).Root!.Elements().Single();
         Assert.Equal("Apache-2.0", Value("license"));
         Assert.EndsWith(".", Value("description"), StringComparison.Ordinal);
-        Assert.Contains(package.Entries, entry => entry.FullName == Value("readme"));
+        using var readme = new StreamReader(package.GetEntry(Value("readme"))!.Open());
+        Assert.DoesNotMatch(@"\]\((?!https://|#)", readme.ReadToEnd());
+        Assert.Contains(package.Entries, entry => entry.FullName == Value("icon"));
+        Assert.True(File.Exists(Path.ChangeExtension(packages.FileOf(name), "snupkg")), "the symbols are missing");
         Assert.Contains(package.Entries, entry => entry.FullName == content);
 
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
@@ -67,6 +70,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         string[] restore = [$"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}", $"-p:RestoreFallbackFolders={Packages.Cache}"];
         await RequireAsync([NodeProgram.DotNet, "build", copy, "--output", _scratch.File("bin"), .. restore, .. NothingStays], _scratch.Path);
         Assert.Equal(["actors", "actors.hosting", "actors.storage.rocksdb"], Directory.EnumerateDirectories(_scratch.File("packages")).Select(Path.GetFileName).Where(name => name!.StartsWith("actors", StringComparison.Ordinal)).Order());
+        Assert.All(Directory.GetFiles(_scratch.File("bin/runtimes"), "*rocksdb*", SearchOption.AllDirectories), file => Assert.Contains("/linux-x64/", file, StringComparison.Ordinal));
 
         var story = await RequireAsync([NodeProgram.DotNet, "exec", _scratch.File("bin/Actors.Sample.dll"), FormattableString.Invariant($"{Ports.FreeInARow(3)}")], _scratch.Path);
         Assert.Contains("is back, reserved 6 apples: True", story.Output, StringComparison.Ordinal);
@@ -104,7 +108,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
                 [NodeProgram.DotNet, "pack", Path.Combine(SourceTree.Root, "Actors.sln"), "--no-build", "--configuration", SourceTree.Configuration, "--output", Folder, .. NothingStays], Folder);
             Assert.True(pack.ExitCode == 0, $"{pack}");
             const string Library = "Actors.";
-            Version = Directory.EnumerateFiles(Folder).Select(file => Path.GetFileNameWithoutExtension(file)!).Single(name => name.StartsWith(Library, StringComparison.Ordinal) && char.IsDigit(name[Library.Length]))[Library.Length..];
+            Version = Directory.EnumerateFiles(Folder, "*.nupkg").Select(file => Path.GetFileNameWithoutExtension(file)!).Single(name => name.StartsWith(Library, StringComparison.Ordinal) && char.IsDigit(name[Library.Length]))[Library.Length..];
         }
 
         public Task DisposeAsync() => Task.CompletedTask;

@@ -40,6 +40,25 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
         }
     }
 
+    /// <summary>Raises the highest number of an id to <paramref name="to"/>, without events.</summary>
+    public Task SkipAsync(string id, long to)
+    {
+        var command = Begin(JournalRequest.Skip, id);
+        command.Int64(to);
+        return SubmitAsync(command);
+    }
+
+    /// <summary>Stores the number of the journal's groups, unless it has one. Returns the stored number.</summary>
+    public async Task<int> FoundAsync(int groups)
+    {
+        var command = Begin(JournalRequest.Found);
+        command.Byte((byte)groups);
+        return (await SubmitAsync(command).ConfigureAwait(false)).Span[0];
+    }
+
+    /// <summary>The stored number of the journal's groups; 0 before the journal is founded.</summary>
+    public async Task<int> GroupsAsync() => (await QueryAsync(Begin(JournalRequest.ReadGroups)).ConfigureAwait(false)).Span[0];
+
     public async Task<long> HighestAsync(string id) => new ByteReader(await QueryAsync(Begin(JournalRequest.ReadHighest, id)).ConfigureAwait(false)).Int64();
 
     /// <summary>Reads the first events of an id from <paramref name="from"/> to <paramref name="to"/>, and the number at which the next page begins.</summary>

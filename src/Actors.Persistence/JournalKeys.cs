@@ -6,7 +6,7 @@ namespace Actors.Persistence;
 /// <remarks>Names have their length before them, so that no name is the beginning of another one. Numbers are big-endian, so that their keys are in order.</remarks>
 internal static class JournalKeys
 {
-    private const byte CountersKind = (byte)'c';
+    private const byte CountersKind = (byte)'c', GroupsKind = (byte)'g';
     private const byte IdKind = (byte)'i', IdPlaceKind = (byte)'j';
     private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t';
     private const byte SnapshotKind = (byte)'s';
@@ -14,6 +14,9 @@ internal static class JournalKeys
 
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
+
+    /// <summary>The number of the journal's groups. Only the first group has this key.</summary>
+    public static byte[] Groups => [GroupsKind];
 
     /// <summary>The numbers of an id; see <see cref="IdRecord"/>.</summary>
     public static byte[] Id(ReadOnlySpan<byte> id) => [IdKind, .. id];

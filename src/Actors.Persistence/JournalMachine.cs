@@ -40,6 +40,8 @@ internal sealed class JournalMachine : IStateMachine
             case JournalRequest.DeleteEvents: answer.Bool(DeleteEvents(context.State, reader.Block().Span, reader.Int64())); break;
             case JournalRequest.SaveSnapshot: SaveSnapshot(ref reader, context); break;
             case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context.State, reader.Block().Span, ReadRange(ref reader))); break;
+            case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte())); break;
+            case JournalRequest.Skip: Skip(context.State, reader.Block().Span, reader.Int64()); break;
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
 
@@ -59,6 +61,7 @@ internal sealed class JournalMachine : IStateMachine
             case JournalRequest.ReadSnapshot: ReadSnapshot(ref reader, state, answer); break;
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
+            case JournalRequest.ReadGroups: answer.Byte(GroupsOf(state)); break;
             default: throw new CommandRejectedException($"{request} is not a query of this version");
         }
 
@@ -82,8 +85,7 @@ internal sealed class JournalMachine : IStateMachine
 
         if (known is null)
             AddId(state, id.Span);
-        if (record.Removed == record.Highest)
-            record = record with { Deleted = first - 1, Removed = first - 1 };
+        record = record.ContinuedAt(first);
         var counters = JournalCounters.Of(state);
         var (place, number) = (counters.Events, first);
         for (var left = reader.Int32(); left > 0; left--, number++)
@@ -110,6 +112,26 @@ internal sealed class JournalMachine : IStateMachine
         (counters with { Events = place }).Save(state);
         context.Publish(News, []);
         answer.Int64(number - 1);
+    }
+
+    private static void Skip(IStateSpace state, ReadOnlySpan<byte> id, long to)
+    {
+        var known = IdRecord.Of(state, id);
+        if (to <= (known?.Highest ?? 0))
+            return;
+        if (known is null)
+            AddId(state, id);
+        (known ?? IdRecord.New).ContinuedAt(to + 1).Save(state, id);
+    }
+
+    /// <summary>The number of the journal's groups; 0 before it is founded. A journal with data and without the number has one group.</summary>
+    private static byte GroupsOf(IStateReader state) => state.Get(JournalKeys.Groups) is [var count] ? count : (byte)Math.Min(1, JournalCounters.Of(state).Ids);
+
+    private static byte Found(IStateSpace state, byte groups)
+    {
+        if (GroupsOf(state) == 0)
+            state.Put(JournalKeys.Groups, [groups]);
+        return GroupsOf(state);
     }
 
     /// <summary>Deletes the events up to a number. Returns true when there are more to remove, so that the client asks again.</summary>

@@ -16,10 +16,17 @@ internal enum JournalRequest : byte
     SaveSnapshot = 5,
     DeleteSnapshots = 6,
 
+    /// <summary>Stores the number of the journal's groups, unless it is stored already.</summary>
+    Found = 7,
+
+    /// <summary>Lets an id continue after numbers that have no events, as in the journal from which it is copied.</summary>
+    Skip = 8,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
     ReadSnapshot = 67,
     ReadAll = 68,
     ReadIds = 69,
+    ReadGroups = 70,
 }

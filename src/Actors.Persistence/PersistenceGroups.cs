@@ -18,29 +18,29 @@ internal sealed class GroupSetup<TMachine>(Func<GroupSettings, GroupSettings>? w
 internal sealed class PersistenceGroups : IExtension
 {
     private readonly ActorSystem _system;
-    private readonly Lazy<IReplicatedGroup> _journal;
+    private readonly Lazy<IReplicatedGroup[]> _journal;
     private readonly Lazy<IReplicatedGroup> _leases;
-    private readonly Lazy<JournalNews> _news;
+    private readonly Lazy<JournalNews[]> _news;
 
     private PersistenceGroups(ActorSystem system)
     {
         _system = system;
-        _journal = new Lazy<IReplicatedGroup>(() => Start<JournalMachine>("persistence", nameof(PersistenceHosting.WithReplicatedPersistence)));
+        _journal = new Lazy<IReplicatedGroup[]>(() => [.. JournalGroups.Names(system.Settings.Config).Select(name => Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)))]);
         _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", nameof(PersistenceHosting.WithReplicatedLease)));
-        _news = new Lazy<JournalNews>(() => new JournalNews(new JournalClient(Journal, TimeProvider.System, TimeSpan.FromSeconds(10)), EndOf(system)));
+        _news = new Lazy<JournalNews[]>(() => [.. Clients(TimeSpan.FromSeconds(10)).Select(client => new JournalNews(client, EndOf(system)))]);
     }
-
-    public IReplicatedGroup Journal => _journal.Value;
 
     public IReplicatedGroup Leases => _leases.Value;
 
-    /// <summary>What wakes the live queries of this node.</summary>
-    public JournalNews News => _news.Value;
+    /// <summary>Wakes the live queries of this node, for each group of the journal.</summary>
+    public IReadOnlyList<JournalNews> News => _news.Value;
 
     public static PersistenceGroups Of(ActorSystem system) => system.WithExtension<PersistenceGroups, Id>();
 
-    /// <summary>The client of a plugin, with the plugin's time limit.</summary>
-    public JournalClient ClientFor(Config plugin) => new(Journal, TimeProvider.System, plugin.GetTimeSpan("timeout"));
+    /// <summary>The clients of a plugin, with the plugin's time limit.</summary>
+    public JournalGroups JournalFor(Config plugin) => new([.. Clients(plugin.GetTimeSpan("timeout"))]);
+
+    private IEnumerable<JournalClient> Clients(TimeSpan patience) => _journal.Value.Select(group => new JournalClient(group, TimeProvider.System, patience));
 
     private static CancellationToken EndOf(ActorSystem system)
     {

@@ -33,7 +33,7 @@ public static class PersistenceHosting
     /// The application's own settings of <c>akka.persistence.journal.plugin</c>, <c>akka.persistence.snapshot-store.plugin</c> and <c>akka.cluster.sharding.remember-entities-store</c> win.
     /// </summary>
     /// <param name="builder">The builder, after <c>WithReplication</c>.</param>
-    /// <param name="group">Changes the settings of the group <c>persistence</c>. At first they are those of <c>ReplicationOptions.AddGroup</c>.</param>
+    /// <param name="group">Changes the settings of the journal's groups. At first they are those of <c>ReplicationOptions.AddGroup</c>.</param>
     public static AkkaConfigurationBuilder WithReplicatedPersistence(this AkkaConfigurationBuilder builder, Func<GroupSettings, GroupSettings>? group = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -46,7 +46,7 @@ public static class PersistenceHosting
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .WithActors((system, registry) =>
             {
-                _ = PersistenceGroups.Of(system).Journal;     // the other nodes need this replica
+                _ = PersistenceGroups.Of(system).JournalFor(system.Settings.Config.GetConfig(JournalPlugins.Replicated.Journal));     // the other nodes need these replicas
                 if (remembers)
                     system.Log.Info("{0}.{1} = eventsourced: sharding remembers entities in the replicated journal, also while all nodes are down", Sharding, Store);
             });

@@ -13,14 +13,14 @@ namespace Actors.Persistence;
 /// </remarks>
 public sealed class ReplicatedJournal : AsyncWriteJournal
 {
-    private readonly JournalClient _journal;
+    private readonly JournalGroups _groups;
     private readonly PayloadCodec _codec;
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        _journal = PersistenceGroups.Of(Context.System).ClientFor(config);
+        _groups = PersistenceGroups.Of(Context.System).JournalFor(config);
         _codec = new PayloadCodec((ExtendedActorSystem)Context.System, config.GetString("serializer"));
     }
 
@@ -28,12 +28,13 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     public override async Task ReplayMessagesAsync(IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback)
     {
         ArgumentNullException.ThrowIfNull(recoveryCallback);
+        var journal = await _groups.ReaderAsync(persistenceId).ConfigureAwait(false);
         var (next, left) = (fromSequenceNr, max);
         while (left > 0 && next <= toSequenceNr)
         {
-            (var events, var after) = await _journal.ReadAsync(persistenceId, next, toSequenceNr).ConfigureAwait(false);
+            (var events, var after) = await journal.ReadAsync(persistenceId, next, toSequenceNr).ConfigureAwait(false);
             foreach (var stored in events.Take((int)Math.Min(left, events.Count)))
-                recoveryCallback(_codec.Decode(stored, await _journal.BytesOfAsync(stored.Event.Content).ConfigureAwait(false)));
+                recoveryCallback(_codec.Decode(stored, await journal.BytesOfAsync(stored.Event.Content).ConfigureAwait(false)));
             left -= events.Count;
             if (after <= next)
                 return;
@@ -42,7 +43,11 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     }
 
     /// <inheritdoc/>
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) => _journal.HighestAsync(persistenceId);
+    public override async Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    {
+        var journal = await _groups.ReaderAsync(persistenceId).ConfigureAwait(false);
+        return await journal.HighestAsync(persistenceId).ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
@@ -53,10 +58,16 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         var first = events[0];
         if (events.Where((persistent, i) => persistent.PersistenceId != first.PersistenceId || persistent.SequenceNr != first.SequenceNr + i).FirstOrDefault() is { } other)
             throw new ArgumentException($"event {other.SequenceNr} of '{other.PersistenceId}' does not follow event {first.SequenceNr} of '{first.PersistenceId}' in one request, so nothing was stored");
-        await _journal.WriteAsync(first.PersistenceId, first.SequenceNr, events.ConvertAll(_codec.Encode)).ConfigureAwait(false);
+        var encoded = events.ConvertAll(_codec.Encode);
+        var journal = await _groups.WriterAsync(first.PersistenceId).ConfigureAwait(false);
+        await journal.WriteAsync(first.PersistenceId, first.SequenceNr, encoded).ConfigureAwait(false);
         return null!;       // no event was rejected
     }
 
     /// <inheritdoc/>
-    protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) => _journal.DeleteAsync(persistenceId, toSequenceNr);
+    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+    {
+        var journal = await _groups.WriterAsync(persistenceId).ConfigureAwait(false);
+        await journal.DeleteAsync(persistenceId, toSequenceNr).ConfigureAwait(false);
+    }
 }

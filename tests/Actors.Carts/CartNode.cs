@@ -17,6 +17,14 @@ public static class CartNode
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    /// <summary>Starts this program as a node, with the arguments of <see cref="RunAsync"/>.</summary>
+    public static NodeProcess Start(string node, IReadOnlyList<int> ports, string folder)
+    {
+        // A test runs the story in its own process. The nodes always run this program.
+        string[] program = Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet" ? ["exec", typeof(CartNode).Assembly.Location] : [];
+        return new NodeProcess([Environment.ProcessPath!, .. program, node, folder, .. ports.Select(port => port.ToString(CultureInfo.InvariantCulture))], Path.Combine(folder, $"{node}.log"));
+    }
+
     /// <summary>Runs the node until its input ends.</summary>
     /// <param name="node">n1, n2 or n3.</param>
     /// <param name="ports">The ports of the three nodes.</param>
@@ -52,13 +60,17 @@ public static class CartNode
         {
             case ["add", var id, var item]:
                 return string.Join(' ', (await carts.Ask<Cart.Contents>(new Cart.Add(id, item), Patience)).Items);
+            case ["offer", var item, .. var ids]:       // adds the item to many carts at once, and names the carts that have confirmed it within a second
+                var answers = Array.ConvertAll(ids, id => carts.Ask<Cart.Contents>(new Cart.Add(id, item), TimeSpan.FromSeconds(1)));
+                await ((Task)Task.WhenAll(answers)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                return string.Join(' ', ids.Where((_, i) => answers[i].IsCompletedSuccessfully));
             case ["show", var id]:
                 return string.Join(' ', (await carts.Ask<Cart.Contents>(new Cart.Show(id), Patience)).Items);
             case ["awake"]:
                 var state = await carts.Ask<CurrentShardRegionState>(GetShardRegionState.Instance, Patience);
                 return state.Shards.Sum(shard => shard.EntityIds.Count).ToString(CultureInfo.InvariantCulture);
             default:
-                return "write: add CART ITEM, show CART, or awake";
+                return "write: add CART ITEM, offer ITEM CART..., show CART, or awake";
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace Actors.Carts;
@@ -41,40 +40,8 @@ public static class Story
         }
     }
 
-    private static NodeProcess[] Start(IReadOnlyList<int> ports, string folder) => [.. Enumerable.Range(1, 3).Select(i => new NodeProcess($"n{i}", ports, folder))];
+    private static NodeProcess[] Start(IReadOnlyList<int> ports, string folder) => [.. Enumerable.Range(1, 3).Select(i => CartNode.Start($"n{i}", ports, folder))];
 
     private static async Task<int> AwakeAsync(NodeProcess[] nodes)
         => (await Task.WhenAll(nodes.Select(node => node.AskAsync("awake")))).Sum(count => int.Parse(count, CultureInfo.InvariantCulture));
-
-    /// <summary>A node in a process of its own. Dispose kills it: it hands nothing over and says no goodbye.</summary>
-    private sealed class NodeProcess : IDisposable
-    {
-        private readonly Process _process;
-
-        public NodeProcess(string node, IReadOnlyList<int> ports, string folder)
-        {
-            var log = Path.Combine(folder, $"{node}.log");
-            _process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "log=$0; exec \"$@\" 2>>\"$log\"", log, Environment.ProcessPath!, .. Program(), node, folder, .. ports.Select(port => port.ToString(CultureInfo.InvariantCulture))])
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-            })!;
-        }
-
-        public async Task<string> AskAsync(string command)
-        {
-            await _process.StandardInput.WriteLineAsync(command);
-            return await _process.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException($"the node ended before it answered '{command}'");
-        }
-
-        public void Dispose()
-        {
-            _process.Kill();
-            _process.WaitForExit();
-            _process.Dispose();
-        }
-
-        // A test runs the story in its own process. The nodes always run this program.
-        private static string[] Program() => Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet" ? ["exec", typeof(Story).Assembly.Location] : [];
-    }
 }

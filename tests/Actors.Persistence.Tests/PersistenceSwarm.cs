@@ -9,7 +9,7 @@ namespace Actors.Persistence.Tests;
 
 /// <summary>
 /// Runs the journal and a lease on three simulated nodes under all faults at once. On every node an actor with the same persistence id recovers and writes, as a coordinator of sharding does that moves while
-/// its old node still runs. The nodes also compete for a lease.
+/// its old node still runs. The nodes also compete for a lease. Their wall clocks differ by minutes.
 /// </summary>
 internal sealed class PersistenceSwarm
 {
@@ -48,7 +48,7 @@ internal sealed class PersistenceSwarm
     {
         _simulation.Network.ReplicaName = _ => ReplicationNode.Name;
         foreach (var node in _nodes)
-            _simulation.AddNode(node.Value, Start);
+            _simulation.AddNode(node.Value, Start).Clock.WallOffset = TimeSpan.FromMinutes(_simulation.RandomFor($"clock {node}").Next(60));
         _simulation.Execute(new FaultMix
         {
             Nodes = _nodes,

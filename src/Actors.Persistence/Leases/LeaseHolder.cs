@@ -12,6 +12,9 @@ internal sealed record LeaseTimes(TimeSpan Length, TimeSpan RenewEvery, TimeSpan
 {
     /// <summary>A lease without a renewal for this time on the clock of another node has ended on the clock of its holder.</summary>
     public TimeSpan Silence => Length * (1 + MaxClockDrift);
+
+    /// <summary>A holder without a renewal reports the loss before the lease ends, because a singleton or shard needs a moment to stop.</summary>
+    public TimeSpan GiveUpAfter => Length - (RenewEvery / 2);
 }
 
 /// <summary>Takes, renews and releases one lease. No two holders believe at the same time that they have it.</summary>
@@ -101,7 +104,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
             await Task.Delay(times.RenewEvery, time).ConfigureAwait(false);
             if (Held is not { } held || held.Token != token)
                 return;
-            var (from, left) = (time.GetTimestamp(), times.Length - time.GetElapsedTime(held.From));
+            var (from, left) = (time.GetTimestamp(), times.GiveUpAfter - time.GetElapsedTime(held.From));
             LeaseRecord? present = null;
             Exception? cause = null;
             try

@@ -1,0 +1,15 @@
+using System.Diagnostics;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>Waits for real processes.</summary>
+internal static class Eventually
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+
+    public static async Task TrueAsync(string goal, Func<bool> condition)
+    {
+        for (var clock = Stopwatch.StartNew(); !condition(); await Task.Delay(200))
+            Assert.True(clock.Elapsed < Limit, $"not within {Limit.TotalSeconds} s: {goal}");
+    }
+}

@@ -1,0 +1,79 @@
+using Actors.Hosting;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Persistence.Sql;
+using Akka.Remote.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The base of tests that start their own node. It has the replicated journal, and Akka.Persistence.Sql on SQLite.</summary>
+public abstract class JournalNode : IAsyncLifetime
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-journal-").FullName;
+    private IHost? _host;
+
+    protected static JournalPlugins Sql { get; } = new("akka.persistence.journal.sql", "akka.persistence.snapshot-store.sql");
+
+    protected ActorSystem Sys => _host!.Services.GetRequiredService<ActorSystem>();
+
+    protected ReplicatedReadJournal Queries => PersistenceQuery.Get(Sys).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await StopAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    /// <summary>Starts the node, perhaps again.</summary>
+    protected async Task StartAsync(int groups)
+    {
+        await StopAsync();
+        var sqlite = $$"""{ provider-name = SQLite.MS, connection-string = "Data Source={{_folder}}/sql.db" }""";
+        var hocon = $$"""
+            akka.loglevel = OFF
+            akka.persistence {
+              journal.replicated { groups = {{groups}}, event-adapters.tags = "{{typeof(Tagger).AssemblyQualifiedName}}", event-adapter-bindings."System.String" = tags }
+              journal.sql {{sqlite}}
+              snapshot-store.sql {{sqlite}}
+            }
+            """;
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("test", akka => akka
+            .AddHocon(hocon, HoconAddMode.Prepend)
+            .WithRemoting("127.0.0.1", 0)
+            .WithClustering()
+            .WithReplication(options => (options.Cluster, options.Node, options.DataDirectory, options.Nodes["n1"]) = ("test", "n1", Path.Combine(_folder, "n1"), ReplicationOptions.FromCluster))
+            .WithReplicatedPersistence()
+            .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
+        _host = builder.Build();
+        await _host.StartAsync();
+    }
+
+    /// <summary>Writes events such as "cart 7", also after a gap.</summary>
+    protected Task WriteAsync(JournalPlugins plugins, string id, int first, int count, string? text = null) => Client(plugins)
+        .WriteAsync([.. Enumerable.Range(first, count).Select(number => new Persistent($"{text ?? id} {number}", number, id, writerGuid: "writer"))], after: 0);
+
+    private protected PluginClient Client(JournalPlugins plugins) => new(Sys, plugins, CancellationToken.None);
+
+    private async Task StopAsync()
+    {
+        using (_host)
+            await (_host?.StopAsync() ?? Task.CompletedTask);
+    }
+
+    /// <summary>Tags an event with its last digit.</summary>
+    public sealed class Tagger : IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => new Tagged(evt, [$"{evt}"[^1..]]);
+    }
+}

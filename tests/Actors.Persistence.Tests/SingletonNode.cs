@@ -1,0 +1,52 @@
+using System.Diagnostics;
+using System.Globalization;
+using Actors.Hosting;
+using Actors.Networks;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>A node of <see cref="SingletonTests"/>. Its arguments are its number, a folder and HOCON. It ends with its input.</summary>
+internal static class SingletonNode
+{
+    public static async Task Main(string[] args)
+    {
+        var (node, folder) = (int.Parse(args[0], CultureInfo.InvariantCulture), args[1]);
+        var answers = Console.Out;
+        Console.SetOut(Console.Error);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("shop", akka => akka
+            .WithRemoting(Network.Address(node), 4051)
+            .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@{Network.Address(1)}:4051"], MinimumNumberOfMembers = 3 })
+            .WithReplication(options =>
+            {
+                (options.Cluster, options.Node, options.DataDirectory, options.Insecure) = ("shop", $"n{node}", Path.Combine(folder, $"n{node}"), true);
+                for (var each = 1; each <= 3; each++)
+                    options.Nodes[$"n{each}"] = ReplicationOptions.FromCluster;
+            })
+            .WithReplicatedLease()
+            .WithSingleton<Worker>(
+                "worker",
+                Props.Create(() => new Worker(Path.Combine(folder, $"{node}.work"))),
+                new ClusterSingletonOptions { LeaseImplementation = new ReplicatedLeaseOption(), LeaseRetryInterval = TimeSpan.FromSeconds(1) })
+            .AddHocon(args[2], HoconAddMode.Prepend)
+            .WithActors((system, _) => Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => answers.WriteLine("up"))));
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Console.In.ReadToEndAsync();
+    }
+
+    /// <summary>Writes the machine's monotonic time to a file, every 20 ms of its life.</summary>
+    private sealed class Worker(string file) : UntypedActor, IWithTimers
+    {
+        public ITimerScheduler Timers { get; set; } = null!;
+
+        protected override void PreStart() => Timers.StartPeriodicTimer("work", "work", TimeSpan.FromMilliseconds(20));
+
+        protected override void OnReceive(object message) => File.AppendAllText(file, $"{Stopwatch.GetTimestamp()}\n");
+    }
+}

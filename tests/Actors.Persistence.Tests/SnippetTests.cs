@@ -1,0 +1,86 @@
+using System.Text.RegularExpressions;
+using Actors.Cluster.Tests;
+using Actors.Tests.Manual;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>Compiles the C# in the manual. The test is in this project because the project references the packages that the snippets use.</summary>
+/// <remarks>A snippet with using directives must compile by itself. Any other snippet gets the usual namespaces, the types of its page, and the names in <see cref="Given"/>.</remarks>
+public sealed partial class SnippetTests
+{
+    private const string Implicit = "System System.Collections.Generic System.IO System.Linq System.Threading System.Threading.Tasks";
+
+    private const string Usual = """
+        System.Buffers System.Text System.Text.Json.Serialization Microsoft.Extensions.DependencyInjection Microsoft.Extensions.Hosting
+        Akka.Actor Akka.Cluster.Hosting Akka.Cluster.Hosting.SBR Akka.Configuration Akka.Hosting Akka.Persistence.Query Akka.Remote.Hosting
+        Actors Actors.Carts Actors.Hosting Actors.Hosting.Configuration Actors.Membership Actors.Persistence Actors.Replication Actors.Replication.KeyValue Actors.Typed
+        """;
+
+    /// <summary>The names that the text around the snippets introduces.</summary>
+    private const string Given = """
+        partial class Program
+        {
+            static IServiceCollection services;
+            static AkkaConfigurationBuilder akka;
+            static ReplicationOptions options;
+            static IReplication replication;
+            static Actors.Broadcast.IBroadcast broadcast;
+            static ActorSystem system, shop, desk, Sys;
+            static IActorRef consumer, producer, probe;
+            static Akka.Streams.IMaterializer materializer;
+            static CancellationToken stopping;
+            static byte[] command;
+            static int seed;
+            static string[] Nodes, others;
+            static (int Sent, int[] Values) tally;
+            static dynamic board;
+            static void Show(object item) { }
+            static IActorRef[] RefsTo(string[] names, object node) => [];
+        }
+        class Printer : ReceiveActor;
+        class MyActor(IActorRef link) : ReceiveActor;
+        class NaiveCounter(IActorRef[] others) : ReceiveActor;
+        class Account : StateMachine<int, int> { protected override int Apply(int command) => 0; }
+        class Board;
+        """;
+
+    private static readonly MetadataReference[] References =
+        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(file => MetadataReference.CreateFromFile(file))];
+
+    [LongTheory]
+    [InlineData("README.md")]
+    [InlineData("docs/broadcast.md", "Actors.Broadcast")]
+    [InlineData("docs/embedding.md")]
+    [InlineData("docs/keyspaces.md")]
+    [InlineData("docs/persistence.md")]
+    [InlineData("docs/reliable-links.md", "Actors.Delivery")]
+    [InlineData("docs/simulator.md", "Actors.TestKit")]
+    [InlineData("docs/state-machines.md")]
+    [InlineData("docs/upgrades.md")]
+    [InlineData("src/Actors/README.md")]
+    [InlineData("src/Actors.Hosting/README.md")]
+    [InlineData("src/Actors.Persistence/README.md")]
+    [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
+    public void The_snippets_of_a_page_compile(string page, string ownNamespace = "")
+    {
+        var snippets = Snippet().Matches(ManualPage.Read(page)).Select(match => SyntaxFactory.ParseCompilationUnit(match.Groups[1].Value)).ToList();
+        Assert.NotEmpty(snippets);
+        Assert.All(snippets, snippet =>
+        {
+            var types = snippets.Where(other => other != snippet).SelectMany(other => other.Members.OfType<BaseTypeDeclarationSyntax>());
+            var around = snippet.Usings.Any() ? "" : Usings($"{Usual} {ownNamespace}") + Given + string.Concat(types);
+            var kind = snippet.Members.Any(SyntaxKind.GlobalStatement) ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
+            var compilation = CSharpCompilation.Create("snippet", [snippet.SyntaxTree, CSharpSyntaxTree.ParseText(Usings(Implicit) + around)], References, new CSharpCompilationOptions(kind));
+            var errors = compilation.GetDiagnostics().Where(found => found.Severity is DiagnosticSeverity.Error).ToList();
+            Assert.True(errors.Count == 0, string.Join('\n', errors));
+        });
+    }
+
+    private static string Usings(string namespaces) => string.Concat(namespaces.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(name => $"global using {name};"));
+
+    [GeneratedRegex(@"(?ms)^```csharp\n(.*?)^```")]
+    private static partial Regex Snippet();
+}

@@ -4,6 +4,7 @@ using Actors.Benchmarks.Broadcast;
 using Actors.Benchmarks.Caches;
 using Actors.Benchmarks.Delivery;
 using Actors.Benchmarks.Failover;
+using Actors.Benchmarks.Journals;
 using Actors.Benchmarks.Latency;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Moves;
@@ -35,12 +36,14 @@ internal static class Program
             Links(args),
             Transfer(args),
             Start(args),
+            Journal(args),
             Bytes(args),
             Laws(args),
             BroadcastCommand(args),
             EdgeCommand(args),
             Hidden<DriveOrder, DriveResult>(Driver.Command, Driver.RunAsync),
             Hidden<FaultOrder, FaultResult>(FaultInjector.Command, FaultInjector.RunAsync),
+            Hidden<JournalOrder, JournalResult>(JournalApplication.Command, JournalApplication.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
             Hidden<LawOrder, LawResult>(LawProbe.Command, LawProbe.RunAsync),
             AkkaNode(),
@@ -179,6 +182,17 @@ internal static class Program
         var outstanding = Number("--outstanding", "Writes in flight", 64);
         return Run(new Command("transfer", "Throughput of writes while a machine returns, with its data and without") { system, megabytes, outstanding }, args,
             (parsed, report, cancellation) => TransferRun.RunAsync(new TransferRun.Options(parsed.GetRequiredValue(system), parsed.GetRequiredValue(megabytes), parsed.GetRequiredValue(outstanding)), report, cancellation));
+    }
+
+    private static Command Journal(string[] args)
+    {
+        var against = Names("--against", "The journals to compare with: postgresql, sqlite, or backup for ours with the actors on a backup's node", "backup,postgresql,sqlite");
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
+        var warmup = Number("--warmup", "Seconds of load before the first measurement that are not counted", 15);
+        var entities = Number("--entities", "The number of remembered entities", 10_000);
+        return Run(new Command("persistence", "Persistent actors and remembered entities, beside Akka.Persistence.Sql") { against, seconds, warmup, entities }, args,
+            (parsed, report, cancellation) => JournalRun.RunAsync(
+                parsed.GetRequiredValue(against), new JournalOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(entities)), report, cancellation));
     }
 
     private static Command Start(string[] args)

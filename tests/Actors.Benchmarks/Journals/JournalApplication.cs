@@ -1,0 +1,172 @@
+using System.Diagnostics;
+using Actors.Hosting;
+using Actors.Membership;
+using Actors.Persistence;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Persistence;
+using Akka.Persistence.Sql;
+using Akka.Remote.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Benchmarks.Journals;
+
+/// <summary>The settings of a process in the benchmark of journals.</summary>
+/// <param name="Node">Node 1 runs the actors. Nodes 2 and 3 only hold replicas.</param>
+/// <param name="Provider">The database of Akka.Persistence.Sql; null for the replicated journal.</param>
+internal sealed record JournalOrder(int Seconds, int Warmup, int Entities, string Folder = "", int Node = 1, int Primary = 1, string? Provider = null, string? Connection = null)
+{
+    public IReadOnlyList<int> Ports { get; init; } = [];
+}
+
+internal sealed record JournalResult(IReadOnlyList<double> EventsPerSecond, double RecoveryMs, double StartSeconds);
+
+/// <summary>An application with persistent actors, which measures its journal.</summary>
+internal static class JournalApplication
+{
+    public const string Command = "journal-application";
+    public const int History = 10_000;
+    public static readonly int[] Writers = [1, 100, 1_000];
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+
+    public static async Task<JournalResult> RunAsync(JournalOrder order, CancellationToken cancellation)
+    {
+        var (rates, recoveries) = (new List<double>(), new List<double>());
+        await WithSystemAsync(order, async system =>
+        {
+            await RateAsync(system, "warm", 100, order.Warmup);
+            foreach (var writers in Writers)
+                rates.Add(await RateAsync(system, $"of-{writers}", writers, order.Seconds));
+            await Start(system, "old").Ask<long>(new Fill(History), Limit);
+            while (recoveries.Count < 9)
+                recoveries.Add(await RecoveryMsAsync(system, "old"));
+            var region = await RegionAsync(system, () => { });
+            await Parallel.ForAsync(0, order.Entities, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (id, _) => await region.Ask<long>(new ShardingEnvelope($"{id}", new Fill(1)), Limit, cancellation));
+        }, cancellation);
+
+        var clock = new Stopwatch();
+        await WithSystemAsync(order, async system =>
+        {
+            await RecoveryMsAsync(system, "old");       // the plugins have started
+            var (awake, left) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), order.Entities);
+            clock.Start();
+            await RegionAsync(system, () => _ = Interlocked.Decrement(ref left) == 0 && awake.TrySetResult());
+            await awake.Task.WaitAsync(Limit, cancellation);
+            clock.Stop();
+        }, cancellation);
+        return new JournalResult(rates, Statistics.Median(recoveries), clock.Elapsed.TotalSeconds);
+    }
+
+    private static async Task<double> RateAsync(ActorSystem system, string name, int count, int seconds)
+    {
+        var actors = Enumerable.Range(0, count).Select(i => Start(system, $"{name}-{i}")).ToList();
+        await Task.WhenAll(actors.Select(actor => actor.Ask<long>(new Fill(0), Limit)));
+        var start = Stopwatch.GetTimestamp();
+        var events = await Task.WhenAll(actors.Select(actor => actor.Ask<long>(new WriteUntil(start + (seconds * Stopwatch.Frequency)), Limit)));
+        var elapsed = Stopwatch.GetElapsedTime(start);
+        actors.ForEach(system.Stop);
+        return events.Sum() / elapsed.TotalSeconds;
+    }
+
+    private static async Task<double> RecoveryMsAsync(ActorSystem system, string id)
+    {
+        var clock = Stopwatch.StartNew();
+        var events = await Start(system, id).Ask<long>(new Fill(0), Limit);
+        return events == History ? clock.Elapsed.TotalMilliseconds : throw new BenchmarkException($"{events} of {History} events were recovered");
+    }
+
+    private static IActorRef Start(ActorSystem system, string id) => system.ActorOf(Props.Create(() => new Writer(id, null)));
+
+    private static Task<IActorRef> RegionAsync(ActorSystem system, Action recovered) => ClusterSharding.Get(system).StartAsync(
+        "entities", id => Props.Create<Writer>($"entity-{id}", recovered), ClusterShardingSettings.Create(system), HashCodeMessageExtractor.Create(30, _ => null));
+
+    private static async Task WithSystemAsync(JournalOrder order, Func<ActorSystem, Task> measure, CancellationToken cancellation)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("bench", akka => Configure(akka, order));
+        using var host = builder.Build();
+        await host.StartAsync(cancellation);
+        if (order.Node > 1)
+            await Task.Delay(Timeout.Infinite, cancellation);
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        await cluster.JoinAsync(cluster.SelfAddress, cancellation);
+        if (order.Provider is null)
+            await Systems.Wait.ForAsync("the journal: no three members", [], async () => await IsWholeAsync(system, order) ? system : null, cancellation);
+        await measure(system);
+        await system.Terminate();
+    }
+
+    private static async Task<bool> IsWholeAsync(ActorSystem system, JournalOrder order)
+    {
+        var (replication, group) = (system.GetReplication(), new GroupId("persistence"));
+        return (await replication.StatusAsync(group, TimeSpan.FromSeconds(1))).Count(status => status.Members.Count == 3) == 3
+            && await replication.TransferAsync(group, new NodeId($"n{order.Primary}"), TimeSpan.FromSeconds(3)) == "";
+    }
+
+    private static void Configure(AkkaConfigurationBuilder akka, JournalOrder order)
+    {
+        const string Common = """
+            akka { loglevel = OFF, stdout-loglevel = OFF, coordinated-shutdown.run-by-actor-system-terminate = off }
+            akka.cluster.sharding { remember-entities = on, remember-entities-store = eventsourced, state-store-mode = ddata }
+            """;
+        akka.WithRemoting("127.0.0.1", order.Ports[order.Node - 1]).WithClustering().AddHocon(Common, HoconAddMode.Prepend);
+        if (order.Provider is null)
+        {
+            var options = new ReplicationOptions { Cluster = "bench", Node = $"n{order.Node}", DataDirectory = Path.Combine(order.Folder, $"n{order.Node}") };
+            foreach (var (index, port) in order.Ports.Index())
+                options.Nodes[$"n{index + 1}"] = $"127.0.0.1:{port}";
+            akka.WithReplication(options).WithReplicatedPersistence(group => group with { MinInView = 3 });     // no event counts with fewer copies
+            return;
+        }
+
+        foreach (var plugin in (string[])["akka.persistence.journal", "akka.persistence.snapshot-store"])
+            akka.AddHocon($$"""{{plugin}} { plugin = {{plugin}}.sql, sql { provider-name = "{{order.Provider}}", connection-string = "{{order.Connection}}" } }""", HoconAddMode.Prepend);
+        akka.AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append);
+    }
+
+    /// <summary>Persists so many events at once.</summary>
+    private sealed record Fill(int Events);
+
+    /// <summary>Persists one event after the other, until this timestamp.</summary>
+    private sealed record WriteUntil(long End);
+
+    /// <summary>Answers each command with the number of its events.</summary>
+    private sealed class Writer : ReceivePersistentActor
+    {
+        private static readonly byte[] Event = System.Security.Cryptography.RandomNumberGenerator.GetBytes(100);
+
+        private long _events;
+
+        public Writer(string id, Action? recovered)
+        {
+            PersistenceId = id;
+            Recover<byte[]>(Count);
+            Recover<RecoveryCompleted>(_ => recovered?.Invoke());
+            Command<Fill>(fill =>
+            {
+                foreach (var events in Enumerable.Repeat(Event, fill.Events).Chunk(100))
+                    PersistAll(events, Count);
+                DeferAsync(fill, _ => Sender.Tell(_events));
+            });
+            Command<WriteUntil>(Write);
+        }
+
+        public override string PersistenceId { get; }
+
+        private void Count(byte[] stored) => _events++;
+
+        private void Write(WriteUntil command) => Persist(Event, stored =>
+        {
+            Count(stored);
+            if (Stopwatch.GetTimestamp() < command.End)
+                Self.Forward(command);
+            else
+                Sender.Tell(_events);
+        });
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text.Json;
+using Actors.Benchmarks.Systems;
+using Microsoft.Data.Sqlite;
+
+namespace Actors.Benchmarks.Journals;
+
+/// <summary>Runs the same application on each journal, and prints the table.</summary>
+internal static class JournalRun
+{
+    public static async Task RunAsync(IReadOnlyList<string> journals, JournalOrder order, Report report, CancellationToken cancellation)
+    {
+        if (journals.Except(["actors", "backup", "postgresql", "sqlite"]).FirstOrDefault() is { } unknown)
+            throw new BenchmarkException($"--against: '{unknown}' is not a journal: write backup, postgresql or sqlite");
+        var results = new Dictionary<string, JournalResult>();
+        foreach (var journal in journals)
+        {
+            var here = order with { Folder = Directory.CreateDirectory(Path.Combine(report.DataFolder, journal)).FullName, Ports = Site.FreePorts(3) };
+            results[journal] = await (journal switch
+            {
+                "postgresql" => OnPostgresAsync(here, report, cancellation),
+                "sqlite" => OnSqliteAsync(here, report, cancellation),
+                _ => OnReplicasAsync(here with { Primary = journal == "backup" ? 2 : 1 }, cancellation),
+            });
+            Report.Progress($"{journal}: {JsonSerializer.Serialize(results[journal])}");
+        }
+
+        Report.Table(
+            "Persistent actors with events of 100 bytes",
+            ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s, {count:n0} actors"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
+            results.Select(IReadOnlyList<string> (row) =>
+                [row.Key, row.Key is "actors" or "backup" ? "3" : "1", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
+        report.Close(results);
+    }
+
+    private static Task<JournalResult> MeasureAsync(JournalOrder order, CancellationToken cancellation)
+        => ChildProgram.RunAsync<JournalOrder, JournalResult>(Machine.Loopback, JournalApplication.Command, order, cancellation);
+
+    private static async Task<JournalResult> OnReplicasAsync(JournalOrder order, CancellationToken cancellation)
+    {
+        using ServerProcess second = Replica(2), third = Replica(3);
+        second.Start();
+        third.Start();
+        return await MeasureAsync(order, cancellation);
+
+        ServerProcess Replica(int node) => new($"n{node}", [.. ChildProgram.CommandLine, JournalApplication.Command, JsonSerializer.Serialize(order with { Node = node })]);
+    }
+
+    private static async Task<JournalResult> OnSqliteAsync(JournalOrder order, Report report, CancellationToken cancellation)
+    {
+        // With its write-ahead log, SQLite syncs once for a commit.
+        using var database = new SqliteConnection($"Data Source={order.Folder}/journal.db");
+        await database.OpenAsync(cancellation);
+        using (var command = new SqliteCommand("PRAGMA journal_mode = WAL", database))
+            await command.ExecuteNonQueryAsync(cancellation);
+        report.Measured($"SQLite {database.ServerVersion}");
+        return await MeasureAsync(order with { Provider = "SQLite.MS", Connection = database.ConnectionString }, cancellation);
+    }
+
+    private static async Task<JournalResult> OnPostgresAsync(JournalOrder order, Report report, CancellationToken cancellation)
+    {
+        const string Versions = "/usr/lib/postgresql";
+        var programs = Directory.Exists(Versions) ? $"{Directory.GetDirectories(Versions).Max()}/bin" : throw new BenchmarkException("PostgreSQL is missing: apt-get install postgresql");
+        string[] asUser = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : [];      // PostgreSQL refuses to run as root
+        var env = new Tool("env", "coreutils");
+        if (Environment.IsPrivilegedProcess)
+            env.Run("chown", "nobody", order.Folder);
+        env.Run([.. asUser, $"{programs}/initdb", "--no-sync", "--no-locale", "--encoding=UTF8", "--auth=trust", "--username=bench", order.Folder]);
+        report.Measured(env.Run($"{programs}/postgres", "--version").Trim());
+        using var server = new ServerProcess("postgres", [.. asUser, $"{programs}/postgres", "-D", order.Folder, "-h", "127.0.0.1", "-p", $"{order.Ports[1]}", "-k", "", "-N", "200"]);
+        server.Start();
+        await Wait.ForAsync("PostgreSQL: not ready", [server], () => Task.FromResult(server.Tail.Contains("ready to accept", StringComparison.Ordinal) ? server : null), cancellation);
+        var result = await MeasureAsync(order with { Provider = "PostgreSQL.15", Connection = $"Host=127.0.0.1;Port={order.Ports[1]};Username=bench;Database=postgres" }, cancellation);
+        server.Stop();
+        return result;
+    }
+}

@@ -36,7 +36,7 @@ public static class CartNode
         builder.Logging.ClearProviders().AddSimpleConsole(console => console.SingleLine = true).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .AddHocon("akka.cluster { seed-node-timeout = 1 s, retry-unsuccessful-join-after = 1 s }", HoconAddMode.Prepend)      // the nodes start together
+            .AddHocon("akka.cluster.retry-unsuccessful-join-after = 1 s", HoconAddMode.Prepend)      // a restarted node is refused until its old member is removed
             .WithRemoting("127.0.0.1", ports[node[1] - '1'])
             .WithClustering(new ClusterOptions { SeedNodes = [.. addresses.Values.Select(address => $"akka.tcp://shop@{address}")] })
             .WithReplication(options =>

@@ -25,7 +25,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         var control = CacheControl.OfRequest(request.Headers);
         var now = options.TimeProvider.GetUtcNow();
         var isForOrigin = IsForOrigin(context);
-        var decision = isForOrigin ? Decision.Pass : Decisions.For(request.Method, control, stored?.Freshness, stored?.StandsInUntil, now);
+        var decision = isForOrigin ? Decision.Pass : Decisions.For(request.Method, control, FreshnessFor(context, stored), stored?.StandsInUntil, now);
         switch (decision)
         {
             case Decision.Serve:
@@ -37,7 +37,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 var isStale = stored!.Freshness.AlwaysValidate || stored.Freshness.LeftAt(now) <= TimeSpan.Zero;
                 return FetchAsync(context, key, stored, isStale ? "stale" : "request", mayWait: stored.Freshness.MayBeShared && !control.NoCache, origin);
             case Decision.Fetch when request.Headers.Range.Count > 0 && parts.Find(key, request.Headers) is { } whole
-                    && Decisions.For(request.Method, control, whole.Freshness, null, now) == Decision.Serve:
+                    && Decisions.For(request.Method, control, FreshnessFor(context, whole), null, now) == Decision.Serve:
                 return SendPartsAsync(context, key, whole, "partial", origin);
             case Decision.Fetch when !fetches.IsUnstorable(key):
                 return FetchAsync(context, key, null, store.Variants(key).Count > 0 ? "vary-miss" : "uri-miss", mayWait: !control.NoCache, origin);
@@ -50,6 +50,9 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 return PassAsync(context, key, HttpMethods.IsHead(request.Method) && !isForOrigin ? "uri-miss" : "bypass", origin);
         }
     }
+
+    private Freshness? FreshnessFor(HttpContext context, StoredResponse? stored) =>
+        stored?.AskedAt < options.TrustedFrom(context) ? stored.Freshness with { AlwaysValidate = true } : stored?.Freshness;
 
     /// <summary>The request has a body, wants another protocol such as WebSocket, or has a condition that only the origin can check.</summary>
     private static bool IsForOrigin(HttpContext context) =>
@@ -77,7 +80,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 if (await WaitAsync(context, fetch) is not { } arrived)
                     return;
                 answer = arrived;
-                if (joined && !(fetch.MayJoin && answer.Vary.Matches(context.Request.Headers)))
+                if (joined && !(fetch.MayJoin && answer.Vary.Matches(context.Request.Headers) && answer.AskedAt >= options.TrustedFrom(context)))
                 {
                     // The response is for other requests, or outdated. This client waits again only if the next one can be for it.
                     vary = answer.Vary;

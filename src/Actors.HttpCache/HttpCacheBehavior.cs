@@ -28,6 +28,15 @@ public sealed class HttpCacheBehavior
     /// <summary>False keeps the clients' cookies from the origin, so that its responses cannot depend on them.</summary>
     public bool ForwardsCookies { get; set; } = true;
 
+    /// <summary>How long an error such as 404 is fresh if the origin does not say. With it, the other times do not count for errors.</summary>
+    internal TimeSpan? ErrorTime { get; set; }
+
+    /// <summary>
+    /// Neither <c>Date</c> nor the wait for a response makes it older. <c>Date</c> has whole seconds, and a request for a live stream waits at the origin. With
+    /// them, a manifest that may be kept for a second would be stale when it arrives.
+    /// </summary>
+    internal bool AgesFromArrival { get; set; }
+
     internal void Check()
     {
         if (string.IsNullOrEmpty(Path) || Path[0] is not ('/' or '*'))
@@ -54,6 +63,10 @@ public sealed class HttpCacheBehavior
     /// <summary>The freshness of a response within the times of this behavior.</summary>
     internal Freshness Limit(int status, Freshness freshness)
     {
+        if (AgesFromArrival)
+            freshness = freshness with { InitialAge = freshness.StatedAge };
+        if (status >= StatusCodes.Status400BadRequest && ErrorTime is { } errorTime)
+            return freshness.IsExplicit ? freshness : freshness with { Lifetime = errorTime };
         var lifetime = freshness.IsExplicit || DefaultTime is null || !Storability.AllowsGuess(status) ? freshness.Lifetime : DefaultTime.Value;
         return freshness with { Lifetime = lifetime < MinTime ? MinTime : lifetime > MaxTime ? MaxTime : lifetime };
     }

@@ -68,11 +68,13 @@ public static class HttpCacheExtensions
         if (!Uri.TryCreate(origin, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https") || address.Query.Length > 0)
             throw new ArgumentException($"The origin '{origin}' is no URL of a server; http://127.0.0.1:9000 would be one.", nameof(origin));
         var services = endpoints.ServiceProvider;
+        var options = services.GetRequiredService<HttpCacheOptions>();
+        var kestrel = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
         var server = new Origin(
             services.GetRequiredService<IHttpForwarder>(),
             address,
-            services.GetRequiredService<HttpCacheOptions>(),
-            services.GetRequiredService<IOptions<KestrelServerOptions>>().Value,
+            options,
+            Origin.CreateHandler(options, name => kestrel.RequestHeaderEncodingSelector(name)),
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.HttpCache"));
         var cache = CacheFor(services, server.ForwardAsync);
         return endpoints.Map(prefix.TrimEnd('/') + "/{**path}", context => server.HasSent(context.Request) ? Origin.RefuseLoopAsync(context) : cache(context));

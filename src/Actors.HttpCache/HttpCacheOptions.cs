@@ -1,4 +1,5 @@
 using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache;
 
@@ -59,10 +60,19 @@ public sealed class HttpCacheOptions
     /// <summary>The clock by which responses age.</summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
+    /// <summary>Null unless the cache is an edge of a delivery network.</summary>
+    internal IEdgeRules? Edge { get; set; }
+
+    /// <summary>Begins a fetch without the client's execution context: it holds the client's HttpContext, which the fetch may outlive. The simulator has its own way.</summary>
+    internal Action<Func<Task>> Begin { get; set; } = fetch => ThreadPool.UnsafeQueueUserWorkItem(static run => _ = run(), fetch, preferLocal: false);
+
+    /// <inheritdoc cref="IEdgeRules.TrustedFrom"/>
+    internal long TrustedFrom(HttpContext request) => Edge?.TrustedFrom(request) ?? long.MinValue;
+
     internal HttpCacheBehavior? BehaviorFor(CacheKey key)
     {
         if (Behaviors.Count == 0)
-            return null;
+            return Edge?.BehaviorFor(key);
         foreach (var behavior in Behaviors)
         {
             if (behavior.Matches(key.Path))

@@ -6,7 +6,6 @@ using System.Text;
 using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -32,8 +31,24 @@ internal sealed class Origin : HttpTransformer, IDisposable
     private readonly string _mark = $"actors-{Guid.NewGuid():N}";
     private long _nextReport;
 
-    /// <param name="server">The server that receives the clients' requests.</param>
-    public Origin(IHttpForwarder forwarder, Uri address, HttpCacheOptions options, KestrelServerOptions server, ILogger log)
+    /// <param name="handler">Sends the requests, usually from <see cref="CreateHandler"/>.</param>
+    public Origin(IHttpForwarder forwarder, Uri address, HttpCacheOptions options, HttpMessageHandler handler, ILogger log)
+    {
+        (_forwarder, _address, _client, _log) = (forwarder, address.AbsoluteUri, new HttpMessageInvoker(handler), log);
+        _config = new ForwarderRequestConfig { ActivityTimeout = options.OriginTimeout };
+
+        // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
+        _grpc = _config with { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+    }
+
+    /// <summary>Adds to a request which cache sends it, and for which host. Null for the usual headers.</summary>
+    public Action<HttpContext, HttpRequestMessage>? Introduce { get; init; }
+
+    /// <summary>May change the answer to a request that has failed, and returns its text. Null for the usual answer.</summary>
+    public Func<HttpContext, string?>? Explain { get; init; }
+
+    /// <param name="encodingOf">How the server has read a header of a client's request; null for UTF-8.</param>
+    public static SocketsHttpHandler CreateHandler(HttpCacheOptions options, Func<string, Encoding?> encodingOf)
     {
         var handler = new SocketsHttpHandler
         {
@@ -47,14 +62,10 @@ internal sealed class Origin : HttpTransformer, IDisposable
             MaxConnectionsPerServer = options.MaxOriginConnections,
 
             // Text leaves as the bytes that came in.
-            RequestHeaderEncodingSelector = (name, _) => server.RequestHeaderEncodingSelector(name) ?? Encoding.UTF8,
+            RequestHeaderEncodingSelector = (name, _) => encodingOf(name) ?? Encoding.UTF8,
         };
         options.ConfigureOrigin?.Invoke(handler);
-        (_forwarder, _address, _client, _log) = (forwarder, address.AbsoluteUri, new HttpMessageInvoker(handler), log);
-        _config = new ForwarderRequestConfig { ActivityTimeout = options.OriginTimeout };
-
-        // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
-        _grpc = _config with { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        return handler;
     }
 
     /// <summary>The request went through here before: the origin is this server, or leads back to it.</summary>
@@ -73,7 +84,7 @@ internal sealed class Origin : HttpTransformer, IDisposable
         if (error is ForwarderError.Request or ForwarderError.RequestTimedOut or ForwarderError.ResponseHeaders or ForwarderError.ResponseBodyDestination)
             Report(context);
         if (error != ForwarderError.None && context.Response is { HasStarted: false, StatusCode: >= 500 } && !context.RequestAborted.IsCancellationRequested)
-            await context.Response.WriteAsync("The origin does not answer.\n");
+            await context.Response.WriteAsync((Explain?.Invoke(context) ?? "The origin does not answer.") + "\n");
     }
 
     private void Report(HttpContext context)
@@ -102,6 +113,12 @@ internal sealed class Origin : HttpTransformer, IDisposable
         }
 
         headers.Host = null; // the origin's own
+        if (Introduce is not null)
+        {
+            Introduce(httpContext, proxyRequest);
+            return;
+        }
+
         headers.TryAddWithoutValidation("CDN-Loop", _mark);
         headers.TryAddWithoutValidation("X-Forwarded-Host", httpContext.Request.Host.Value);
         headers.TryAddWithoutValidation("X-Forwarded-Proto", httpContext.Request.Scheme);

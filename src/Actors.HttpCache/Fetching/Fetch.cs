@@ -24,7 +24,16 @@ internal sealed class Fetch
     public VaryKey Vary { get; private set; }
 
     /// <summary>Clients that did not start this fetch may use its response.</summary>
-    public bool MayJoin { get; private set; }
+    public bool MayJoin { get => field && !IsOutdated; private set; }
+
+    /// <summary>The timestamp at which the fetch began; or that of the stored response that stands in for its answer.</summary>
+    public long AskedAt { get => Answer.IsCompletedSuccessfully ? Answer.Result.AskedAt : field; init; }
+
+    /// <inheritdoc cref="IEdgeRules.TierOf"/>
+    public int Tier { get; init; }
+
+    /// <inheritdoc cref="IEdgeRules.TrustedFrom"/>
+    public long TrustedFrom { get; init; }
 
     /// <summary>A client that comes now may share the fetch. Its response may become stale while it still arrives.</summary>
     public bool MayJoinAt(DateTimeOffset now) =>
@@ -61,9 +70,5 @@ internal sealed class Fetch
         Body.Break();
     }
 
-    public void Outdate()
-    {
-        IsOutdated = true;
-        MayJoin = false;
-    }
+    public void Outdate() => IsOutdated = true;
 }

@@ -15,6 +15,9 @@ internal sealed class FetchResponse(Body body, Func<int, IHeaderDictionary, stri
 
     public override bool HasStarted => _hasStarted;
 
+    /// <summary>Another cache nearby keeps the response. The clients that wait get it, and it is not stored.</summary>
+    public bool IsKeptElsewhere { get; set; }
+
     /// <summary>Bytes of the body, as the origin sent them.</summary>
     private long Received { get; set; }
 

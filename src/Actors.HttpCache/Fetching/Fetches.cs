@@ -43,12 +43,15 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     {
         Fetch fetch;
         var now = options.TimeProvider.GetUtcNow();
+        var (tier, trustedFrom) = (options.Edge?.TierOf(client) ?? 0, options.TrustedFrom(client));
         lock (_gate)
         {
             joined = false;
             var running = _running.GetValueOrDefault(key, []);
             foreach (var other in running)
             {
+                if (other.Tier < tier || other.AskedAt < trustedFrom)
+                    continue;
                 if (!mayWait || !other.MayJoinAt(now) || !other.Vary.Matches(client.Request.Headers) || !other.Body.TryHold())
                     continue;
                 joined = true;
@@ -57,7 +60,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
             if (mayWait && store.Find(key, client.Request.Headers) is { } newer && !ReferenceEquals(newer, stored))
                 return null;
-            fetch = new Fetch(key, vary.With(client.Request.Headers), store, mayWait);
+            fetch = new Fetch(key, vary.With(client.Request.Headers), store, mayWait) { AskedAt = options.TimeProvider.GetTimestamp(), Tier = tier, TrustedFrom = trustedFrom };
             fetch.Body.TryHold();
             running.Add(fetch);
             _running[key] = running;
@@ -107,9 +110,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         HttpContext? context = null;
         var response = new FetchResponse(fetch.Body, (status, headers) => OnHeaders(fetch, request!, context!, status, headers));
         request = new FetchContext(client, stored, known, part, response, fetch.Abort) { Began = options.TimeProvider.GetUtcNow() };
-
-        // Without the client's execution context: it holds the client's HttpContext, which the fetch may outlive.
-        ThreadPool.UnsafeQueueUserWorkItem(_ => _ = RunAsync(), null);
+        options.Begin(RunAsync);
 
         async Task RunAsync()
         {
@@ -193,8 +194,9 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         }
 
         var coding = options.Compress && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
-        var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness);
-        fetch.Reply(answer, status, isStorable && fits, mayJoin: isOwnError || (isStorable && (freshness.MayBeShared || part is not null)));
+        var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
+        var isWanted = part is not null || request.Stored is not null || !context.Features.Get<FetchResponse>()!.IsKeptElsewhere;
+        fetch.Reply(answer, status, isStorable && fits && isWanted, mayJoin: isOwnError || (isStorable && (freshness.MayBeShared || part is not null)));
         return coding;
     }
 
@@ -208,7 +210,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
             return;
         }
 
-        confirmed = confirmed with { Freshness = options.Limit(fetch.Key, confirmed.Status, confirmed.Freshness) };
+        confirmed = confirmed with { Freshness = options.Limit(fetch.Key, confirmed.Status, confirmed.Freshness), AskedAt = fetch.AskedAt };
 
         // The newer headers may be for one client only, such as a cookie.
         var isStorable = Storability.Allows(request.RequestHeaders, confirmed.Status, confirmed.Headers, confirmed.Freshness);
@@ -224,9 +226,11 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     {
         var now = options.TimeProvider.GetUtcNow();
         var left = stored?.Freshness.StandInLeftAt(now, unlessStated) ?? TimeSpan.Zero;
-        if (left <= TimeSpan.Zero)
+        if (left <= TimeSpan.Zero || stored!.AskedAt < fetch.TrustedFrom)
             return false;
-        var answer = stored! with { StandsInUntil = now + (left < Decisions.Pause ? left : Decisions.Pause) };
+        if (store.Variants(fetch.Key).All(variant => variant.Body != stored.Body))
+            fetch.Outdate(); // a purge may have removed the response just before this fetch began
+        var answer = stored with { StandsInUntil = now + (left < Decisions.Pause ? left : Decisions.Pause) };
         Store(fetch, answer);
         fetch.Reply(answer, status, isStored: false, mayJoin: true);
         return true;

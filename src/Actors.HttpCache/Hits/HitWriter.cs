@@ -14,6 +14,9 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
 {
     private const int MaxUrl = 1024;
 
+    /// <summary>For a scheme, or for the beginning that an edge gives to its keys.</summary>
+    private const int Room = 64;
+
     /// <summary>The application has no use for an <see cref="HttpContext"/> of each hit.</summary>
     public bool IsAllowed => options.Events.OnAnswered is null;
 
@@ -22,7 +25,7 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
     public bool TryWrite(in PlainRequest request, ReadOnlySpan<char> scheme, PipeWriter output, out Body? rest)
     {
         rest = null;
-        if (request.Host.IsEmpty || scheme.Length + request.Host.Length + request.Target.Length > MaxUrl || Find(request, scheme) is not { } stored)
+        if (request.Host.IsEmpty || Room + request.Host.Length + request.Target.Length > MaxUrl || Find(request, scheme, out var route) is not { } stored)
             return false;
         var now = options.TimeProvider.GetUtcNow();
         var freshness = stored.Freshness;
@@ -45,6 +48,7 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         length += Copy("\r\n\r\n"u8, span[length..]);
         output.Advance(length);
         statistics.Answered(HttpCacheResult.Hit);
+        route?.CountHit();
         statistics.Sent(stored.Body.Length);
         if (stored.Body.Length < Body.ChunkSize)
             output.Write(stored.Body.Tail.Span);
@@ -54,16 +58,19 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
     }
 
     [SkipLocalsInit]
-    private StoredResponse? Find(in PlainRequest request, ReadOnlySpan<char> scheme)
+    private StoredResponse? Find(in PlainRequest request, ReadOnlySpan<char> scheme, out IHitRoute? route)
     {
         Span<char> url = stackalloc char[MaxUrl];
-        scheme.CopyTo(url);
-        var length = scheme.Length;
-        Ascii.ToUtf16(request.Host, url[length..], out var host);
-        Ascii.ToUtf16(request.Target, url[(length += host)..], out var target);
-        length += target;
+        Ascii.ToUtf16(request.Host, url[Room..], out var host);
+        Ascii.ToUtf16(request.Target, url[(Room + host)..], out var target);
+        route = options.Edge?.RouteOf(url.Slice(Room, host), url.Slice(Room + host, target));
+        if (route is null && options.Edge is not null)
+            return null;
+        var beginning = route is null ? scheme : route.KeyPrefix;
+        url = url[((route is null ? Room : Room + host) - beginning.Length)..(Room + host + target)];
+        beginning.CopyTo(url);
         HeaderDictionary? headers = null;
-        foreach (var variant in store.VariantsOf(url[..length]))
+        foreach (var variant in store.VariantsOf(url))
         {
             if (variant.Vary.Names.Count == 0 || variant.Vary.Matches(headers ??= request.Headers()))
                 return variant;

@@ -19,6 +19,12 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
 {
     private const string TagPrefix = "tag:";
 
+    /// <summary>Stands between the beginning of URLs and a tag. Neither can contain it.</summary>
+    private const char Within = '\n';
+
+    /// <summary>The responses with a tag, of the URLs that begin with <paramref name="prefix"/>.</summary>
+    public static PurgeTarget OfTag(string prefix, string tag) => new(PurgeKind.Tag, prefix + Within + tag);
+
     /// <summary>Reads <c>http://shop.test/a</c>, <c>http://shop.test/images/*</c> or <c>tag:NAME</c>.</summary>
     /// <exception cref="ArgumentException">The text is none of them.</exception>
     public static PurgeTarget Parse(string text)
@@ -44,8 +50,10 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     {
         PurgeKind.Url => key.Url == Text,
         PurgeKind.Prefix => key.Url.StartsWith(Text, StringComparison.Ordinal),
-        _ => HasTag(response["Cache-Tag"], ',') || HasTag(response["Surrogate-Key"], ' '),
+        _ => key.Url.AsSpan().StartsWith(Text.AsSpan(0, Math.Max(0, TagStart - 1))) && (HasTag(response["Cache-Tag"], ',') || HasTag(response["Surrogate-Key"], ' ')),
     };
+
+    private int TagStart => Text.IndexOf(Within, StringComparison.Ordinal) + 1;
 
     private bool HasTag(IEnumerable<string?> lines, char separator)
     {
@@ -53,7 +61,7 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
         {
             foreach (var tag in line.AsSpan().Split(separator))
             {
-                if (line.AsSpan(tag).Trim().SequenceEqual(Text))
+                if (line.AsSpan(tag).Trim().SequenceEqual(Text.AsSpan(TagStart)))
                     return true;
             }
         }

@@ -13,6 +13,9 @@ internal sealed record StoredResponse(int Status, HeaderDictionary Headers, Body
     /// <summary>The origin failed to confirm or replace this response, and is not asked again before this time.</summary>
     public DateTimeOffset? StandsInUntil { get; init; }
 
+    /// <summary>The timestamp at which the fetch began that brought or confirmed this response. The earliest possible for a response from the disk.</summary>
+    public long AskedAt { get; init; } = long.MinValue;
+
     /// <summary>Status and headers as they are sent, once they were.</summary>
     public byte[]? HeadBytes { get; set; }
 

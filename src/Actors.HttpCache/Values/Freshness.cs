@@ -20,22 +20,29 @@ internal readonly record struct Freshness(
     TimeSpan StaleWhileRevalidate,
     TimeSpan? StaleIfError)
 {
+    /// <summary>The part of <see cref="InitialAge"/> that the header <c>Age</c> states.</summary>
+    public TimeSpan StatedAge { get; private init; }
+
     public static Freshness Of(int status, IHeaderDictionary headers, DateTimeOffset requested, DateTimeOffset arrived)
     {
         var control = CacheControl.OfResponse(headers);
         var date = HttpDate.Parse(headers.Date) ?? arrived;
+        var age = AgeField(headers);
         var stated = control.SharedMaxAge ?? control.MaxAge;
         if (stated is null && !control.IsTargeted && headers.Expires.Count > 0)
             stated = Positive((HttpDate.Parse(headers.Expires) ?? date) - date);
         return new Freshness(
             arrived,
             stated ?? Guess(status, headers, control, date),
-            Max(Positive(arrived - date), AgeField(headers) + Positive(arrived - requested)),
+            Max(Positive(arrived - date), age + Positive(arrived - requested)),
             stated is not null,
             control.NoCache,
             control.MustRevalidate,
             control.StaleWhileRevalidate ?? TimeSpan.Zero,
-            control.StaleIfError ?? (control.SharedMaxAge is null ? null : TimeSpan.Zero)); // s-maxage allows no stale response by itself
+            control.StaleIfError ?? (control.SharedMaxAge is null ? null : TimeSpan.Zero)) // s-maxage allows no stale response by itself
+        {
+            StatedAge = age,
+        };
     }
 
     public TimeSpan AgeAt(DateTimeOffset now) => InitialAge + Positive(now - Arrived);

@@ -17,7 +17,7 @@ internal static class Storability
             return false;
         if (request.Authorization.Count > 0 && !control.Public && !control.MustRevalidate && control.SharedMaxAge is null)
             return false;
-        if (request.Cookie.Count > 0 && !freshness.IsExplicit)
+        if (request.Cookie.Count > 0 && !freshness.IsExplicit && !HeaderList.Split(response.Vary).Contains("Cookie", StringComparer.OrdinalIgnoreCase))
             return false;
         return AllowsForAnybody(status, response, freshness);
     }

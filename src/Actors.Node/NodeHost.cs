@@ -1,3 +1,5 @@
+using Actors.Edge.Hosting;
+using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Membership;
@@ -21,6 +23,16 @@ internal static class NodeHost
         actors.replica-dispatcher.executor = "Actors.Wire.DirectExecutorConfigurator, Actors"
         """);
 
+    /// <summary>The settings of a node, and those of its delivery network if it has one.</summary>
+    /// <exception cref="ConfigurationException">The configuration is not valid. The message is one line.</exception>
+    public static (ReplicationOptions Options, NetworkSettings? Network) Read(Config config)
+    {
+        if (!config.HasPath(NetworkSettings.Path))
+            return (ReplicationOptions.Read(config), null);
+        var options = ReplicationOptions.Read(NetworkService.WithGroups(config), NetworkService.StateMachines);
+        return (options, NetworkSettings.Read(config, options));
+    }
+
     /// <summary>Builds the host of a node.</summary>
     /// <param name="configFile">The HOCON file of the node.</param>
     /// <param name="supervised">True when another process supervises the node: see <see cref="SupervisedLifetime"/>.</param>
@@ -31,7 +43,7 @@ internal static class NodeHost
             throw new ConfigurationException($"this process may open only {few} files (ulimit -n), but a node needs at least {FileDescriptors.Least}");
         var notices = new List<string>();
         var config = ConfigFile.Read(configFile, notices.Add).WithFallback(Defaults);
-        var options = ReplicationOptions.Read(config);
+        var (options, network) = Read(config);
         var http = options.Http ?? throw new ConfigurationException("actors.http.port is missing: the TCP port for HTTP, such as 8081");
         var identity = options.LoadIdentity();
         if (!http.CanListen(out var error))
@@ -49,10 +61,13 @@ internal static class NodeHost
         if ("DEBUG".Equals(config.GetString("akka.loglevel"), StringComparison.OrdinalIgnoreCase))
             builder.Logging.SetMinimumLevel(LogLevel.Debug);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
+        builder.Logging.AddFilter("Yarp", LogLevel.None);       // an edge says in one line what failed
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopLimit);
         if (supervised)
             builder.Services.AddSingleton<IHostLifetime, SupervisedLifetime>();
-        builder.Services.AddReplicatedNode(config);
+        builder.Services.AddReplicatedNode(NetworkService.WithGroups(config), network is null ? null : NetworkService.StateMachines);
+        if (network is not null)
+            builder.Services.AddSingleton(network).AddSingleton<NetworkService>().AddHostedService(services => services.GetRequiredService<NetworkService>());
         builder.AddHttpApi(Describe(options, http, supervised), http.EndPoint, identity);
         if (options.Otlp is { } collector)
             builder.Services.AddSingleton(_ => Telemetry.CreateTracer(new NodeId(options.Node), collector, options.TraceShare));

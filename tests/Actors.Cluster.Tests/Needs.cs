@@ -23,6 +23,10 @@ internal static class Needs
 
     public static void Nginx() => Require(NodeProgram.OnPath("nginx"), "nginx (Debian: nginx)");
 
+    public static void Dig() => Require(NodeProgram.OnPath("dig"), "dig (Debian: bind9-dnsutils)");
+
+    public static void Aws() => Require(NodeProgram.OnPath("aws"), "the AWS command line, to sign URLs (Debian: awscli)");
+
     public static void Chromium() => Require(NodeProgram.OnPath("chromium"), "chromium (Debian: chromium)");
 
     private static void Require(bool isThere, string what)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Edge.Simulation;
 using Actors.TestKit;
 
 namespace Actors.Museum;
@@ -12,7 +13,7 @@ internal static class SeedSweep
 
     public static int Run(string protocol, string seeds)
     {
-        var sweep = new SwarmSweep(1, long.Parse(seeds, CultureInfo.InvariantCulture)) { Swarm = Swarm.Find(protocol)!, StopsAtFirst = true };
+        var sweep = new SwarmSweep(1, long.Parse(seeds, CultureInfo.InvariantCulture)) { Swarm = NetworkSwarm.Find(protocol)!, StopsAtFirst = true };
         sweep.RunAsync().GetAwaiter().GetResult();
         var found = sweep.Violations.Count > 0 ? sweep.Violations[0] : null;
         if (found is not null)

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Globalization;
+using Actors.Edge.Simulation;
 
 namespace Actors.Museum;
 
 /// <summary>A copy of the source in a temporary folder, in which mistakes are put in and taken out, built and swept.</summary>
 internal sealed class Workshop : IDisposable
 {
-    private static readonly string[] Copied = ["src/Actors", "src/Actors.TestKit", "tests/Actors.Museum"];
+    private static readonly string[] Copied = ["src", "tests/Actors.Museum"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("museum-").FullName;
     private readonly TimeSpan _limit;
@@ -24,7 +25,7 @@ internal sealed class Workshop : IDisposable
 
     /// <summary>Sweeps the shipped source as it is.</summary>
     public Finding SweepShipped(string protocol, long seeds) =>
-        (_problem ?? Build("src/Actors", "--no-restore")) is { } problem ? new Finding(null, 0, 0, problem) : Sweep(protocol, seeds);
+        (_problem ?? Build(protocol == NetworkSwarm.Edges.Protocol ? "src/Actors.Edge" : "src/Actors", "--no-restore")) is { } problem ? new Finding(null, 0, 0, problem) : Sweep(protocol, seeds);
 
     /// <summary>Puts the mistake in, sweeps until it is found, and takes it out again.</summary>
     public Finding Sweep(Exhibit exhibit, long seeds)

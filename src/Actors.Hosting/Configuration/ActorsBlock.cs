@@ -14,8 +14,8 @@ internal static class ActorsBlock
 
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
-        // Akka reads the dispatchers. WithReliableLinks reads the block links.
-        var actors = SettingsBlock.Of(config, "actors", "cluster", "node", "data-directory", "nodes", "tls", "insecure", "http", "telemetry", "client", "groups", "keyspaces", "regions", "region-delay", "tags", "balance", "broadcast", "links", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
+        // Akka reads the dispatchers. WithReliableLinks reads the block links, and the delivery network the block edges.
+        var actors = SettingsBlock.Of(config, "actors", "cluster", "node", "data-directory", "nodes", "tls", "insecure", "http", "telemetry", "client", "groups", "keyspaces", "regions", "region-delay", "tags", "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
         var notes = new List<string>();
         var options = new ReplicationOptions
         {

@@ -67,6 +67,9 @@ internal sealed class SettingsBlock
     /// <summary>True when <paramref name="key"/> has a block, and not a list or a single value.</summary>
     public bool IsBlock(string key) => _values[key] is var value && !value.IsString() && !value.IsArray() && value.IsObject();
 
+    /// <summary>True when <paramref name="key"/> has a single value.</summary>
+    public bool IsText(string key) => _values[key].IsString();
+
     /// <summary>The text under <paramref name="key"/>.</summary>
     /// <param name="key">The setting.</param>
     /// <param name="meaning">What the setting means, with an example, to explain a missing setting.</param>

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using Actors.Hosting.Configuration;
+using Actors.Node.Example;
+using Actors.Node.Network;
 
 namespace Actors.Node.Commands;
 
@@ -112,6 +114,14 @@ internal static class Cli
         RepairCommand.Create(terminal),
         AcceptLossCommand.Create(terminal),
         EdgeCommand.Create(terminal),
+        DistributionCommand.Create(terminal),
+        DistributionCommand.Invalidate(terminal),
+        SigningCommands.Sign(terminal),
+        ReportCommands.Edges(terminal),
+        ReportCommands.Budget(terminal),
+        ReportCommands.Logs(terminal),
+        DnsCommand.Create(terminal),
+        OriginCommand.Create(terminal),
         SimulateCommand.Create(terminal),
         PlanCommand.Create(terminal),
     };

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Node.Http;
 using Actors.Node.Up;
@@ -28,7 +27,7 @@ internal static class RepairCommand
                 throw new CommandException(ExitCode.Usage, "give either the name of a node of 'actors up', or --config FILE of a stopped node");
             if (file is not null)
             {
-                var (folder, aside) = Quarantine(() => ReplicationOptions.Read(ConfigFile.Load(UserPath.File(file))).DataDirectory);
+                var (folder, aside) = Quarantine(() => NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Options.DataDirectory);
                 await terminal.Error.WriteLineAsync($"the data of {folder} is now in {aside}; start the node: it joins as an empty machine");
                 return ExitCode.Ok;
             }

@@ -17,7 +17,7 @@ internal static class RunCommand
         command.SetAction(async parsed =>
         {
             var (cluster, file) = Find(terminal, parsed.GetValue(at));
-            var found = Find(cluster, parsed.GetValue(node)!);
+            var found = cluster.Named(parsed.GetValue(node)!) ?? Find(cluster, parsed.GetValue(node)!);
             await terminal.Error.WriteLineAsync(await run(file, found));
             return ExitCode.Ok;
         });
@@ -40,7 +40,7 @@ internal static class RunCommand
     {
         for (var start = Environment.TickCount64; Environment.TickCount64 - start < Patience.TotalMilliseconds; await Task.Delay(50))
         {
-            if (ClusterRun.Read(file)?.Nodes.FirstOrDefault(node => node.Name == name) is { } node && await isDone(node))
+            if (ClusterRun.Read(file)?.Named(name) is { } node && await isDone(node))
                 return node;
         }
 

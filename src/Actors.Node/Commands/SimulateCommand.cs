@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Actors.Edge.Simulation;
 using Actors.TestKit;
 using Spectre.Console;
 
@@ -9,7 +10,7 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors simulate</c>: runs many seeds of a protocol in the simulator, or repeats one seed.</summary>
 internal static class SimulateCommand
 {
-    private static readonly string[] Protocols = [.. Swarm.All.Select(swarm => swarm.Protocol)];
+    private static readonly string[] Protocols = [.. NetworkSwarm.WithOthers.Select(swarm => swarm.Protocol)];
 
     public static Command Create(Terminal terminal)
     {
@@ -51,7 +52,7 @@ internal static class SimulateCommand
                 given.AddError("--view needs --seed or --scene, because it shows one run.");
             if (given.GetValue(scene) is not null && given.GetValue(view) is null)
                 given.AddError("--scene needs --view, the file for the page or picture.");
-            if (Swarm.Find(given.GetValue(protocol)!) is { HasMembers: false } && (given.GetValue(nodes) is not null || given.GetValue(down) > 0))
+            if (NetworkSwarm.Find(given.GetValue(protocol)!) is { HasMembers: false } && (given.GetValue(nodes) is not null || given.GetValue(down) > 0))
                 given.AddError($"--nodes and --down do not apply: --protocol {given.GetValue(protocol)} chooses its nodes itself.");
             var stay = given.GetValue(down) ?? 0;
             if (stay == 0)
@@ -77,7 +78,7 @@ internal static class SimulateCommand
             };
             var sweep = new SwarmSweep(range.From, range.To)
             {
-                Swarm = Swarm.Find(parsed.GetValue(protocol)!)!,
+                Swarm = NetworkSwarm.Find(parsed.GetValue(protocol)!)!,
                 Threads = parsed.GetValue(threads)!.Value,
                 Simulation = options,
                 Options = new SwarmOptions { Nodes = parsed.GetValue(nodes), Down = parsed.GetValue(down)!.Value, Loss = parsed.GetValue(loss), Duplicate = parsed.GetValue(duplicate) },

@@ -89,6 +89,14 @@ internal sealed class Terminal
         return visible.Append(rest).ToString();
     }
 
+    /// <summary>Writes the lines of a command's result. Returns <see cref="ExitCode.Ok"/>.</summary>
+    public int Print(params IEnumerable<string> lines)
+    {
+        foreach (var line in lines)
+            Text.WriteLine(line);
+        return ExitCode.Ok;
+    }
+
     /// <summary>Writes bytes to standard output unchanged.</summary>
     /// <exception cref="CommandException">The bytes cannot be written, for example because the disk is full.</exception>
     public void Write(ReadOnlySpan<byte> bytes)

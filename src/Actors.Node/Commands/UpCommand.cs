@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Actors.Edge.Peers;
 using Actors.Hosting;
 using Actors.Node.Up;
 using Akka.Configuration;
@@ -59,7 +60,7 @@ internal static class UpCommand
         {
             var view = new ClusterView(terminal.Text, PageOf(plan), (of, primary) => Hints(plan, of, primary));
             if (terminal.IsInteractive)
-                await AnsiConsole.Live(new Text("starting")).StartAsync(live => FollowAsync(cluster, (rows, missing) => live.UpdateTarget(view.ToTable(rows, missing)), stop.First));
+                await AnsiConsole.Live(new Text("starting")).StartAsync(live => FollowAsync(cluster, (rows, missing, edges) => live.UpdateTarget(view.ToTable(rows, missing, edges)), stop.First));
             else
                 await FollowAsync(cluster, view.Print, stop.First);
         }
@@ -72,21 +73,21 @@ internal static class UpCommand
 
     /// <summary>Shows the state of the cluster at intervals until <paramref name="stop"/>. Also stops and starts nodes when other commands ask for it.</summary>
     /// <exception cref="CommandException">The cluster did not become ready.</exception>
-    private static async Task FollowAsync(Cluster cluster, Action<IReadOnlyList<string[]>, string?> show, CancellationToken stop)
+    private static async Task FollowAsync(Cluster cluster, Action<IReadOnlyList<string[]>, string?, NetworkStatus?> show, CancellationToken stop)
     {
         var started = Stopwatch.StartNew();
         var start = new StartWait();
         while (!stop.IsCancellationRequested)
         {
             await cluster.ActAsRequestedAsync(StopLimit);
-            var status = await cluster.StatusAsync();
+            var (status, edges) = (await cluster.StatusAsync(), await cluster.EdgesAsync());
             if (start.Missing is not null)
             {
-                start.Observe(started.Elapsed, status, [.. cluster.Processes.Select(process => process.Starting)]);
+                start.Observe(started.Elapsed, status, [.. cluster.Processes.Select(process => process.Starting)], edges);
                 RequireProgress(cluster, start);
             }
 
-            show(ClusterView.RowsOf(status, [.. cluster.Processes.Select(process => process.State)]), start.Missing);
+            show(ClusterView.RowsOf(status, [.. cluster.Processes.Select(process => process.State)]), start.Missing, edges);
             var interval = (start.Missing is null ? RunningInterval : StartingInterval) + ((status?.Groups.Count ?? 0) * IntervalPerGroup);
             await Task.Delay(interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -134,6 +135,8 @@ internal static class UpCommand
         // Without --at, a command asks the other nodes when one is down. With --at, it must name a node that stays up.
         var other = plan.Nodes.FirstOrDefault(node => node.Name != primary) ?? plan.Nodes[0];
         var at = plan.Nodes[0].Url == ClientCommand.DefaultNode ? "" : $" --at {other.Url}";
+        if (plan.Network is not null)
+            return [$"{Self.Invocation} distribution create --origin {plan.Origin?.Url ?? "URL"}{at}", $"{Self.Invocation} distribution list{at}", $"{Self.Invocation} edges status{at}"];
         return [$"{Self.Invocation} put greeting hello{of}{at}", $"{Self.Invocation} kill {primary}{at}", $"{Self.Invocation} get greeting{of}{at}"];
     }
 }

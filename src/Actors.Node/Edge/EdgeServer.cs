@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using System.Net;
 using System.Text;
+using Actors.Edge.Hosting;
 using Actors.Hosting;
 using Actors.HttpCache;
 using Actors.Membership;
@@ -28,23 +29,15 @@ internal static class EdgeServer
     /// <exception cref="CommandException">The disk folder is not for this edge; one line.</exception>
     public static WebApplication Build(EdgeSettings settings)
     {
-        // Nothing from the environment, and no appsettings.json in the current folder.
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         var management = settings.OperatorPort;
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(server => Configure(server, settings, management)).UseSockets(sockets =>
-        {
-            // No thread is woken for what can be answered at once. Nothing in a cache blocks the thread that waits for the sockets.
-            sockets.UnsafePreferInlineScheduling = true;
-            sockets.IOQueueCount = 0;
-            sockets.WaitForDataBeforeAllocatingBuffer = false; // a system call less for each request, for 4 KiB for each connection
-        });
+        settings.Cache.DiskOwner = settings.Origin!.AbsoluteUri;
+        var builder = CacheServer.CreateBuilder(settings.Cache, server => Configure(server, settings, management));
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddSimpleConsole(console => console.SingleLine = true);
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);     // the command itself says why a start failed
         builder.Logging.AddFilter("Yarp", LogLevel.None); // the cache says in one line what failed
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
-        settings.Cache.DiskOwner = settings.Origin!.AbsoluteUri;
-        builder.Services.AddRoutingCore().AddHttpCache(settings.Cache);
+        builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(_ => Sdk.CreateMeterProviderBuilder()
             .AddMeter("Actors.HttpCache", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
             .AddPrometheusExporter()
@@ -68,8 +61,6 @@ internal static class EdgeServer
     private static void Configure(KestrelServerOptions server, EdgeSettings settings, int management)
     {
         settings.Limit(server.Limits);
-        server.AddServerHeader = false;
-        server.RequestHeaderEncodingSelector = _ => Encoding.Latin1; // any bytes, unchanged
         server.Listen(new NodeAddress(settings.Host, settings.Port).EndPoint, listen =>
         {
             if (settings.Certificate is { } file)

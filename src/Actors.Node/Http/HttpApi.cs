@@ -1,7 +1,10 @@
 using System.Net;
 using Actors.Broadcast;
+using Actors.Edge.Hosting;
+using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Membership;
+using Actors.Node.Network;
 using Actors.Node.Page;
 using Actors.Node.Trials;
 using Actors.Replication;
@@ -71,6 +74,7 @@ internal static class HttpApi
     {
         app.Use(RequestTarget.TakeKey);
         app.Use((context, next) => AnswerProblemsAsync(context, next, app.Logger));
+        NetworkEndpoints.RefuseEdges(app);
         app.Use(new NeighbourPages(app.Services.GetRequiredService<NodeInfo>()).AllowAsync);
         app.UseStatusCodePages(status => NoRoute(status.HttpContext).WriteAsync(status.HttpContext));
         Func<HttpContext, RequestDelegate, Task> guard = token is { Length: > 0 }
@@ -95,7 +99,8 @@ internal static class HttpApi
 
         var groups = app.Services.GetRequiredService<GroupsEndpoint>();
         var broadcast = app.Services.GetRequiredService<IBroadcast>();
-        var broadcastGroups = broadcast.Groups.ToDictionary(id => id.Value, broadcast.Group);
+        var ofEdges = app.Services.GetService<NetworkSettings>() is null ? null : NetworkService.Name;      // only the control group sends to it
+        var broadcastGroups = broadcast.Groups.Where(id => id.Value != ofEdges).ToDictionary(id => id.Value, broadcast.Group);
         var listen = app.Services.GetRequiredService<BroadcastEndpoint>();
 
         MapKeys("/v1/groups/{group}/keys", Group);
@@ -129,6 +134,7 @@ internal static class HttpApi
         MapRead("/v1/status", status.GetAsync);
         MapRead("/healthz/live", health.LiveAsync);
         MapRead("/healthz/ready", health.ReadyAsync);
+        NetworkEndpoints.MapTo(app, MapRead);
         app.MapPage(MapRead);
         app.MapMetrics(app.Services.GetRequiredService<MeterProvider>());
 

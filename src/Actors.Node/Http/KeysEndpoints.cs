@@ -148,7 +148,7 @@ internal static class KeysEndpoints
     };
 
     /// <summary>Reads the idempotency token. An empty one is refused: it would mean no token, but the client wanted protection.</summary>
-    private static byte[] TokenOf(HttpRequest request)
+    public static byte[] TokenOf(HttpRequest request)
     {
         var header = request.Headers["Idempotency-Key"];
         if (header.Count == 0)

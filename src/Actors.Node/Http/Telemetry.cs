@@ -16,7 +16,7 @@ internal static class Telemetry
 
     public static MeterProvider CreateProvider(NodeInfo node) => Sdk.CreateMeterProviderBuilder()
         .ConfigureResource(resource => resource.AddService("actors", serviceInstanceId: node.Name.Value))
-        .AddMeter("Actors", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
+        .AddMeter("Actors", "Actors.HttpCache", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
         .AddView(instrument => instrument.Unit == "s" ? new ExplicitBucketHistogramConfiguration { Boundaries = SecondsBuckets } : null)
         .AddPrometheusExporter()
         .Build();

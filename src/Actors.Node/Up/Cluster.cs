@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Edge.Peers;
 using Actors.Node.Commands;
 using Actors.Node.Http;
 using Actors.Node.Trials;
@@ -15,6 +16,8 @@ internal sealed class Cluster : IAsyncDisposable
     private readonly string _runFile;
     private readonly DateTime _started;
     private readonly CheckedWriter _writer;
+    private readonly NodeProcess? _origin;
+    private readonly bool _hasEdges;
 
     /// <param name="plan">The planned nodes.</param>
     /// <param name="runFolder">The folder where other commands look for running clusters.</param>
@@ -28,10 +31,12 @@ internal sealed class Cluster : IAsyncDisposable
             _started = ClusterRun.StartOf(self);
         _writer = new CheckedWriter([.. plan.Nodes.Select(node => new Uri(node.Url))], _identity, _runFile);
         Processes = [.. plan.Nodes.Select(node => new NodeProcess(node, Publish))];
+        _origin = plan.Origin is { } origin ? new NodeProcess(origin, Publish, [origin.Name, "--supervised", "--http-port", $"{origin.Http.Port}"]) : null;
+        _hasEdges = plan.Network is not null;
         Unpublished = TryPublish(() =>
         {
             Directory.CreateDirectory(runFolder);
-            foreach (var node in plan.Nodes)
+            foreach (var node in All.Select(process => process.Node))
             {
                 File.Delete(ClusterRun.StartRequest(_runFile, node.Name));
                 File.Delete(ClusterRun.StopRequest(_runFile, node.Name));
@@ -47,9 +52,11 @@ internal sealed class Cluster : IAsyncDisposable
 
     public IReadOnlyList<NodeProcess> Processes { get; }
 
+    private IEnumerable<NodeProcess> All => _origin is null ? Processes : [.. Processes, _origin];
+
     public void Start()
     {
-        foreach (var process in Processes)
+        foreach (var process in All)
             process.Start();
     }
 
@@ -57,7 +64,7 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task ActAsRequestedAsync(TimeSpan limit)
     {
         await _writer.FollowRequestAsync();
-        foreach (var process in Processes)
+        foreach (var process in All)
         {
             var (stop, start) = (ClusterRun.StopRequest(_runFile, process.Node.Name), ClusterRun.StartRequest(_runFile, process.Node.Name));
             if (File.Exists(stop))
@@ -75,16 +82,21 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>The status from the first node that answers. Null when none answers.</summary>
-    public async Task<StatusDocument?> StatusAsync()
+    public Task<StatusDocument?> StatusAsync() => ReadAsync<StatusDocument>("/v1/status");
+
+    /// <summary>The same for the edges. Null also when the cluster is no delivery network.</summary>
+    public async Task<NetworkStatus?> EdgesAsync() => _hasEdges ? await ReadAsync<NetworkStatus>("/v1/edges") : null;
+
+    private async Task<T?> ReadAsync<T>(string path) where T : class
     {
         foreach (var process in Processes.Where(process => process.State.Pid > 0))
         {
             try
             {
-                using var request = new HttpRequestMessage(HttpMethod.Get, process.Node.Url + "/v1/status");
+                using var request = new HttpRequestMessage(HttpMethod.Get, process.Node.Url + path);
                 _identity.Sign(request);
                 using var answer = (await _http.SendAsync(request)).EnsureSuccessStatusCode();
-                return new Answer(answer.StatusCode, answer.Headers, await answer.Content.ReadAsByteArrayAsync()).As<StatusDocument>();
+                return new Answer(answer.StatusCode, answer.Headers, await answer.Content.ReadAsByteArrayAsync()).As<T>();
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException or CommandException)
             {
@@ -98,7 +110,7 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>Kills all nodes.</summary>
     public void Kill()
     {
-        foreach (var process in Processes)
+        foreach (var process in All)
             process.Kill();
     }
 
@@ -106,7 +118,7 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task StopAsync(TimeSpan limit)
     {
         await _writer.DisposeAsync();
-        await Task.WhenAll(Processes.Select(process => process.StopAsync(limit)));
+        await Task.WhenAll(All.Select(process => process.StopAsync(limit)));
     }
 
     public async ValueTask DisposeAsync()
@@ -114,7 +126,7 @@ internal sealed class Cluster : IAsyncDisposable
         await StopAsync(TimeSpan.Zero);
         lock (_publishing)
             TryPublish(() => File.Delete(_runFile));
-        foreach (var process in Processes)
+        foreach (var process in All)
             process.Dispose();
         _http.Dispose();
     }
@@ -125,7 +137,7 @@ internal sealed class Cluster : IAsyncDisposable
             TryPublish(() => Run().Write(_runFile));
     }
 
-    private ClusterRun Run() => new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _certs);
+    private ClusterRun Run() => new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _certs, _origin?.State);
 
     /// <summary>Writes to the run folder. Returns why that failed, or null. The nodes run without it, but other commands cannot find the cluster.</summary>
     private static string? TryPublish(Action write)

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Actors.Edge.Settings;
 using Actors.Hosting;
+using Actors.Node.Example;
 using Akka.Configuration;
 
 namespace Actors.Node.Up;
@@ -33,6 +35,14 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
     public const string Loopback = "127.0.0.1";
 
     private const int MaxPort = 65_535;
+
+    /// <summary>Null unless the cluster is a delivery network.</summary>
+    public NetworkSettings? Network { get; private set; }
+
+    /// <summary>The example origin of a delivery network. It is a process like the nodes, but no member of the cluster.</summary>
+    public PlannedNode? Origin => Network?.ExampleOrigin is { } port
+        ? new PlannedNode(ExampleOrigin.Name, default, new NodeAddress(Loopback, port), Path.Combine(Path.GetDirectoryName(Nodes[0].Folder)!, ExampleOrigin.Name))
+        : null;
 
     /// <summary>Plans a cluster.</summary>
     /// <param name="configFile">A file with only common settings of the nodes, such as <c>config/primary-backup.conf</c>.</param>
@@ -73,7 +83,8 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
         foreach (var node in Nodes)
         {
             File.WriteAllText(node.ConfigFile, ConfigOf(node, config));
-            if (ReplicationOptions.Read(Hosting.Configuration.ConfigFile.Read(node.ConfigFile, warning => warnings.Add(warning))).Warning is { } warning)
+            (var options, Network) = NodeHost.Read(Hosting.Configuration.ConfigFile.Read(node.ConfigFile, warning => warnings.Add(warning)));
+            if (options.Warning is { } warning)
                 warnings.Add(warning);
         }
 
@@ -83,6 +94,7 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
     /// <summary>An error about the first address that is not free, with the option that chooses another one. Null when all are free.</summary>
     public string? CannotListen() => Nodes
         .SelectMany(node => new[] { (Address: node.Remoting, Use: $"for Akka.Remote of {node.Name}; choose others with --port"), (Address: node.Http, Use: $"for HTTP of {node.Name}; choose others with --http-port") })
+        .Concat(Origin is null ? [] : [(Address: Origin.Http, Use: "for the example origin; choose another with actors.edges.example-origin")])
         .Select(port => port.Address.CanListen(out var error) ? null : $"cannot listen on {port.Address}: {error}; it is needed {port.Use}")
         .FirstOrDefault(refusal => refusal is not null);
 

@@ -17,7 +17,8 @@ internal sealed record RunNode(string Name, int Pid, string Http, string Ended, 
 /// <param name="Started">When it started. So another process that later gets the same id is not mistaken for it.</param>
 /// <param name="Nodes">The nodes, in order.</param>
 /// <param name="Certs">The folder with the certificates and token for clients. Empty without TLS.</param>
-internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNode> Nodes, string Certs = "")
+/// <param name="Origin">The example origin of a delivery network.</param>
+internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNode> Nodes, string Certs = "", RunNode? Origin = null)
 {
     /// <summary>The folder with this user's files.</summary>
     public static string DefaultFolder { get; } =
@@ -58,6 +59,9 @@ internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNo
             return null;
         }
     }
+
+    /// <summary>A node or the origin. Null when no process has the name.</summary>
+    public RunNode? Named(string name) => Nodes.Append(Origin).FirstOrDefault(process => process?.Name == name);
 
     /// <summary>Replaces the file in one step, so that a reader sees either the old or the new content.</summary>
     public void Write(string file)

@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using Actors.Edge.Peers;
 using Actors.Node.Commands;
 using Actors.Node.Http;
+using Actors.Node.Network;
 using Spectre.Console;
 
 namespace Actors.Node.Up;
@@ -44,7 +46,8 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
     /// <summary>The live table, and example commands when the cluster is ready.</summary>
     /// <param name="rows">See <see cref="RowsOf"/>.</param>
     /// <param name="missing">What the cluster waits for. Null when it is ready.</param>
-    public Rows ToTable(IReadOnlyList<string[]> rows, string? missing)
+    /// <param name="network">The edges of a delivery network, which have a table of their own.</param>
+    public Rows ToTable(IReadOnlyList<string[]> rows, string? missing, NetworkStatus? network = null)
     {
         _first ??= missing is null ? First(rows) : null;
         var table = new Table().Border(TableBorder.Simple);
@@ -52,27 +55,23 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
         int[] columns = groups.Count() > 1 ? [0, .. Columns] : Columns;
         foreach (var column in columns)
             table.AddColumn(new TableColumn(StatusTable.Header[column]).NoWrap());
-        foreach (var row in rows)
+        foreach (var row in rows.Where(row => !IsOnlyEdge(row, network)))
             table.AddRow(columns.Select(column => new Text(Terminal.Visible(row[column]), column == Role && Roles.Leads(row[column]) ? new Style(Color.Green) : Style.Plain)));
         string[] below = _first is not var (of, primary) ? [$"waiting for {missing}"] : [$"In a browser: {page}", "In another terminal:", .. hints(of, primary).Select(hint => "  " + hint), "Ctrl-C stops the cluster."];
-        return new Rows([table, .. below.Select(line => new Text(line))]);
+        string[] edges = network is null ? [] : [.. StatusTable.Lines(ReportCommands.Rows(network)).Select(line => "  " + Terminal.Visible(line)), " "];
+        return new Rows([table, .. edges.Concat(below).Select(line => new Text(line))]);
     }
 
     /// <summary>
     /// Prints what has changed since the last call: the role, epoch or process of a node. Also prints what the cluster waits for, if that takes long, and once
     /// that it is ready.
     /// </summary>
-    public void Print(IReadOnlyList<string[]> rows, string? missing)
+    public void Print(IReadOnlyList<string[]> rows, string? missing, NetworkStatus? network = null)
     {
-        foreach (var row in rows)
-        {
-            var line = $"{row[1]}  pid {row[2]}  {row[Role]}  {(row[0] == "-" ? "" : $"group {row[0]}  epoch {row[Epoch]}  ")}{row[^1]}";
-            if (_shown.TryGetValue((row[0], row[1]), out var shown) && shown == line)
-                continue;
-            _shown[(row[0], row[1])] = line;
-            output.WriteLine(line);
-        }
-
+        foreach (var row in rows.Where(row => !IsOnlyEdge(row, network)))
+            PrintIfNew((row[0], row[1]), $"{row[1]}  pid {row[2]}  {row[Role]}  {(row[0] == "-" ? "" : $"group {row[0]}  epoch {row[Epoch]}  ")}{row[^1]}");
+        foreach (var edge in network?.Edges ?? [])
+            PrintIfNew(("", edge.Name), $"{edge.Name}  edge in {edge.Region}  {edge.State}  viewers at {edge.Viewers}");
         if (_first is not null)
             return;
         if (missing is not null)
@@ -90,6 +89,14 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
         _first = (of, primary);
         output.WriteLine($"in a browser: {page}");
         output.WriteLine($"ready: {string.Join("; ", hints(of, primary))}");
+    }
+
+    private static bool IsOnlyEdge(string[] row, NetworkStatus? network) => row[0] == "-" && network?.Edges.Any(edge => edge.Name == row[1]) == true;
+
+    private void PrintIfNew((string Group, string Node) subject, string line)
+    {
+        if (_shown.GetValueOrDefault(subject) != line)
+            output.WriteLine(_shown[subject] = line);
     }
 
     // The commands use the group "default" unless they name another one.

@@ -6,7 +6,8 @@ namespace Actors.Node.Up;
 /// <summary>The process of one node: this same program with the command <c>node</c>. After it has ended, it can be started again.</summary>
 /// <param name="node">The planned node.</param>
 /// <param name="changed">Called from any thread when the process has started or ended.</param>
-internal sealed class NodeProcess(PlannedNode node, Action changed) : IDisposable
+/// <param name="command">Another command than <c>node</c>.</param>
+internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? command = null) : IDisposable
 {
     /// <summary>
     /// The memory that the runtime fills before it collects garbage, in bytes (hexadecimal). Messages live a few milliseconds. With the usual size, which is that of a processor cache, many of
@@ -61,7 +62,7 @@ internal sealed class NodeProcess(PlannedNode node, Action changed) : IDisposabl
             LastError = "";
             _exited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _log = new StreamWriter(new FileStream(node.LogFile, FileMode.Append, FileAccess.Write, FileShare.Read)) { AutoFlush = true };
-            _process = new Process { StartInfo = Self.With("node", "--supervised", "--config", node.ConfigFile), EnableRaisingEvents = true };
+            _process = new Process { StartInfo = Self.With(command ?? ["node", "--supervised", "--config", node.ConfigFile]), EnableRaisingEvents = true };
             _process.StartInfo.Environment.TryAdd(YoungestGeneration, "4000000");
             _process.StartInfo.RedirectStandardInput = true;    // when it closes, the node stops: see SupervisedLifetime
             _process.StartInfo.RedirectStandardOutput = true;

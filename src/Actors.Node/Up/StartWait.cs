@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Edge.Peers;
 using Actors.Node.Http;
 
 namespace Actors.Node.Up;
@@ -27,10 +28,11 @@ internal sealed class StartWait
     public TimeSpan Quiet { get; private set; }
 
     /// <summary>Adds what is known at the time <paramref name="now"/> since the start.</summary>
-    public void Observe(TimeSpan now, StatusDocument? status, IReadOnlyList<StartingNode> nodes)
+    public void Observe(TimeSpan now, StatusDocument? status, IReadOnlyList<StartingNode> nodes, NetworkStatus? network = null)
     {
         var silent = nodes.Where(node => status?.Nodes.Any(known => known.Name == node.Name && known.Reachable) != true).ToArray();
-        Missing = ClusterView.IsReady(status) ? null : Describe(status, silent);
+        var edges = network?.Edges.Where(edge => edge.State != NetworkStatus.Serving || edge.RoundTrips.Count < network.Edges.Count - 1).Select(edge => edge.Name).ToList();
+        Missing = !ClusterView.IsReady(status) ? Describe(status, silent) : edges is [_, ..] ? $"{string.Join(", ", edges)} to serve" : null;
 
         var delay = nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.Delay);
         var signs = string.Join(' ', silent.Select(node => string.Create(CultureInfo.InvariantCulture, $"{node.Name}:{node.LogLines}"))) + " | "

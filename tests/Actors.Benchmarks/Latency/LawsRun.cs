@@ -91,7 +91,7 @@ internal static class LawsRun
         plot.YLabel("ms");
         plot.Axes.SetLimitsY(0, 1.15 * drawn.Max(r => Math.Max(r.P50Ms, r.LawMs)));
         plot.Axes.Bottom.SetTicks([.. options.Replicas.Select(n => (double)n)], [.. options.Replicas.Select(n => $"{n}")]);
-        plot.ShowLegend(Edge.Right);
+        plot.ShowLegend(ScottPlot.Edge.Right);
         plot.SavePng(options.Plot, width: 1000, height: 560);
     }
 }

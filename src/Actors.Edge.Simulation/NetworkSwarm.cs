@@ -1,0 +1,144 @@
+using Actors.Edge.Control;
+using Actors.Edge.Settings;
+using Actors.Replication.Operations;
+using Actors.TestKit;
+
+namespace Actors.Edge.Simulation;
+
+/// <summary>Runs a delivery network under all faults at once, while viewers read and an operator invalidates, changes settings and withdraws keys.</summary>
+public sealed class NetworkSwarm
+{
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(10);
+    private static readonly string[] Targets = ["/*", "/news/*", "/news/a", "/a", "tag:a", "tag:b"];
+
+    // A clock that stands still breaks each lease. Damaged disks of a group are the subject of the other swarms.
+    private static readonly FaultKind[] Kinds =
+    [
+        FaultKind.Crash, FaultKind.Pause, FaultKind.Isolate, FaultKind.Partition, FaultKind.CutOneWay, FaultKind.Ring, FaultKind.Clog, FaultKind.ClockDrift, FaultKind.ClockJump,
+    ];
+
+    private readonly TestKit.Simulation _simulation;
+    private readonly SeededRandom _random;
+    private readonly NetworkSettings _settings;
+    private readonly ControlHistory _history;
+    private readonly SwarmSite _site;
+    private readonly SwarmViewers _viewers;
+    private bool _isCalm;
+    private int _keys;
+
+    private NetworkSwarm(TestKit.Simulation simulation)
+    {
+        (_simulation, _random) = (simulation, simulation.RandomFor("swarm"));
+        _settings = SimEdges.In(["eu", .. Enumerable.Range(0, 1 + _random.Next(3)).Select(_ => _random.Chance(0.5) ? "eu" : "us")]) with
+        {
+            Lease = TimeSpan.FromSeconds(2),
+            StageTime = TimeSpan.FromSeconds(1),
+            PeerTimeout = TimeSpan.FromSeconds(1 + _random.Next(3)),
+        };
+        _history = new ControlHistory(simulation, TimeSpan.FromDays(1) - _random.Between(TimeSpan.Zero, 2 * Duration));
+        _site = new SwarmSite(simulation, _history);
+        _viewers = new SwarmViewers(simulation, _history, _site);
+        Array.ForEach([SwarmViewers.Bounded, SwarmViewers.CutOff, SwarmViewers.Refused, SwarmViewers.Spent], simulation.Sometimes);
+    }
+
+    /// <summary>The swarm <c>edges</c>.</summary>
+    public static Swarm Edges { get; } = new("edges", Run) { HasMembers = false };
+
+    /// <summary><see cref="Swarm.All"/> and this swarm.</summary>
+    public static IReadOnlyList<Swarm> WithOthers { get; } = [.. Swarm.All, Edges];
+
+    /// <summary>As <see cref="Swarm.Find"/>, among <see cref="WithOthers"/>.</summary>
+    public static Swarm? Find(string protocol) => WithOthers.FirstOrDefault(swarm => swarm.Protocol == protocol);
+
+    private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions trace)
+    {
+        using var simulation = new TestKit.Simulation(seed, new SimGroupOptions().Apply(trace));
+        return new NetworkSwarm(simulation).Run(options, plan);
+    }
+
+    private SwarmRun Run(SwarmOptions options, FaultPlan? plan)
+    {
+        using var edges = new SimEdges(_simulation, _settings, _site.AnswerAsync) { Started = host => host.Process.Begin(() => host.Edge is null ? OperateAsync(host) : ViewAsync(host)) };
+        edges.Start(members: _random.Chance(0.75) ? 1 : 3, _history.Watched);
+        plan ??= options.Change(new FaultMix { Nodes = [.. _simulation.Nodes.Select(node => node.Id)], Duration = Duration, Kinds = Kinds }.Draw(_simulation.RandomFor("plan")));
+        SimulationFailedException? failure = null;
+        try
+        {
+            _simulation.RunUntil(() => _history.Last > 0, Duration);
+            _simulation.Execute(plan);
+            _simulation.RunFor(Duration);
+            _simulation.Heal();
+            _isCalm = true;
+            End([.. _settings.Edges.Select(edge => edges[edge.Name])]);
+        }
+        catch (SimulationFailedException e)
+        {
+            failure = e;
+        }
+
+        return new SwarmRun(_simulation.Seed, _simulation.Steps, _simulation.Now, _viewers.Answers, _simulation.FaultCounts, _simulation.SometimesCounts, _simulation.TraceHash, failure, plan);
+    }
+
+    /// <summary>Without faults, all edges catch up. Then a crowd for a new object causes one request to the origin, or one for each region without a shield.</summary>
+    private void End(List<SimHost> hosts)
+    {
+        _simulation.RunFor(_settings.PeerTimeout);      // questions from the time of the faults end
+        Await("Every Request Ends", () => hosts.Sum(_viewers.OpenAt) == 0);
+        Await("Every Edge Catches Up", () => hosts.TrueForAll(host =>
+            host.Edge!.Follower is { HasLease: true, HasControl: true, Sites.Trials.Count: 0 } follower && follower.Confirmed.Revision == _history.Last
+            && host.Node.Edges.All.All(edge => edge.IsLive && edge.ClockAhead.Duration() < TimeSpan.FromSeconds(1))));
+        var (last, answers) = (_history.Last, _viewers.Answers);
+        foreach (var host in hosts.Concat(hosts))
+            host.Process.Begin(() => _viewers.GetAsync(host, "/cold"));
+        Await("Every Request Ends", () => _viewers.Answers == answers + (2 * hosts.Count));
+        if (_site.IsReliable && _history.Last == last && _site.ColdFetches > (_site.HasShield ? 1 : _settings.Edges.DistinctBy(edge => edge.Region).Count()))
+            _simulation.Fail("One Fetch", $"the origin got {_site.ColdFetches} requests for one object");
+    }
+
+    private void Await(string property, Func<bool> holds)
+    {
+        for (var end = _simulation.Now + (3 * Duration); !holds(); _simulation.RunFor(TimeSpan.FromMilliseconds(250)))
+        {
+            if (_simulation.Now > end)
+                _simulation.Fail(property, $"not within {3 * Duration.TotalSeconds} s without faults");
+        }
+    }
+
+    private async Task ViewAsync(SimHost host)
+    {
+        while (!_isCalm)
+        {
+            host.Process.Begin(() => _viewers.GetAsync(host, SwarmViewers.Paths[_random.Next(SwarmViewers.Paths.Length)]));
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + _random.Next(400)), host.Process.Time);
+        }
+    }
+
+    private async Task OperateAsync(SimHost host)
+    {
+        while (!_isCalm)
+        {
+            try
+            {
+                await ChangeAsync(host.Node, host.Node.Control);
+            }
+            catch (OperationFailedException e)
+            {
+                _simulation.Note($"a change failed: {e.Message}");
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + _random.Next(1_200)), host.Process.Time);
+        }
+    }
+
+    private async Task<Change> ChangeAsync(NetworkNode node, ControlClient control) => _history.Last == 0 ? await control.CreateAsync(_site.Settings, "site") : await (_random.Next(16) switch
+    {
+        0 or 1 => control.AddKeyAsync($"k{++_keys}", "readers", SwarmViewers.PublicKey),
+        2 or 3 => control.WithdrawKeyAsync($"k{_keys}"),
+        4 => control.SetAsync(SwarmSite.Host, _ => With("headers", _random.Chance(0.5) ? "Accept" : null), _random.Chance(0.5) ? [] : node.FirstEdges()),
+        5 => control.SetAsync(SwarmSite.Host, _ => With("certificate", "missing"), node.FirstEdges()),
+        6 => control.DeleteAsync((await control.CreateAsync(new() { ["origin"] = "http://other" })).Distribution!.Id),
+        _ => control.InvalidateAsync(SwarmSite.Host, [Targets[_random.Next(Targets.Length)]]),
+    });
+
+    private System.Text.Json.Nodes.JsonObject With(string key, string? value) => SettingsDocument.Change(_site.Settings, new() { [key] = value }, path: null);
+}

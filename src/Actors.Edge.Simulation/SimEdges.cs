@@ -1,0 +1,138 @@
+using System.Net.Security;
+using Actors.Edge.Control;
+using Actors.Edge.Fetching;
+using Actors.Edge.Following;
+using Actors.Edge.Peers;
+using Actors.Edge.Serving;
+using Actors.Edge.Settings;
+using Actors.HttpCache;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Client;
+using Actors.TestKit;
+using Akka.Actor;
+using Akka.Configuration;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Actors.Edge.Simulation;
+
+/// <summary>Answers for all origins.</summary>
+internal delegate Task<HttpResponseMessage> SimOrigin(SimProcess from, HttpRequestMessage request, Portion? portion, CancellationToken cancellation);
+
+/// <summary>The latest run of a node.</summary>
+/// <param name="Edge">Null on a member of the control group.</param>
+internal sealed record SimHost(SimProcess Process, NetworkNode Node, EdgeNode? Edge);
+
+/// <summary>A delivery network in a simulation: the shipped control group, and the shipped edges with their caches in memory.</summary>
+/// <remarks>Changes reach the edges as single packets, which is less than reliable broadcast promises.</remarks>
+internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings settings, SimOrigin origin) : IDisposable
+{
+    private static readonly GroupId Group = new("edges");
+
+    private readonly Dictionary<string, SimHost> _hosts = [];
+    private readonly List<ServiceProvider> _services = [];
+
+    public SimOrigin Origin => origin;
+
+    /// <summary>Called at each start of a node.</summary>
+    public Action<SimHost>? Started { get; set; }
+
+    public SimHost this[string name] => _hosts[name];
+
+    /// <summary>Settings with the edges e1, e2 and so on, in these regions.</summary>
+    public static NetworkSettings In(params IEnumerable<string> regions) =>
+        new("simulation", "", "", [.. regions.Select((region, i) => new EdgeAddress($"e{i + 1}", region, new($"e{i + 1}", 80), new($"e{i + 1}", 81)))]);
+
+    /// <summary>Adds the edges, and the members c1, c2 and so on of the control group.</summary>
+    public void Start(int members, Func<IStateMachine> machine)
+    {
+        var group = new GroupSettings
+        {
+            Id = Group,
+            InitialMembers = [.. Enumerable.Range(1, members).Select(i => new NodeId($"c{i}"))],
+            MinInView = Math.Min(2, members),
+            Commit = CommitRule.Majority,
+            HeartbeatInterval = TimeSpan.FromMilliseconds(200),
+            ElectionTimeout = TimeSpan.FromMilliseconds(800),
+            KickAfter = TimeSpan.FromSeconds(10),
+            StateMachine = machine,
+        }.Validated();
+        simulation.Network.ReplicaName = _ => ReplicationNode.Name;
+        foreach (var member in group.InitialMembers)
+            simulation.AddNode(member.Value, context => StartControl(context, group));
+        foreach (var edge in settings.Edges)
+        {
+            var disk = new Disk(this, edge.Name);
+            simulation.AddNode(edge.Name, context => StartEdge(context, group, edge, disk));
+        }
+    }
+
+    public void Dispose() => _services.ForEach(services => services.Dispose());
+
+    private void StartControl(SimNodeContext context, GroupSettings group)
+    {
+        var replicas = SimGroup.Run(simulation, context, group.InitialMembers, [group], GroupLevel.Newest);
+        var host = HostOf(context, "", message => replicas.Tell(new ForClient(Group, message), ActorRefs.NoSender));
+        Run(host, () => host.Node.Repeat(() => PublishAsync(host)));
+    }
+
+    private void StartEdge(SimNodeContext context, GroupSettings group, EdgeAddress address, Disk disk)
+    {
+        var client = context.ActorOf(GroupClient.Props(Group, group.InitialMembers, default, context.Peers, context.Clock, new ClientSettings()), "client");
+        var host = HostOf(context, address.Region, message => client.Tell(message, ActorRefs.NoSender));
+        var cache = new HttpCacheOptions { TimeProvider = host.Node.Time, Begin = host.Process.Begin };
+        _services.Add(new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddSingleton(typeof(ILogger<>), typeof(NullLogger<>))
+            .AddSingleton<IHttpContextFactory, DefaultHttpContextFactory>().AddHttpCache(cache).BuildServiceProvider());
+        cache.OriginTimeout = Timeout.InfiniteTimeSpan;     // it would run in real time
+        var edge = new EdgeNode(host.Node, disk, _services[^1], context.Random);
+        Run(host with { Edge = edge }, edge.Start);
+    }
+
+    private SimHost HostOf(SimNodeContext context, string region, Action<object> client)
+    {
+        var process = new SimProcess(context);
+        return new SimHost(process, new NetworkNode(
+            settings with { Node = context.Id.Value, Region = region }, new SimGroupClient(Group, client), new SimLinks(process, this), new NetworkTime(context.Clock, process.Time), process, default), null);
+    }
+
+    private void Run(SimHost host, Action start)
+    {
+        _hosts[host.Node.Settings.Node] = host;
+        host.Process.Post(_ =>
+        {
+            host.Node.Start(isControl: host.Edge is null);
+            start();
+            Started?.Invoke(host);
+        }, null);
+    }
+
+    private async Task PublishAsync(SimHost host)
+    {
+        await foreach (var change in host.Node.Control.Group.WatchWithPositionsAsync(default, null, default))
+        {
+            foreach (var edge in change.IsPosition ? [] : settings.Edges)
+                host.Process.Send(edge.Name, "change", _ => this[edge.Name].Edge!.Follower.ApplyAsync(Json.Read<News>(change.Payload.Span)));
+        }
+    }
+
+    /// <summary>A write takes a while, and a crash in that time loses it. The disk has no certificates.</summary>
+    private sealed class Disk(SimEdges edges, string edge) : IEdgeDisk
+    {
+        private EdgeState _state = EdgeState.Empty;
+
+        public EdgeState Read() => Json.Read<EdgeState>(Json.Write(_state));
+
+        public async Task<bool> WriteAsync(EdgeState state)
+        {
+            var process = edges[edge].Process;
+            await Task.Delay(TimeSpan.FromMilliseconds(1 + process.Context.Random.Next(100)), process.Time);
+            _state = state;
+            return true;
+        }
+
+        public SslStreamCertificateContext Certificate(string name) => throw new ConfigurationException($"there is no {name}.pem");
+    }
+}

@@ -1,0 +1,68 @@
+using System.Net;
+using Actors.Edge.Control;
+using Actors.Edge.Fetching;
+using Actors.Edge.Peers;
+using Actors.Edge.Settings;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Actors.Edge.Simulation;
+
+/// <summary>The connections of a simulated node.</summary>
+internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
+{
+    public long OriginBytes => 0;
+
+    /// <summary>Does the work of the HTTP server for one request without a body.</summary>
+    /// <exception cref="HttpRequestException">The edge has closed the connection.</exception>
+    public static async Task<HttpResponseMessage> ServeAsync(HttpRequestMessage request, RequestDelegate serve)
+    {
+        var (context, body, connection, url) = (new DefaultHttpContext(), new MemoryStream(), new Connection(), request.RequestUri!);
+        context.Features.Set<IHttpRequestLifetimeFeature>(connection);
+        context.Features.Set<IHttpRequestFeature>(new HttpRequestFeature
+        {
+            Method = request.Method.Method,
+            Protocol = HttpProtocol.Http11,
+            Scheme = url.Scheme,
+            Path = url.AbsolutePath,
+            QueryString = url.Query,
+            RawTarget = url.PathAndQuery,
+        });
+        (context.Request.Host, context.Response.Body) = (new HostString(url.Authority), body);
+        foreach (var (name, values) in request.Headers.NonValidated)
+            context.Request.Headers[name] = values.ToArray();
+        await serve(context);
+        if (connection.IsClosed)
+            throw new HttpRequestException("the response ended early");
+        var response = new HttpResponseMessage((HttpStatusCode)context.Response.StatusCode) { Content = new ByteArrayContent(body.ToArray()) };
+        foreach (var (name, values) in context.Response.Headers)
+            _ = response.Headers.TryAddWithoutValidation(name, values.ToArray()) || response.Content.Headers.TryAddWithoutValidation(name, values.ToArray());
+        return response;
+    }
+
+    public Task<EdgeReport?> ReportAsync(EdgeAddress edge, long revision, TimeSpan timeout) => AskAsync(edge, "report", () => edges[edge.Name].Edge!.ReportAsync(revision), timeout);
+
+    public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) => AskAsync(edge, "news", () => edges[edge.Name].Edge!.Follower.NewsForAsync(after), timeout);
+
+    public Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
+    {
+        var sent = request($"http://{edge.Name}");
+        return process.CallAsync(edge.Name, $"GET {sent.RequestUri!.PathAndQuery}", () => ServeAsync(sent, edges[edge.Name].Edge!.ServePeerAsync), cancellation);
+    }
+
+    public Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation) => edges.Origin(process, request, portion, cancellation);
+
+    private async Task<T?> AskAsync<T>(EdgeAddress edge, string what, Func<Task<T>> answer, TimeSpan timeout) where T : class
+    {
+        using var limit = new CancellationTokenSource(timeout, process.Time);
+        var call = await Task.WhenAny([process.CallAsync(edge.Name, what, answer, limit.Token)]);
+        return call.IsCanceled || call.Exception?.InnerException is HttpRequestException ? null : await call;
+    }
+
+    private sealed class Connection : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+        public bool IsClosed { get; private set; }
+        public void Abort() => IsClosed = true;
+    }
+}

@@ -1,0 +1,55 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+
+namespace Actors.Edge;
+
+/// <summary>The URLs that a signature opens, for which time and for which viewers. Its JSON is that of a CloudFront policy.</summary>
+/// <param name="Resource">A URL. <c>*</c> stands for any text, and <c>?</c> for one character.</param>
+/// <param name="Until">The signature is valid before this time.</param>
+public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
+{
+    /// <summary>The signature is valid after this time. Null for at once.</summary>
+    public DateTimeOffset? From { get; init; }
+
+    /// <summary>The addresses of the viewers. Null for all.</summary>
+    public IPNetwork? Viewers { get; init; }
+
+    /// <summary>Null if the bytes are no policy, or if the policy has a condition that this code cannot check.</summary>
+    internal static AccessPolicy? TryRead(byte[] json)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            var statement = document.RootElement.GetProperty("Statement").EnumerateArray().Single();
+            var condition = statement.GetProperty("Condition");
+            if (condition.EnumerateObject().Any(part => part.Name is not ("DateLessThan" or "DateGreaterThan" or "IpAddress")))
+                return null;
+            return new AccessPolicy(statement.TryGetProperty(nameof(Resource), out var resource) ? resource.ToString() : "*", Time(condition.GetProperty("DateLessThan")))
+            {
+                From = condition.TryGetProperty("DateGreaterThan", out var from) ? Time(from) : null,
+                Viewers = condition.TryGetProperty("IpAddress", out var address) ? NetworkOf(address.GetProperty("AWS:SourceIp").ToString()) : null,
+            };
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException)
+        {
+            return null;
+        }
+
+        static DateTimeOffset Time(JsonElement condition) => DateTimeOffset.FromUnixTimeSeconds(condition.GetProperty("AWS:EpochTime").GetInt64());
+    }
+
+    /// <summary>Reads a network or a single address.</summary>
+    /// <exception cref="FormatException">The text is neither.</exception>
+    internal static IPNetwork NetworkOf(string text) => IPAddress.TryParse(text, out var one) ? new IPNetwork(one, 8 * one.GetAddressBytes().Length) : IPNetwork.Parse(text);
+
+    /// <summary>The signed bytes. A URL with <c>Expires</c> does not carry them, so signer and edge must write exactly the same bytes.</summary>
+    internal byte[] ToJson()
+    {
+        var resource = Resource.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
+        var viewers = Viewers is null ? "" : $$""","IpAddress":{"AWS:SourceIp":"{{Viewers}}"}""";
+        var from = From is null ? "" : $$""","DateGreaterThan":{"AWS:EpochTime":{{From.Value.ToUnixTimeSeconds()}}}""";
+        var until = $$"""{"AWS:EpochTime":{{Until.ToUnixTimeSeconds()}}}""";
+        return Encoding.UTF8.GetBytes("{\"Statement\":[{\"Resource\":\"" + resource + "\",\"Condition\":{\"DateLessThan\":" + until + viewers + from + "}}]}");
+    }
+}

@@ -1,0 +1,35 @@
+using Actors.Edge.Peers;
+using Actors.Edge.Settings;
+
+namespace Actors.Edge.Control;
+
+/// <param name="HoldsFrom">From then on the change holds at the edge anyway. Null when that is unknown.</param>
+internal sealed record MissingEdge(string Name, DateTimeOffset? HoldsFrom);
+
+/// <summary>The edges that have confirmed a change, and the others.</summary>
+/// <param name="Milliseconds">From the answer of the control group to the last confirmation.</param>
+/// <param name="Refusals">Why edges cannot load the changed distribution, by edge.</param>
+internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyList<MissingEdge> Missing, double Milliseconds, IReadOnlyDictionary<string, string> Refusals)
+{
+    /// <summary>Asks each edge, and waits until it has the change or its time is up.</summary>
+    /// <param name="change">Committed already.</param>
+    /// <param name="invalidated">The distribution of an invalidation, as it was at the commit or later.</param>
+    public static async Task<Confirmation> CollectAsync(Change change, Func<Task<DistributionRecord?>> invalidated, EdgeWatch edges, NetworkSettings network, TimeProvider time)
+    {
+        var (began, bound) = (time.GetTimestamp(), time.GetUtcNow() + network.Bound);
+        var answers = await Task.WhenAll(edges.All.Select(async edge =>
+            (Edge: edge, Report: await edges.AskAsync(edge, change.Revision), Took: time.GetElapsedTime(began))));
+        var confirmed = answers.Where(answer => answer.Report?.Revision >= change.Revision).ToList();
+        var distribution = confirmed.Count < answers.Length ? await invalidated() : null;
+        var id = change.Distribution?.Id ?? "";
+        return new Confirmation(
+            [.. confirmed.Select(answer => answer.Edge.Name)],
+            [.. answers.Except(confirmed).Select(answer => new MissingEdge(answer.Edge.Name, Asks(answer.Edge.Report, distribution) ? bound : null))],
+            confirmed.Select(answer => Math.Round(answer.Took.TotalMilliseconds, 1)).DefaultIfEmpty().Max(),
+            confirmed.Where(answer => answer.Report!.Refusals.ContainsKey(id)).ToDictionary(answer => answer.Edge.Name, answer => answer.Report!.Refusals[id]));
+    }
+
+    /// <summary>An edge that was cut off before the distribution got <c>when-cut-off = ask</c> still serves its copies.</summary>
+    private static bool Asks(EdgeReport? last, DistributionRecord? distribution) =>
+        distribution?.AsksSince is { } since && (since == 0 || (last?.Revision >= since && !last.Refusals.ContainsKey(distribution.Id)));
+}

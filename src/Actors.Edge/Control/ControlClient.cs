@@ -1,0 +1,101 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using Actors.Edge.Settings;
+using Actors.Edge.Signing;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Configuration;
+
+namespace Actors.Edge.Control;
+
+/// <summary>Reads and changes the state of the control group.</summary>
+/// <remarks>Wrong input causes a <see cref="ConfigurationException"/>. A refusal or silence of the group causes an <see cref="OperationFailedException"/>.</remarks>
+internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Network)
+{
+    private const int MaxTargets = 100;
+    private const int MaxTargetBytes = 16_000;
+
+    /// <summary>The idempotency token of the next command.</summary>
+    public ReadOnlyMemory<byte> Token { get; init; }
+
+    /// <param name="configured">The name in the configuration. A distribution with such a name is created only once.</param>
+    public Task<Change> CreateAsync(JsonObject settings, string configured = "") => SubmitAsync<Change>(new(ControlOperation.Create, configured) { Edition = EditionOf(settings) });
+
+    /// <param name="change">Gets the latest settings, and returns the new ones.</param>
+    /// <param name="firstEdges">The edges that try the settings first. None for all edges at once.</param>
+    public async Task<Change> SetAsync(string name, Func<JsonObject, JsonObject> change, IReadOnlyList<string> firstEdges)
+    {
+        var latest = await FindAsync(name);
+        var edition = EditionOf(change(JsonNode.Parse(latest.Distribution!.Editions().Last().Json)!.AsObject()));
+        return await SubmitAsync<Change>(new(ControlOperation.Set, name) { Revision = latest.Revision, Edition = edition, FirstEdges = firstEdges });
+    }
+
+    /// <summary>Gives the staged settings to all edges, or withdraws them for a <paramref name="reason"/>.</summary>
+    public Task<Change> EndStageAsync(Change staged, string? reason) =>
+        SubmitAsync<Change>(new(reason is null ? ControlOperation.Promote : ControlOperation.StopRollOut, staged.Distribution!.Id) { Revision = staged.Revision, Reason = reason });
+
+    public Task<Change> DeleteAsync(string name) => SubmitAsync<Change>(new(ControlOperation.Delete, name));
+
+    public Task<Change> InvalidateAsync(string name, IReadOnlyList<string> targets)
+    {
+        if (targets.Count is 0 or > MaxTargets || Json.Write(targets).Length > MaxTargetBytes)
+            throw new ConfigurationException($"an invalidation has 1 to {MaxTargets} targets with at most {MaxTargetBytes} bytes, such as /a, /news/* or tag:NAME");
+        return targets.FirstOrDefault(target => !InvalidationTarget.IsValid(target)) is { } wrong
+            ? throw new ConfigurationException($"'{wrong}' is nothing to invalidate: write a path such as /a, a path with * at its end such as /news/*, or tag:NAME")
+            : SubmitAsync<Change>(new(ControlOperation.Invalidate, name) { Targets = targets });
+    }
+
+    public Task<Change> AddKeyAsync(string id, string group, string publicKey)
+    {
+        if (!Distribution.IsName(id) || !Distribution.IsName(group))
+            throw new ConfigurationException($"'{(Distribution.IsName(id) ? group : id)}' is not a name for a key or key group: use up to 64 letters, digits, '.', '_' and '-'");
+        using var key = PemKey.TryRead(publicKey) ?? throw new ConfigurationException($"the key {PemKey.Rule}");
+        return SubmitAsync<Change>(new(ControlOperation.AddKey) { Key = new SigningKey(id, group, key.PublicPem) });
+    }
+
+    public Task<Change> WithdrawKeyAsync(string id) => SubmitAsync<Change>(new(ControlOperation.WithdrawKey, id));
+
+    public Task<Grant> DrawAsync(string origin, Draw draw) => SubmitAsync<Grant>(new(ControlOperation.Draw, origin) { Draw = draw }, Network.PeerTimeout);
+
+    public Task<Change> FindAsync(string name) => QueryAsync<Change>(new(ControlOperation.Find, name));
+
+    public Task<string[]> StagedAsync() => QueryAsync<string[]>(new(ControlOperation.Staged));
+
+    public Task<BudgetAccount[]> BudgetsAsync() => QueryAsync<BudgetAccount[]>(new(ControlOperation.Budgets));
+
+    /// <summary>All pages of news as one.</summary>
+    /// <param name="after">0 for the whole state.</param>
+    public async Task<News> NewsAsync(long after, TimeSpan? timeout = null)
+    {
+        var news = await QueryAsync<News>(new(ControlOperation.News) { Revision = after }, timeout);
+        while (news.HasMore)
+        {
+            var page = await QueryAsync<News>(new(ControlOperation.News) { Revision = news.Through, IsWhole = news.After == 0 }, timeout);
+            if (page.History != news.History || page.After != news.Through)
+                return await NewsAsync(0, timeout);
+            news = page with { After = news.After, Changes = [.. news.Changes.ExceptBy(page.Changes.Select(change => change.Subject()), change => change.Subject()), .. page.Changes] };
+        }
+
+        return news;
+    }
+
+    private Edition EditionOf(JsonObject settings)
+    {
+        var json = settings.ToJsonString(Json.Options);
+        var read = Distribution.Read(json, Network);
+        var origins = read.Behaviors.SelectMany(behavior => behavior.Origins.Concat(behavior.SecondOrigins)).Select(origin => new Uri(origin));
+        var edition = new Edition(
+            json, Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(read.Content))), read.Asks, read.Hosts,
+            [.. origins.Where(origin => origin.HostNameType is UriHostNameType.Dns && !origin.IsLoopback).Select(origin => origin.IdnHost).Distinct()], read.Budgets);
+
+        // Two editions must fit into one message.
+        return Json.Write(edition).Length <= 28_000 ? edition : throw new ConfigurationException("distribution has too many hosts and origins: divide them among several distributions");
+    }
+
+    private async Task<T> SubmitAsync<T>(ControlRequest request, TimeSpan? timeout = null) => Read<T>(await Group.SubmitAsync(Json.Write(request), Token, timeout));
+
+    private async Task<T> QueryAsync<T>(ControlRequest request, TimeSpan? timeout = null) => Read<T>(await Group.QueryAsync(Json.Write(request), ReadMode.Barrier, timeout));
+
+    private static T Read<T>(GroupReply reply) => reply.Outcome is Outcome.Ok ? Json.Read<T>(reply.Payload.Span) : throw new OperationFailedException(reply.Outcome, reply.Error);
+}

@@ -1,0 +1,103 @@
+using Actors.Edge.Following;
+using Actors.Edge.Peers;
+using Actors.Edge.Serving;
+using Actors.Regions;
+
+namespace Actors.Edge.Fetching;
+
+/// <summary>Gets objects from other edges.</summary>
+internal sealed class Neighbours(NetworkNode node, Follower follower, Random random)
+{
+    private readonly Lock _gate = new();
+    private readonly Chooser<WatchedEdge> _chooser = new(random);
+    private readonly Hedging _hedging = new();
+
+    private TimeSpan Now => node.Time.GetElapsedTime(0);
+
+    /// <summary>Asks one hop after the other. Null if this edge must ask the origin itself.</summary>
+    public async Task<(HttpResponseMessage Response, Hop From)?> FetchAsync(HttpRequestMessage request, Visit visit, CancellationToken cancellation)
+    {
+        foreach (var hop in visit.Hops.Value)
+        {
+            if (await AskHedgedAsync(request, visit, hop, cancellation) is not ({ } response, var from))
+                continue;
+            if (!response.Headers.Contains(PeerRequest.Failure))
+                return (response, from);
+            response.Dispose();
+            if ((int)response.StatusCode >= 500)
+                break;      // the origin has failed there, and each further edge would wait for it again
+        }
+
+        return null;
+    }
+
+    /// <summary>When the hop is late, another edge is asked for its copy too. That edge never asks the origin.</summary>
+    private async Task<(HttpResponseMessage? Response, Hop From)> AskHedgedAsync(HttpRequestMessage request, Visit visit, Hop hop, CancellationToken cancellation)
+    {
+        using var loser = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var (began, first) = (Now, AskAsync(request, visit, hop, isHedge: false, loser.Token));
+        var (winner, second) = (first, (Task<HttpResponseMessage?>?)null);
+        if (_hedging.Delay is { } delay && request.Headers.CacheControl is null && await Task.WhenAny(first, Task.Delay(delay, node.Time, CancellationToken.None)) != first && HedgeFor(hop) is { } other)
+        {
+            second = HedgeAsync(request, visit, other, loser.Token);
+            if (await Task.WhenAny(first, second) == second && await second is { IsSuccessStatusCode: true })
+                (winner, second, hop) = (second, first, other);
+        }
+
+        var response = await winner;
+        lock (_gate)
+            _hedging.Answered(Now - began);
+        if (second is not null)
+        {
+            loser.Cancel();
+            (await second)?.Dispose();
+        }
+
+        return (response, hop);
+    }
+
+    private Hop? HedgeFor(Hop late)
+    {
+        List<WatchedEdge> others = [.. node.Edges.Live.Where(edge => edge != late.Edge && edge.Name != node.Settings.Node)];
+        lock (_gate)
+            return others.Count > 0 && _hedging.TryHedge() ? new Hop(_chooser.Choose(others, Now), Role.Shield) : null;
+    }
+
+    private async Task<HttpResponseMessage?> HedgeAsync(HttpRequestMessage request, Visit visit, Hop hop, CancellationToken cancellation)
+    {
+        var began = Now;
+        var response = await AskAsync(request, visit, hop, isHedge: true, cancellation);
+        lock (_gate)
+        {
+            if (response is null)
+                _chooser.Failed(hop.Edge, Now - began, Now);
+            else
+                _chooser.Answered(hop.Edge, Now - began, Now);
+        }
+
+        return response;
+    }
+
+    /// <returns>Null if the edge does not answer.</returns>
+    private async Task<HttpResponseMessage?> AskAsync(HttpRequestMessage request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, hop.Edge.Lost);
+        try
+        {
+            return await node.Links.SendAsync(hop.Edge.Address, For, end.Token);
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+        {
+            return null;
+        }
+
+        HttpRequestMessage For(string server)
+        {
+            var (copy, site) = (Upstream.Copy(request, server), visit.Route.Site);
+            copy.Headers.Add(PeerRequest.Header, new PeerRequest(hop.Role, site.Id, site.Edition.Revision, follower.Fence).ToString());
+            if (isHedge)
+                copy.Headers.CacheControl = new() { OnlyIfCached = true };
+            return copy;
+        }
+    }
+}

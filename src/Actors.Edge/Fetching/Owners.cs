@@ -1,0 +1,56 @@
+using System.IO.Hashing;
+using System.Text;
+using Actors.Edge.Peers;
+using Actors.Edge.Serving;
+
+namespace Actors.Edge.Fetching;
+
+/// <summary>An edge to ask, and its role.</summary>
+internal sealed record Hop(WatchedEdge Edge, Role Role);
+
+/// <summary>Finds the way of a miss: to the object's owner in this region, from there to its owner in the shield's region, and from there to the origin.</summary>
+internal sealed class Owners(NetworkNode node, Origins origins)
+{
+    /// <summary>An edge with fewer open requests is never passed over, so that a crowd for one object meets at one owner.</summary>
+    private const int HighLoad = 1_000;
+
+    /// <summary>A smaller gain of a detour is chance.</summary>
+    private const double LeastGainMs = 50;
+
+    /// <summary>Rendezvous hashing: all edges find the same order, and the loss of an edge moves only its own objects.</summary>
+    public static IEnumerable<WatchedEdge> InOrder(IEnumerable<WatchedEdge> edges, string key) => edges.OrderBy(edge => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{edge.Name} {key}")));
+
+    /// <param name="role">The role in which this edge was asked.</param>
+    public IReadOnlyList<Hop> HopsFor(Route route, string target, Role role)
+    {
+        var (key, home) = (route.Site.Id + target, node.Settings.Region);
+        List<Hop> hops = role is Role.Edge ? [.. OwnersIn(home, key).Select(edge => new Hop(edge, Role.Owner))] : [];
+        if (role is not Role.Shield && (route.Behavior.Shield ?? Detour(route.Behavior.Origins)) is { } shield && shield != home)
+            hops.AddRange(OwnersIn(shield, key).Select(edge => new Hop(edge, Role.Shield)));
+        return hops;
+    }
+
+    /// <summary>The owner and its deputy, as far as they come before this edge.</summary>
+    private IEnumerable<WatchedEdge> OwnersIn(string region, string key)
+    {
+        var live = node.Edges.All.Where(edge => edge.Address.Region == region && (edge.IsLive || edge.Name == node.Settings.Node)).ToList();
+        var limit = Math.Max(HighLoad, 1.25 * (live.Average(edge => edge.Report?.Load) ?? 0));
+        return InOrder(live, key).TakeWhile(edge => edge.Name != node.Settings.Node).Where(edge => edge.Report!.Load <= limit).Take(2);
+    }
+
+    /// <summary>A region through which the origin answers at least a fifth sooner than on the direct path.</summary>
+    private string? Detour(IReadOnlyList<string> servers)
+    {
+        if (Fastest(origins.Latencies()) is not (> LeastGainMs and var direct))
+            return null;
+        var ways = from edge in node.Edges.Live
+                   where edge.Address.Region != node.Settings.Region
+                   let both = edge.RoundTrip.TotalMilliseconds + Fastest(edge.Report!.OriginLatencies)
+                   where both <= Math.Min(0.8 * direct, direct - LeastGainMs)
+                   orderby both
+                   select edge.Address.Region;
+        return ways.FirstOrDefault();
+
+        double? Fastest(IReadOnlyDictionary<string, double> latencies) => servers.Min(server => latencies.TryGetValue(server, out var latency) ? latency : (double?)null);
+    }
+}

@@ -1,0 +1,34 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Edge.Fetching;
+
+/// <summary>The roles on the way from a viewer to the origin. Each role asks only a later one, so requests never go in a circle.</summary>
+internal enum Role
+{
+    Edge,
+    Owner,
+    Shield,
+}
+
+/// <summary>The header with which one edge asks another for an object.</summary>
+/// <param name="Role">Of the asked edge.</param>
+/// <param name="Edition">The revision of the distribution's settings. Both edges must use the same.</param>
+/// <param name="Fence">See <see cref="Following.Follower.Fence"/>.</param>
+internal sealed record PeerRequest(Role Role, string Distribution, long Edition, long Fence)
+{
+    public const string Header = "Actors-Edge";
+
+    /// <summary>An answer with this header (RFC 9209) is an error of an edge, and not the origin's answer.</summary>
+    public const string Failure = "Proxy-Status";
+
+    public static string FailureOf(string error) => $"actors; error={error}";
+
+    /// <summary>Reads the header and removes it. Null if the request is not one of an edge.</summary>
+    public static PeerRequest? Take(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) && request.Headers.Remove(Header, out var text) && text.ToString().Split(' ') is [(nameof(Role.Owner) or nameof(Role.Shield)) and var role, var id, var first, var second, ..]
+        && long.TryParse(first, out var edition) && long.TryParse(second, out var fence)
+            ? new PeerRequest(Enum.Parse<Role>(role), id, edition, fence)
+            : null;
+
+    public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}";
+}

@@ -1,0 +1,174 @@
+using System.Diagnostics.CodeAnalysis;
+using Actors.Edge.Control;
+using Actors.Edge.Serving;
+using Actors.Edge.Settings;
+using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Storage;
+using Actors.Replication.Operations;
+
+namespace Actors.Edge.Following;
+
+/// <summary>Applies the changes of the control group to one edge, in order, and holds the edge's lease.</summary>
+/// <remarks>Changes come by broadcast. The edge also asks for them once a second, which fills gaps and renews the lease.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
+internal sealed class Follower
+{
+    private readonly NetworkNode _node;
+    private readonly IEdgeDisk _disk;
+    private readonly Fetches _fetches;
+    private readonly ResponseStore _store;
+    private readonly SemaphoreSlim _turn = new(1);
+    private readonly Lock _gate = new();
+    private (long Revision, DateTimeOffset At) _confirmed;
+    private volatile TaskCompletionSource _changed = new();
+    private volatile Sites _sites;
+    private long _fence;
+    private long _leaseEnd;
+
+    public Follower(NetworkNode node, IEdgeDisk disk, Fetches fetches, ResponseStore store)
+    {
+        (_node, _disk, _fetches, _store) = (node, disk, fetches, store);
+        _sites = new Sites(disk.Read(), null, node.Settings, disk);
+        _fence = _confirmed.Revision = _sites.State.Revision;
+        _leaseEnd = node.Time.GetTimestamp();
+    }
+
+    /// <summary>The settings in use. A request reads them once.</summary>
+    public Sites Sites => _sites;
+
+    /// <summary>Another edge must have applied this revision before it answers a request of this edge.</summary>
+    public long Fence => Volatile.Read(ref _fence);
+
+    /// <summary>The revision that is applied, and stays so after a restart.</summary>
+    public (long Revision, DateTimeOffset At) Confirmed
+    {
+        get
+        {
+            lock (_gate)
+                return _confirmed;
+        }
+    }
+
+    /// <summary>The control group has answered the last question.</summary>
+    public bool HasControl { get; private set; }
+
+    public bool HasLease => _node.Time.GetTimestamp() < Volatile.Read(ref _leaseEnd);
+
+    /// <summary>
+    /// Null with a lease. Without one, the edge trusts only copies that it has requested within the time of a lease. It must have requested them after its
+    /// lease ended, because earlier copies may have come from other edges.
+    /// </summary>
+    public long? TrustedFrom => HasLease ? null : Math.Max(Volatile.Read(ref _leaseEnd), _node.Time.GetTimestamp() - LeaseTicks);
+
+    private NetworkSettings Settings => _node.Settings;
+
+    private long LeaseTicks => (long)(Settings.Lease.TotalSeconds * _node.Time.TimestampFrequency);
+
+    public async Task AskControlAsync()
+    {
+        try
+        {
+            await RenewAsync(async after => await _node.Control.NewsAsync(after, Settings.PeerTimeout));
+            HasControl = true;
+        }
+        catch (OperationFailedException)
+        {
+            HasControl = false;
+        }
+    }
+
+    /// <summary>Without the control group, asks the nearest edge that reaches it or knows more.</summary>
+    public Task AskNeighbourAsync() =>
+        !HasControl && _node.Edges.Live.Where(edge => edge.Name != Settings.Node && (edge.Report!.HasControl || edge.Report.Revision > Fence)).MinBy(edge => edge.RoundTrip) is { } neighbour
+            ? RenewAsync(after => _node.Links.NewsAsync(neighbour.Address, after, 2 * Settings.PeerTimeout))
+            : Task.CompletedTask;
+
+    /// <summary>Answers <see cref="AskNeighbourAsync"/>. Only a question that is passed on to the control group can renew the asker's lease.</summary>
+    public async Task<News> NewsForAsync(long after)
+    {
+        try
+        {
+            if (HasControl)
+                return await _node.Control.NewsAsync(after, Settings.PeerTimeout);
+        }
+        catch (OperationFailedException)
+        {
+            // This edge's own state must do.
+        }
+
+        return _sites.State.NewsAfter(after);
+    }
+
+    /// <summary>Waits until a revision is applied, at most for <c>peer-timeout</c>.</summary>
+    public async Task<bool> ReachAsync(long revision)
+    {
+        Task? limit = null;
+        for (var changed = _changed.Task; _sites.State.Revision < revision; changed = _changed.Task)
+        {
+            if (await Task.WhenAny(changed, limit ??= Task.Delay(Settings.PeerTimeout, _node.Time)) == limit)
+                return false;
+        }
+
+        return true;
+    }
+
+    public Task ApplyAsync(News news) => InTurnAsync(async () =>
+    {
+        var before = _sites.State;
+        if (!before.Accepts(news))
+            return;
+        var next = new Sites(before.With(news), _sites, Settings, _disk);
+
+        // The fence rises first. A fetch that begins after the purge is stored, so it must not take its response from an edge that is behind.
+        Volatile.Write(ref _fence, news.Through);
+        var purges = news.After == 0 ? [Site.Everything] : news.Changes.Where(change => change.Revision > before.Revision).SelectMany(next.PurgesOf).Distinct();
+        foreach (var purge in purges)
+            _fetches.Purge(purge, staleFrom: null);
+        await UseAsync(next);
+    });
+
+    /// <summary>Reads renewed certificates, and tries again what the edge could not load or store.</summary>
+    public Task ReloadAsync() => InTurnAsync(() => UseAsync(new Sites(_sites.State, _sites, Settings, _disk)));
+
+    /// <summary>An edge with a failed disk still obeys the change, but does not confirm it.</summary>
+    private async Task UseAsync(Sites next)
+    {
+        var isStored = next.State.Revision == _confirmed.Revision && next.State.LastGood.Count == _sites.State.LastGood.Count;
+        var isConfirmed = !isStored && await _store.SyncAsync() && await _disk.WriteAsync(next.State);
+        lock (_gate)
+        {
+            _sites = next;
+            if (isConfirmed)
+                _confirmed = (next.State.Revision, _node.Time.GetUtcNow());
+        }
+
+        Interlocked.Exchange(ref _changed, new TaskCompletionSource()).SetResult();
+    }
+
+    /// <summary>The lease counts from the question, because the answer has every invalidation that was committed by then.</summary>
+    private async Task RenewAsync(Func<long, Task<News?>> ask)
+    {
+        var asked = _node.Time.GetTimestamp();
+        if (await ask(_sites.State.Revision) is not { } news)
+            return;
+        await ApplyAsync(news);
+        lock (_gate)
+        {
+            if (news.IsLatest && news.History == _sites.State.History && news.Through <= _sites.State.Revision)
+                Volatile.Write(ref _leaseEnd, Math.Max(_leaseEnd, asked + LeaseTicks));
+        }
+    }
+
+    private async Task InTurnAsync(Func<Task> work)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            await work();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+}

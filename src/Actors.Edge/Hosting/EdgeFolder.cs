@@ -1,0 +1,54 @@
+using System.IO.Hashing;
+using System.Net.Security;
+using Actors.Edge.Control;
+using Actors.Edge.Following;
+using Actors.Hosting;
+using Actors.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Edge.Hosting;
+
+/// <summary>The files of an edge. The file <c>state</c> has an XxHash3 of the rest, and then JSON.</summary>
+internal sealed class EdgeFolder(string folder, string certificates, ILogger log) : IEdgeDisk
+{
+    private const int HashBytes = 8;
+
+    private readonly string _file = Path.GetFullPath(Path.Combine(folder, "state"));
+    private readonly Dictionary<string, (DateTime Written, SslStreamCertificateContext Context)> _certificates = [];
+
+    public EdgeState Read()
+    {
+        if (!File.Exists(_file))
+            return EdgeState.Empty;
+        var content = File.ReadAllBytes(_file).AsSpan();
+        if (content.Length > HashBytes && content.StartsWith(XxHash3.Hash(content[HashBytes..])))
+            return Json.Read<EdgeState>(content[HashBytes..]);
+        log.LogWarning("{File} is damaged: the edge gets its settings again, and drops its copies", _file);
+        return EdgeState.Empty;
+    }
+
+    public Task<bool> WriteAsync(EdgeState state) => Task.Run(() =>
+    {
+        try
+        {
+            var json = Json.Write(state);
+            Durable.CreateDirectory(Path.GetDirectoryName(_file)!);
+            Durable.ReplaceFile(_file, [.. XxHash3.Hash(json), .. json]);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            log.LogWarning("{File} cannot be written ({Reason}): the edge applies changes, but confirms none", _file, e.Message);
+            return false;
+        }
+    });
+
+    public SslStreamCertificateContext Certificate(string name)
+    {
+        var file = Path.Combine(certificates, name);
+        var written = File.GetLastWriteTimeUtc(file + ".pem");
+        if (!_certificates.TryGetValue(name, out var known) || known.Written != written)
+            _certificates[name] = known = (written, CertificateFile.Read(file + ".pem", file + ".key").Context);
+        return known.Context;
+    }
+}

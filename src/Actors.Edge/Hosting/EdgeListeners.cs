@@ -1,0 +1,126 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using Actors.Edge.Control;
+using Actors.Edge.Fetching;
+using Actors.Edge.Serving;
+using Actors.Hosting;
+using Actors.HttpCache;
+using Akka.Configuration;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Edge.Hosting;
+
+/// <summary>The server of an edge, with listeners for viewers and a listener for the other nodes. The node's HTTP API is another server.</summary>
+internal sealed class EdgeListeners : IHostLifetime
+{
+    private const long MaxBodyBytes = 100 << 20;
+
+    private static readonly object FromPeer = new();
+
+    private readonly NetworkNode _node;
+    private readonly ReplicationExtension _replication;
+
+    /// <exception cref="ConfigurationException">An address is in use.</exception>
+    public EdgeListeners(NetworkNode node, ReplicationExtension replication, ILoggerFactory loggers)
+    {
+        (_node, _replication) = (node, replication);
+        var (settings, folder) = (node.Settings, Path.Combine(replication.Settings.DataDirectory, "edge"));
+        var cache = new HttpCacheOptions
+        {
+            MemoryBytes = settings.MemoryBytes,
+            MaxObjectBytes = settings.MemoryBytes / 16,
+            DiskPath = settings.DiskBytes > 0 ? Path.Combine(folder, "cache") : null,
+            DiskBytes = Math.Max(settings.DiskBytes, HttpCacheOptions.MinDiskBytes),
+            OriginTimeout = TimeSpan.FromMinutes(2),        // for all attempts together; each behavior has a time for one attempt
+            TimeProvider = node.Time,
+        };
+        if (cache.DiskPath is null && Directory.Exists(Path.Combine(folder, "cache")))
+            Directory.Delete(Path.Combine(folder, "cache"), recursive: true);       // these copies would miss the invalidations until the disk is used again
+        var builder = CacheServer.CreateBuilder(cache, Listen);
+        builder.Services.AddSingleton(loggers).AddSingleton<IHostLifetime>(this);
+        Server = builder.Build();
+        Edge = new EdgeNode(node, new EdgeFolder(folder, settings.Certificates, node.Log), Server.Services, Random.Shared);
+        Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : Edge.ServeViewerAsync(context));
+    }
+
+    public WebApplication Server { get; }
+
+    public EdgeNode Edge { get; }
+
+    // The node's own host handles signals.
+    Task IHostLifetime.WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostLifetime.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private void Listen(KestrelServerOptions server)
+    {
+        var self = _node.Settings.Self!;
+        server.Limits.MaxRequestBodySize = MaxBodyBytes;
+        At("viewers", self.Viewers, listen => listen.UseHttpCacheHits());
+        if (self.Tls is { } secured)
+            At("tls", secured, listen => listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => new(ForViewer(hello.ClientHelloInfo.ServerName)) }).UseHttpCacheHits());
+        At("peers", self.Peers, listen =>
+        {
+            if (_replication.Settings.Tls is { } identity)
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(ForPeer(identity)) });
+            listen.Use((ConnectionContext connection, ConnectionDelegate next) =>
+            {
+                connection.Items[FromPeer] = null;
+                return next(connection);
+            });
+        });
+
+        void At(string key, NodeAddress address, Action<ListenOptions> configure)
+        {
+            if (!address.CanListen(out var error))
+                throw new ConfigurationException($"actors.edges.nodes.{self.Name}.{key} = {address}: cannot listen there: {error}");
+            server.Listen(address.EndPoint, configure);
+        }
+    }
+
+    private SslServerAuthenticationOptions ForViewer(string host) => new()
+    {
+        ServerCertificateContext = Edge.Follower.Sites.AtHost(host.ToLowerInvariant())?.Certificate ?? throw new AuthenticationException("no distribution has a certificate for this host name"),
+    };
+
+    private static SslServerAuthenticationOptions ForPeer(NodeIdentity identity)
+    {
+        var options = identity.ToServerOptions();
+        options.ClientCertificateRequired = true;
+        options.RemoteCertificateValidationCallback = (_, certificate, _, _) => identity.Trusted.Refusal(certificate) is null;
+        return options;
+    }
+
+    /// <summary>A web page can send neither the header nor this host to a listener on loopback. An edge sends the header to no origin.</summary>
+    private async Task ServePeerAsync(HttpContext context)
+    {
+        var (request, header) = (context.Request, context.Request.Headers[PeerRequest.Header]);
+        if (_replication.Peers.AreCut)
+            context.Abort();
+        else if (header.Count == 0 || request.Host.Host != _node.Settings.Self!.Peers.Host)
+            await new OwnAnswer(403, "This port is for the nodes of the delivery network.").WriteAsync(context);
+        else if (header != HttpLinks.Question)
+            await Edge.ServePeerAsync(context);
+        else if (await AnswerAsync(request.Path.ToString()) is { } json)
+            await Results.Bytes(json, "application/json").ExecuteAsync(context);
+        else
+            await new OwnAnswer(404, "This edge does not know the question.").WriteAsync(context);
+    }
+
+    private async Task<byte[]?> AnswerAsync(string question) => question.Split('/') switch
+    {
+        [_, "report", var text] when long.TryParse(text, out var revision) => Json.Write(await Edge.ReportAsync(revision)),
+        [_, "news", var text] when long.TryParse(text, out var after) => Json.Write(await Edge.Follower.NewsForAsync(after)),
+        [_, "log"] => Json.Write(Edge.Follower.Sites.Log.Summaries),
+        _ => null,
+    };
+}

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Actors.Edge.Control;
+using Actors.Edge.Fetching;
+using Actors.Edge.Peers;
+using Actors.Edge.Serving;
+using Actors.Edge.Settings;
+using Actors.Hosting;
+using Actors.HttpCache;
+
+namespace Actors.Edge.Hosting;
+
+/// <summary>Reaches the edges at their listeners for peers, and the origins.</summary>
+internal sealed class HttpLinks : IEdgeLinks, IDisposable
+{
+    /// <summary>The value of <see cref="PeerRequest.Header"/> in a request that wants no object.</summary>
+    public const string Question = "question";
+
+    private const int MaxAnswerBytes = 64 << 20;
+
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly ReplicationExtension _replication;
+    private readonly HttpMessageInvoker _peers;
+    private readonly HttpMessageInvoker _origins;
+    private readonly ConcurrentDictionary<Portion, HttpMessageInvoker> _budgeted = [];
+    private long _originBytes;
+
+    public HttpLinks(ReplicationExtension replication)
+    {
+        var handler = CreateHandler();
+        handler.MaxConnectionsPerServer = int.MaxValue;     // a question must not wait behind fetches
+        if (replication.Settings.Tls is { } tls)
+        {
+            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => tls.Certificate;
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => tls.Trusted.Refusal(certificate) is null;
+        }
+
+        (_replication, _peers, _origins) = (replication, new HttpMessageInvoker(handler), ToOrigins(null));
+    }
+
+    public long OriginBytes => Volatile.Read(ref _originBytes);
+
+    public Task<EdgeReport?> ReportAsync(EdgeAddress edge, long revision, TimeSpan timeout) => AskAsync<EdgeReport>(edge, $"/report/{revision}", timeout);
+
+    public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) => AskAsync<News>(edge, $"/news/{after}", timeout);
+
+    public Task<PathSummary[]?> LogAsync(EdgeAddress edge, TimeSpan timeout) => AskAsync<PathSummary[]>(edge, "/log", timeout);
+
+    /// <summary>Trials on one machine cut and delay these requests as they do the other messages between nodes.</summary>
+    public async Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
+    {
+        var delay = _replication.Settings.DelayTo?.Invoke(new(edge.Name)) ?? TimeSpan.Zero;
+        await Task.Delay(delay, cancellation);
+        if (_replication.Peers.AreCut)
+            throw new HttpRequestException("this node is cut off");
+        var message = request($"{(_replication.Settings.Tls is null ? "http" : "https")}://{edge.Peers}");
+        (message.Version, message.VersionPolicy) = (HttpVersion.Version11, HttpVersionPolicy.RequestVersionExact);
+        var response = await _peers.SendAsync(message, cancellation);
+        await Task.Delay(delay, CancellationToken.None);
+        return response;
+    }
+
+    public Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation) =>
+        (portion is null ? _origins : _budgeted.GetOrAdd(portion, ToOrigins)).SendAsync(request, cancellation);
+
+    public void Dispose()
+    {
+        foreach (var client in _budgeted.Values.Append(_peers).Append(_origins))
+            client.Dispose();
+    }
+
+    private static SocketsHttpHandler CreateHandler() => Origin.CreateHandler(new HttpCacheOptions(), _ => Encoding.Latin1);
+
+    private HttpMessageInvoker ToOrigins(Portion? portion)
+    {
+        var handler = CreateHandler();
+        handler.ConnectTimeout = ConnectTimeout;
+        handler.ConnectCallback = (to, cancellation) => MeteredStream.ConnectAsync(to, portion, bytes => Interlocked.Add(ref _originBytes, bytes), cancellation);
+        return new HttpMessageInvoker(handler);
+    }
+
+    private async Task<T?> AskAsync<T>(EdgeAddress edge, string path, TimeSpan timeout) where T : class
+    {
+        using var limit = new CancellationTokenSource(timeout);
+        try
+        {
+            using var response = await SendAsync(edge, server => new HttpRequestMessage(HttpMethod.Get, server + path) { Headers = { { PeerRequest.Header, Question } } }, limit.Token);
+            await response.EnsureSuccessStatusCode().Content.LoadIntoBufferAsync(MaxAnswerBytes, limit.Token);
+            return Json.Read<T>(await response.Content.ReadAsByteArrayAsync(limit.Token));
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using Actors.Broadcast;
+using Actors.Edge.Control;
+using Actors.Edge.Peers;
+using Actors.Edge.Serving;
+using Actors.Edge.Settings;
+using Actors.Hosting;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+using Akka.Actor;
+using Akka.Configuration;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Edge.Hosting;
+
+/// <summary>Runs the delivery network on one node of a cluster.</summary>
+internal sealed class NetworkService : IHostedService, IAsyncDisposable
+{
+    /// <summary>The name of the control group, of its state machine, and of the broadcast group for its changes.</summary>
+    public const string Name = "edges";
+
+    /// <summary>Up to so many edges get each change directly, which saves the hops of a tree.</summary>
+    private const int FewEdges = 16;
+
+    private static readonly GroupId Group = new(Name);
+
+    private readonly CancellationTokenSource _end = new();
+    private readonly HttpLinks _links;
+    private readonly IBroadcastGroup _broadcast;
+    private readonly EdgeListeners? _listeners;
+    private readonly bool _isControl;
+
+    public NetworkService(NetworkSettings settings, ActorSystem system, ILoggerFactory loggers)
+    {
+        var replication = ReplicationExtension.Of(system);
+        (_links, _broadcast) = (new HttpLinks(replication), replication.Broadcast.Group(Group));
+        _isControl = replication.Settings.Groups.Single(group => group.Id == Group).InitialMembers.Contains(replication.Settings.Node);
+        Node = new NetworkNode(settings, replication.Replication.Group(Group), _links, new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"), _end.Token);
+        _listeners = settings.Self is null ? null : new EdgeListeners(Node, replication, loggers);
+    }
+
+    public static IReadOnlyDictionary<string, Func<IStateMachine>> StateMachines { get; } = new Dictionary<string, Func<IStateMachine>> { [Name] = () => new ControlMachine() };
+
+    public NetworkNode Node { get; }
+
+    /// <summary>Adds the two groups to a configuration with <c>actors.edges</c>. The configuration may change their settings.</summary>
+    public static Config WithGroups(Config config)
+    {
+        if (!config.HasPath(NetworkSettings.Path))
+            return config;
+        var block = NetworkSettings.BlockOf(config);
+        var members = block.Words("control") is [_, ..] control ? control : throw block.Fault("control", "is missing: the nodes of the control group, such as [n1, n2, n3]");
+        if (members.FirstOrDefault(member => config.GetValue("actors.nodes")?.GetObject()?.Items.ContainsKey(member) != true) is { } unknown)
+            throw block.Fault("control", $"names '{unknown}', which is not one of actors.nodes");
+        return config.WithFallback($$"""
+            actors.groups.{{Name}} {
+              state-machine = {{Name}}, members = [{{string.Join(", ", members)}}], min-in-view = {{Math.Min(2, members.Count)}}, commit = majority
+              heartbeat-interval = 250 ms, election-timeout = 1500 ms, kick-after = 10 s
+            }
+            actors.broadcast.{{Name}} { dissemination = {{(block.Block("nodes").Names.Count > FewEdges ? "plumtree" : "direct")}}, delivered-kept = 100 }
+            """);
+    }
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (_listeners is not null)
+        {
+            await _listeners.Server.StartAsync(cancellationToken);
+            _listeners.Edge.Start();
+            Node.Repeat(ListenAsync);
+        }
+
+        Node.Start(_isControl);
+        if (!_isControl)
+            return;
+        var missing = new Queue<string>(Node.Settings.Distributions.Keys);
+        Node.Repeat(PublishAsync);
+        Node.Repeat(() => CreateAsync(missing));
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _end.CancelAsync();
+        await (_listeners?.Server.StopAsync(cancellationToken) ?? Task.CompletedTask);
+    }
+
+    /// <summary>The requests at all edges that answer.</summary>
+    public async Task<IReadOnlyList<PathSummary>> LogAsync() =>
+        PathSummary.Sum((await Task.WhenAll(Node.Settings.Edges.Select(edge => _links.LogAsync(edge, Node.Settings.PeerTimeout)))).SelectMany(log => log ?? []));
+
+    public async ValueTask DisposeAsync()
+    {
+        await _end.CancelAsync();
+        await (_listeners?.Server.DisposeAsync() ?? ValueTask.CompletedTask);
+        _links.Dispose();
+    }
+
+    /// <summary>Each member broadcasts each change when it applies it. The primary is the first, and the revision makes the repeats harmless.</summary>
+    private async Task PublishAsync()
+    {
+        await foreach (var news in Node.Control.Group.WatchAsync(default, null, _end.Token))
+            await _broadcast.BroadcastAsync(news.Payload);
+    }
+
+    private async Task ListenAsync()
+    {
+        await foreach (var news in _broadcast.ListenAsync(null, _end.Token).Where(message => !message.Payload.IsEmpty))
+            await _listeners!.Edge.Follower.ApplyAsync(Json.Read<News>(news.Payload.Span));
+    }
+
+    /// <summary>Creates the distributions of the configuration.</summary>
+    private async Task CreateAsync(Queue<string> missing)
+    {
+        for (; missing.TryPeek(out var name); missing.Dequeue())
+        {
+            try
+            {
+                await Node.Control.CreateAsync(Node.Settings.Distributions[name], name);
+            }
+            catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+            {
+                Node.Log.LogWarning("actors.edges.distributions.{Name} was not created: {Reason}", name, e.Message);
+            }
+        }
+    }
+}

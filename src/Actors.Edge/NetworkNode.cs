@@ -1,0 +1,68 @@
+using Actors.Edge.Control;
+using Actors.Edge.Peers;
+using Actors.Edge.Settings;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Edge;
+
+/// <summary>The parts that each node of a delivery network has, whether it is an edge or not.</summary>
+internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log, CancellationToken end)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    public NetworkSettings Settings => settings;
+    public IEdgeLinks Links => links;
+    public NetworkTime Time => time;
+    public ILogger Log => log;
+    public ControlClient Control { get; } = new(group, settings);
+    public EdgeWatch Edges { get; } = new(settings, links, time);
+
+    /// <param name="isControl">The node is a member of the control group.</param>
+    public void Start(bool isControl)
+    {
+        foreach (var edge in Edges.All)
+            Repeat(() => Edges.ProbeAsync(edge));
+        if (isControl)
+            Repeat(new RollOuts(Control, Edges, settings, time).LookAsync);
+    }
+
+    /// <summary>One edge of each region, for staged settings.</summary>
+    public IReadOnlyList<string> FirstEdges() => [.. Edges.All.GroupBy(edge => edge.Address.Region).Select(region => (region.LastOrDefault(edge => edge.IsLive) ?? region.Last()).Name)];
+
+    /// <summary>Waits until each edge has a committed change, or is found to be silent.</summary>
+    public Task<Confirmation> ConfirmAsync(Change change) => Confirmation.CollectAsync(change, () => InvalidatedAsync(change), Edges, settings, time);
+
+    /// <summary>Does some work again and again, with a pause in between, until the node stops.</summary>
+    public void Repeat(Func<Task> work, int pauses = 1) => _ = RepeatAsync(work, pauses * Interval);
+
+    private async Task RepeatAsync(Func<Task> work, TimeSpan pause)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            try
+            {
+                await work();
+            }
+            catch (Exception e) when (!end.IsCancellationRequested)
+            {
+                log.Log(e is OperationFailedException or CompactedException ? LogLevel.Debug : LogLevel.Error, e, "a task of the delivery network failed, and runs again");
+            }
+
+            await Task.Delay(pause, time);
+        }
+    }
+
+    private async Task<DistributionRecord?> InvalidatedAsync(Change change)
+    {
+        try
+        {
+            return change.Invalidation is null ? null : (await Control.FindAsync(change.Invalidation.Distribution)).Distribution;
+        }
+        catch (OperationFailedException)
+        {
+            return null;
+        }
+    }
+}

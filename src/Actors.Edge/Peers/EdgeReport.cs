@@ -1,0 +1,22 @@
+namespace Actors.Edge.Peers;
+
+/// <summary>The requests of viewers under one revision of a distribution, and those among them with a status of 500 or above.</summary>
+internal readonly record struct Trial(long Requests, long Errors);
+
+/// <summary>The work of an edge since its start.</summary>
+/// <param name="Hits">Requests of viewers that caused no request to an origin.</param>
+internal readonly record struct Traffic(long Requests, long Hits, long BytesToViewers, long BytesFromOrigins);
+
+/// <summary>The state of one edge. Each node asks each edge for it once a second.</summary>
+/// <param name="Revision">The latest change that the edge has confirmed.</param>
+/// <param name="Clock">The edge's wall clock, without a correction.</param>
+/// <param name="Load">The requests that the edge works on now.</param>
+/// <param name="RoundTrips">To the edges that answer, in milliseconds.</param>
+/// <param name="OriginLatencies">Of the origins that the edge has asked lately, in milliseconds.</param>
+/// <param name="Refusals">Why the edge cannot load the latest settings, by distribution.</param>
+/// <param name="Trials">For the distributions with staged settings.</param>
+/// <param name="LastWithdrawal">The revision at which the latest key was withdrawn.</param>
+internal sealed record EdgeReport(
+    string Name, long Revision, DateTimeOffset ConfirmedAt, bool HasControl, bool HasLease, DateTimeOffset Clock, int Load, Traffic Traffic,
+    IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyDictionary<string, double> OriginLatencies,
+    IReadOnlyDictionary<string, string> Refusals, IReadOnlyDictionary<string, Trial> Trials, long LastWithdrawal);

@@ -1,0 +1,55 @@
+using Actors.Edge.Settings;
+
+namespace Actors.Edge.Peers;
+
+/// <param name="State">One of <c>serving</c>, <c>slow</c>, <c>behind</c>, <c>cut off</c> (from the control group) and <c>silent</c> (for the asked node).</param>
+/// <param name="Near">The edges that are about as near to this edge as its nearest neighbour.</param>
+/// <param name="Warnings">One line each.</param>
+internal sealed record EdgeStatus(
+    string Name, string Region, string Viewers, string State, long Revision, DateTimeOffset? ConfirmedAt, int Load, Traffic Traffic,
+    IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyList<string> Near, IReadOnlyList<string> Warnings);
+
+/// <summary>The body of <c>GET /v1/edges</c>. It comes from the latest reports, so it needs no control group.</summary>
+internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork> Networks, IReadOnlyList<EdgeStatus> Edges)
+{
+    public const string Serving = "serving";
+    public const string Silent = "silent";
+
+    private const double NearMs = 20;
+    private const double SlowMs = 100;
+
+    public static NetworkStatus Of(NetworkNode node)
+    {
+        var reports = node.Edges.Live.Select(edge => edge.Report!).ToList();
+        var lastWithdrawal = reports.Select(report => report.LastWithdrawal).DefaultIfEmpty().Max();
+        return new NetworkStatus(node.Settings.Domain, node.Settings.Networks.Rows, [.. node.Edges.All.Select(edge =>
+        {
+            var roundTrips = edge.Report?.RoundTrips ?? new Dictionary<string, double>();
+            return new EdgeStatus(
+                edge.Name, edge.Address.Region, edge.Address.Viewers.ToString(), StateOf(edge), edge.Report?.Revision ?? 0, edge.Report?.ConfirmedAt, edge.Report?.Load ?? 0,
+                edge.Report?.Traffic ?? default, roundTrips, [.. roundTrips.Where(trip => trip.Value <= roundTrips.Values.Min() + NearMs).Select(trip => trip.Key)], [.. WarningsOf(edge)]);
+        })]);
+
+        string StateOf(WatchedEdge edge) =>
+            !edge.IsLive ? Silent
+            : !edge.Report!.HasLease ? "cut off"
+            : reports.Exists(other => other.Revision > edge.Report.Revision && other.ConfirmedAt + node.Settings.PeerTimeout < edge.HeardAt) ? "behind"
+            : node.Edges.Live.Any(other => other.Address.Region == edge.Address.Region && other.RoundTrip.TotalMilliseconds + SlowMs < edge.RoundTrip.TotalMilliseconds) ? "slow"
+            : Serving;
+
+        IEnumerable<string> WarningsOf(WatchedEdge edge)
+        {
+            var revision = edge.Report?.Revision ?? 0;
+            if (!edge.IsLive)
+                yield return $"has not answered {node.Settings.Node} since {edge.HeardAt:u}";
+            if (StateOf(edge) is not (Serving or "slow") && reports.Exists(other => other.Revision > revision))
+                yield return $"has not confirmed the changes and invalidations after revision {revision}";
+            if (revision < lastWithdrawal)
+                yield return "may still accept a withdrawn key for distributions with when-cut-off = serve";
+            if (edge.IsLive && edge.ClockAhead - node.Time.Correction is var ahead && ahead.Duration() > NetworkTime.Tolerance)
+                yield return $"has a clock that is {ahead.Duration().TotalSeconds:F0} s {(ahead.Ticks > 0 ? "ahead" : "behind")}: set it, for example by NTP";
+            foreach (var (id, reason) in edge.Report?.Refusals ?? new Dictionary<string, string>())
+                yield return $"cannot load the latest settings of {id}: {reason}";
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using Actors.Edge.Control;
+using Actors.Edge.Following;
+using Actors.Edge.Peers;
+using Actors.Edge.Settings;
+using Actors.Edge.Signing;
+using Actors.HttpCache.Storage;
+using Akka.Configuration;
+
+namespace Actors.Edge.Serving;
+
+/// <summary>The distributions and keys of one edge at one revision. A change makes a new object, so that no request sees a mixture.</summary>
+internal sealed class Sites
+{
+    private readonly Dictionary<string, DistributionRecord> _records;
+    private readonly Dictionary<string, Site> _byId = [];
+    private readonly Dictionary<string, Site>.AlternateLookup<ReadOnlySpan<char>> _byHost = new Dictionary<string, Site>().GetAlternateLookup<ReadOnlySpan<char>>();
+    private readonly Dictionary<string, (SigningKey Record, PemKey? Key)> _keys = [];
+    private readonly Dictionary<string, string> _refusals = [];
+    private readonly string _domain;
+
+    /// <param name="before">The sites in use until now. Null at the start.</param>
+    public Sites(EdgeState state, Sites? before, NetworkSettings network, IEdgeDisk disk)
+    {
+        (Log, _domain) = (before?.Log ?? new RequestLog(), $".{network.Domain}");
+        _records = state.Changes.Select(change => change.Distribution).OfType<DistributionRecord>().ToDictionary(record => record.Id);
+        foreach (var (id, record) in _records)
+        {
+            if (record.EditionFor(network.Node) is { } edition && (Load(id, edition) ?? LastGood(id, record.Current!)) is { } site)
+                _byId[id] = site;
+        }
+
+        // The old settings of a refused distribution may name a host that belongs to another distribution now.
+        foreach (var site in _byId.Values.OrderBy(site => _refusals.ContainsKey(site.Id)))
+        {
+            foreach (var host in site.Settings.Hosts.Append(site.Host))
+                _byHost.Dictionary.TryAdd(host, site);
+        }
+
+        foreach (var key in state.Changes.Select(change => change.Key).OfType<SigningKey>().Where(key => key.PublicKey is not null))
+            _keys[key.Id] = before?._keys.GetValueOrDefault(key.Id) is { } loaded && loaded.Record == key ? loaded : (key, PemKey.TryRead(key.PublicKey!));
+        State = state with { LastGood = _refusals.Keys.Where(_byId.ContainsKey).ToDictionary(id => id, id => _byId[id].Edition) };
+        Budgeted = _records.Values.SelectMany(record => record.Editions()).SelectMany(edition => edition.Budgets.Keys).ToHashSet();
+
+        // An edge that cannot load staged settings may not have seen the current ones yet.
+        Site? LastGood(string id, Edition current)
+        {
+            var used = before?.Find(id) ?? Load(id, state.LastGood.GetValueOrDefault(id));
+            return used?.Edition.Revision >= current.Revision ? used : Load(id, current) ?? used;
+        }
+
+        Site? Load(string id, Edition? edition)
+        {
+            if (edition is null)
+                return null;
+            try
+            {
+                var site = before?.Find(id) is { } same && same.Edition.Revision == edition.Revision ? same : new Site(id, edition, network, Log);
+                site.Certificate = site.Settings.Certificate is { } name ? disk.Certificate(name) : null;
+                return site;
+            }
+            catch (ConfigurationException e)
+            {
+                _refusals.TryAdd(id, e.Message);
+                return null;
+            }
+        }
+    }
+
+    public EdgeState State { get; }
+
+    public RequestLog Log { get; }
+
+    /// <summary>The origins that have a budget in any distribution.</summary>
+    public IReadOnlySet<string> Budgeted { get; }
+
+    /// <inheritdoc cref="EdgeReport.Refusals"/>
+    public IReadOnlyDictionary<string, string> Refusals => _refusals;
+
+    /// <inheritdoc cref="EdgeReport.Trials"/>
+    public Dictionary<string, Trial> Trials => _byId.Values.Where(site => _records[site.Id].Staged is not null).ToDictionary(site => site.Id, site => site.Trial);
+
+    public Site? Find(ReadOnlySpan<char> id) => _byId.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(id, out var site) ? site : null;
+
+    /// <param name="host">In lower case, without a port. Also <c>ID.EDGE.DOMAIN</c>, the name of a distribution at one edge.</param>
+    public Site? AtHost(ReadOnlySpan<char> host) => _byHost.TryGetValue(host, out var site) ? site : host.EndsWith(_domain) ? Find(host[..host.IndexOf('.')]) : null;
+
+    public PemKey? Key(string id, string group) => _keys.TryGetValue(id, out var key) && key.Record.Group == group ? key.Key : null;
+
+    /// <summary>An invalidation also removes the copies of settings that are not in use, because a stopped roll-out brings them back.</summary>
+    public IEnumerable<PurgeTarget> PurgesOf(Change change) => change.Invalidation is not { Distribution: var id } invalidation ? [] :
+        from edition in _records[id].Editions().Append(Find(id)?.Edition).OfType<Edition>()
+        from target in invalidation.Targets
+        from purge in InvalidationTarget.Purges(Site.KeyPrefixOf(id, edition), target)
+        select purge;
+}

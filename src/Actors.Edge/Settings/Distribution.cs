@@ -1,0 +1,72 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Actors.Hosting.Configuration;
+using Akka.Configuration;
+
+namespace Actors.Edge.Settings;
+
+/// <summary>The checked settings of a distribution. The node that takes a change and each edge read them with this code.</summary>
+/// <param name="Hosts">Its host names besides the one that the network gives it.</param>
+/// <param name="Asks">True for <c>when-cut-off = ask</c>.</param>
+/// <param name="Certificate">The name of two files in each edge's folder of certificates.</param>
+/// <param name="Behaviors">In order. The last one fits every path.</param>
+internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool Asks, string? Certificate, IReadOnlyList<Behavior> Behaviors)
+{
+    /// <summary>The bytes that each origin with a budget may send in a day.</summary>
+    public Dictionary<string, long> Budgets => Smallest(Behaviors.SelectMany(behavior => behavior.Budgets));
+
+    /// <summary>Of several budgets for one origin, the smallest counts.</summary>
+    public static Dictionary<string, long> Smallest(IEnumerable<KeyValuePair<string, long>> budgets) =>
+        budgets.GroupBy(budget => budget.Key).ToDictionary(origin => origin.Key, origin => origin.Min(budget => budget.Value));
+
+    /// <summary>Describes the settings that decide which content a URL has. Copies stay in use as long as this text stays the same.</summary>
+    public string Content => string.Join('\n', Behaviors.Reverse().SkipWhile(behavior => behavior.Content == Behaviors[^1].Content)
+        .Prepend(Behaviors[^1]).Select(behavior => $"{behavior.Cache.Path} {behavior.Content}"));
+
+    /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
+    public static Distribution Read(string json, NetworkSettings network, string name = "distribution")
+    {
+        if (json.Length > SettingsDocument.MaxBytes)
+            throw new ConfigurationException($"{name} has {json.Length} bytes of settings: at most {SettingsDocument.MaxBytes} are possible");
+        var block = SettingsBlock.Of(SettingsDocument.ToHocon(JsonNode.Parse(json)), name, ["hosts", "when-cut-off", "certificate", "behaviors", .. Behavior.Keys]);
+        var usual = Behavior.Read("*", block, block, network);
+        var behaviors = new List<Behavior>();
+        foreach (var special in block.Blocks("behaviors", ["path", .. Behavior.Keys]))
+        {
+            var path = special.Text("path", "the paths that the other settings are for, such as \"/images/*\"");
+            if (!Pattern().IsMatch(path))
+                throw special.Fault("path", $"= {path} is not a pattern: begin with / or *, and write the rest as in a URL, such as \"/images/*.jpg\" or \"/a%20b\"");
+            if (behaviors.Find(earlier => Covers(earlier.Cache.Path, path)) is { } first)
+                throw special.Fault("path", $"= {path} is never used, because {first.Cache.Path} stands before it: put the narrower pattern first");
+            behaviors.Add(Behavior.Read(path, special, block, network));
+        }
+
+        string[] hosts = [.. block.Words("hosts").Select(host => HostName(block, "hosts", host)).Distinct()];
+        if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
+            throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");
+        var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
+        return new Distribution(hosts, ActorsBlock.Word(block, "when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual]);
+    }
+
+    public static string HostName(SettingsBlock block, string key, string host) => Host().IsMatch(host) && Uri.CheckHostName(host) is not UriHostNameType.Unknown
+        ? host.ToLowerInvariant()
+        : throw block.Fault(key, $"has '{host}', which is not a host name: write such as www.example.com, without http:// and port");
+
+    /// <summary>A name of a key, a key group or a certificate.</summary>
+    public static bool IsName(string text) => PlainName().IsMatch(text);
+
+    public static string Name(SettingsBlock block, string key) =>
+        block.Text(key, "") is var text && IsName(text) ? text : throw block.Fault(key, $"= {text} is not a name: use up to 64 letters, digits, '.', '_' and '-'");
+
+    /// <summary>Every path that fits the second pattern fits the first one.</summary>
+    private static bool Covers(string first, string second) => first == second || (first.EndsWith('*') && second.StartsWith(first[..^1], StringComparison.Ordinal));
+
+    [GeneratedRegex(@"^[/*]([A-Za-z0-9\-._~!$&'()*+,;=:@/?]|%[0-9A-F]{2}){0,255}\z")]
+    private static partial Regex Pattern();
+
+    [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}\z")]
+    private static partial Regex PlainName();
+
+    [GeneratedRegex(@"^[A-Za-z0-9.-]{0,252}[A-Za-z0-9]\z")]
+    private static partial Regex Host();
+}

@@ -1,0 +1,115 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Actors.Hosting;
+using Actors.Hosting.Configuration;
+using Actors.HttpCache;
+using Akka.Configuration;
+
+namespace Actors.Edge.Settings;
+
+/// <summary>The place and the listeners of one edge.</summary>
+/// <param name="Viewers">For viewers, in plain text.</param>
+/// <param name="Peers">For the other nodes.</param>
+/// <param name="Tls">For viewers, with TLS.</param>
+internal sealed record EdgeAddress(string Name, string Region, NodeAddress Viewers, NodeAddress Peers, NodeAddress? Tls = null);
+
+/// <summary>The HOCON block <c>actors.edges</c>, as one node sees it.</summary>
+internal sealed record NetworkSettings(string Cluster, string Node, string Region, IReadOnlyList<EdgeAddress> Edges)
+{
+    public const string Path = "actors.edges";
+
+    /// <summary>By this share, the clocks of two nodes may differ in speed.</summary>
+    public const double MaxClockDrift = 0.05;
+
+    /// <summary>The host names of distributions end with it.</summary>
+    public string Domain { get; init; } = "edge.localhost";
+
+    public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan StageTime { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan PeerTimeout { get; init; } = TimeSpan.FromSeconds(2);
+    public long MemoryBytes { get; init; } = 256L << 20;
+
+    /// <summary>0 for a cache in memory only.</summary>
+    public long DiskBytes { get; init; } = 10L << 30;
+
+    /// <summary>The folder with the certificates for viewers.</summary>
+    public string Certificates { get; init; } = "certificates";
+
+    public RegionTable Networks { get; init; } = new([]);
+
+    /// <summary>Distributions that are created once, by the names that the configuration gives them.</summary>
+    public IReadOnlyDictionary<string, JsonObject> Distributions { get; init; } = new Dictionary<string, JsonObject>();
+
+    /// <summary>The port at which <c>actors up</c> starts the example origin.</summary>
+    public int? ExampleOrigin { get; init; }
+
+    /// <summary>The addresses that no origin may have.</summary>
+    public IReadOnlyList<NodeAddress> Listeners { get; init; } = [];
+
+    /// <summary>Null on a node that is no edge.</summary>
+    public EdgeAddress? Self => Edges.FirstOrDefault(edge => edge.Name == Node);
+
+    /// <summary>Marks the requests to origins in the header <c>CDN-Loop</c> (RFC 8586).</summary>
+    public string LoopMark => $"actors-{Cluster}.{Domain}";
+
+    /// <summary>This long after its commit, an invalidation holds at every edge with <c>when-cut-off = ask</c>.</summary>
+    public TimeSpan Bound => Lease * (1 + MaxClockDrift);
+
+    public static SettingsBlock BlockOf(Config config) => SettingsBlock.Of(
+        config, Path, "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "memory", "disk", "certificates", "networks", "distributions", "example-origin");
+
+    /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
+    public static NetworkSettings Read(Config config, ReplicationOptions node)
+    {
+        var block = BlockOf(config);
+        var nodes = block.Block("nodes");
+        if (nodes.Names.Count == 0)
+            throw block.Fault("nodes", "is missing: it names the edges, such as e1 { viewers = \"127.0.0.1:8090\", peers = \"127.0.0.1:8191\" }");
+        var defaults = new NetworkSettings(node.Cluster, node.Node, RegionOf(node, node.Node), [.. nodes.Names.Select(name => ReadEdge(nodes, name, node))]);
+        var settings = defaults with
+        {
+            Domain = block.Has("domain") ? Distribution.HostName(block, "domain", block.Text("domain", "")) : defaults.Domain,
+            Lease = block.Time("edge-lease", defaults.Lease, least: TimeSpan.FromSeconds(2)),
+            StageTime = block.Duration("stage-time", defaults.StageTime),
+            PeerTimeout = block.Time("peer-timeout", defaults.PeerTimeout, least: TimeSpan.FromMilliseconds(100)),
+            MemoryBytes = block.Bytes("memory", defaults.MemoryBytes) is >= 1 << 20 and var memory ? memory : throw block.Fault("memory", "must be at least 1 MiB"),
+            DiskBytes = block.Bytes("disk", defaults.DiskBytes) is (0 or >= HttpCacheOptions.MinDiskBytes) and var disk ? disk : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
+            Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
+            Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
+            Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
+            ExampleOrigin = !block.Has("example-origin") ? null
+                : block.Count("example-origin", 0) is >= 1 and <= 65_535 and var port ? port : throw block.Fault("example-origin", "is not a port: 1 to 65535"),
+            Listeners = [.. defaults.Edges.SelectMany(edge => new[] { edge.Viewers, edge.Peers, edge.Tls }).Append(node.Http).OfType<NodeAddress>(), .. node.Validated().Nodes.Values],
+        };
+        if (settings.Listeners.GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } twice)
+            throw block.Fault("nodes", $"uses {twice.Key}, which another listener has too: each listener needs its own address");
+        foreach (var (name, document) in settings.Distributions)
+            Distribution.Read(document.ToJsonString(), settings, $"{Path}.distributions.{name}");
+        return settings;
+    }
+
+    private static string RegionOf(ReplicationOptions options, string node) => options.Zones.TryGetValue(node, out var zone) ? zone.Split('/')[0] : "default";
+
+    private static EdgeAddress ReadEdge(SettingsBlock nodes, string name, ReplicationOptions options)
+    {
+        if (!options.Nodes.ContainsKey(name))
+            throw nodes.Fault(name, $"is not one of actors.nodes: {string.Join(", ", options.Nodes.Keys)}");
+        var block = nodes.Block(name, "viewers", "peers", "tls");
+        var edge = new EdgeAddress(name, RegionOf(options, name), Address("viewers"), Address("peers"), block.Has("tls") ? Address("tls") : null);
+        Listening.RequireAllowed($"{block.Path}.peers", edge.Peers.ToString(), edge.Peers.Host, options.Insecure || options.TlsFolder.Length > 0);
+        return edge;
+
+        NodeAddress Address(string key)
+        {
+            var text = block.Text(key, $"the address at which the edge listens for {key}, such as \"127.0.0.1:8090\"");
+            return !NodeAddress.TryParse(text, out var address, out var error) ? throw block.Fault(key, $"= {text} {error}")
+                : address.IsWildcard ? throw block.Fault(key, $"= {text} is not an address that others can connect to: write the address of the machine")
+                : address;
+        }
+    }
+
+    private static RegionTable ReadNetworks(SettingsBlock block, IReadOnlyList<EdgeAddress> edges) => new([..
+        from region in block.Names
+        from text in edges.Any(edge => edge.Region == region) ? block.Words(region) : throw block.Fault(region, "is not a region with edges: see actors.regions")
+        select new RegionNetwork(IPNetwork.TryParse(text, out _) ? text : throw block.Fault(region, $"has '{text}', which is not a network: write such as \"192.0.2.0/24\""), region)]);
+}

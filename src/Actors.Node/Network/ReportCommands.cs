@@ -1,0 +1,72 @@
+using System.CommandLine;
+using Actors.Edge.Peers;
+using Actors.Node.Commands;
+
+namespace Actors.Node.Network;
+
+/// <summary><c>actors edges status</c>, <c>actors budget</c> and <c>actors logs</c>.</summary>
+internal static class ReportCommands
+{
+    public static Command Edges(Terminal terminal) => new("edges", "The edges of a delivery network")
+    {
+        ClientCommand.Create(terminal, "status", "Prints the edges by region, their neighbours and traffic, and which are slow, behind or cut off", [], async context =>
+        {
+            var status = (await context.ReadAsync("/v1/edges")).As<NetworkStatus>();
+            string[][] more = [["revision", "near"], .. InOrder(status).Select(edge => (string[])[$"{edge.Revision}", string.Join(' ', edge.Near)])];
+            terminal.Print(StatusTable.Lines([.. Rows(status).Zip(more, (row, rest) => (string[])[.. row, .. rest])]));
+            terminal.Print(Distances(status));
+            return terminal.Print(status.Edges.SelectMany(edge => edge.Warnings.Select(warning => $"{edge.Name} {warning}")));
+        }, hasGroup: false),
+    };
+
+    public static Command Budget(Terminal terminal) => ClientCommand.Create(terminal, "budget", "Prints what each origin with a budget has sent today (UTC), and may still send", [], async context =>
+        terminal.Print((await context.ReadAsync("/v1/budgets")).As<BudgetList>().Budgets is [_, ..] budgets
+            ? StatusTable.Lines(
+            [
+                ["origin", "budget", "sent today", "may still send", "of that held by edges"],
+                .. budgets.Select(each => (string[])[each.Origin, Size(each.Budget), Size(each.Sent), Size(Math.Max(each.Budget, each.Granted) - each.Sent), Size(each.Granted - each.Sent)]),
+            ])
+            : ["no origin has a budget; set one with: actors distribution set ID 'budget=100 GB per day'"]), hasGroup: false);
+
+    public static Command Logs(Terminal terminal) => ClientCommand.Create(terminal, "logs", "Sums up the requests at the edges since their start, and proposes cache times", [], async context =>
+    {
+        var paths = (await context.ReadAsync("/v1/edges/log")).As<PathList>().Paths;
+        terminal.Print(StatusTable.Lines(
+        [
+            ["distribution", "path", "requests", "hits", "errors", "fetched again", "unchanged"],
+            .. paths.Select(each => (string[])[each.Distribution, each.Path, $"{each.Requests}", Share(each.Hits, each.Requests), $"{each.Errors}", $"{each.Unchanged + each.Changed}", $"{each.Unchanged}"]),
+        ]));
+        return terminal.Print(paths.Where(each => each.ProposedSeconds is not null).Select(each =>
+            $"{each.Path} is fetched again too early; try: actors distribution set {each.Distribution}{(each.Path == "*" ? "" : $" --path '{each.Path}'")} min-time={each.ProposedSeconds}s"));
+    }, hasGroup: false);
+
+    /// <summary>A header, and a row for each edge.</summary>
+    public static string[][] Rows(NetworkStatus status) =>
+    [
+        ["region", "edge", "viewers", "state", "requests", "hits", "to viewers", "from origins"],
+        .. InOrder(status).Select(edge => (string[])
+        [
+            edge.Region, edge.Name, edge.Viewers, edge.State, $"{edge.Traffic.Requests}", Share(edge.Traffic.Hits, edge.Traffic.Requests),
+            Size(edge.Traffic.BytesToViewers), Size(edge.Traffic.BytesFromOrigins),
+        ]),
+    ];
+
+    private static IEnumerable<EdgeStatus> InOrder(NetworkStatus status) => status.Edges.OrderBy(edge => edge.Region, StringComparer.Ordinal);
+
+    private static IEnumerable<string> Distances(NetworkStatus status) =>
+        from edge in status.Edges
+        from other in status.Edges
+        where string.CompareOrdinal(edge.Region, other.Region) < 0 && edge.RoundTrips.ContainsKey(other.Name)
+        group edge.RoundTrips[other.Name] by $"{edge.Region} and {other.Region}" into trips
+        select $"a round trip between {trips.Key} takes {trips.Min():F0} ms";
+
+    private static string Share(long part, long all) => all == 0 ? "-" : $"{100.0 * part / all:F0} %";
+
+    /// <summary>In powers of 1,000, as traffic is billed.</summary>
+    private static string Size(long bytes) => bytes switch
+    {
+        >= 1_000_000_000 => $"{bytes / 1e9:F1} GB",
+        >= 1_000_000 => $"{bytes / 1e6:F1} MB",
+        _ => $"{bytes / 1e3:F1} kB",
+    };
+}

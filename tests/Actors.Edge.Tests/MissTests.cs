@@ -1,0 +1,175 @@
+using System.Net;
+using Actors.Edge.Serving;
+
+namespace Actors.Edge.Tests;
+
+/// <summary>The way from an edge to the origin.</summary>
+public sealed class MissTests
+{
+    private static readonly string[] Crowd = [.. Enumerable.Repeat(TestNetwork.Edges, 10).SelectMany(edges => edges)];
+
+    [Theory]
+    [InlineData("shield = us", 1)]
+    [InlineData("", 2)]
+    public void A_crowd_causes_one_request_with_a_shield_and_one_for_each_region_without(string settings, int requests)
+    {
+        using var network = new TestNetwork(settings);
+
+        Assert.Equal(["old"], network.GetAtOnce(Crowd, "/a").Distinct());
+        Assert.Equal(requests, network.Asked.Count);
+    }
+
+    [Fact]
+    public void Viewers_share_a_manifest_that_takes_longer_than_it_may_be_kept()
+    {
+        using var network = new TestNetwork("shield = eu, query = none") { LatencyMs = _ => 5_000, Origin = (_, response) => response.Headers.Add("Cache-Control", "max-age=1") };
+
+        network.GetAtOnce(Crowd, "/live.m3u8?viewer=7&_HLS_msn=5&_HLS_part=2");
+
+        Assert.Equal("/live.m3u8?_HLS_msn=5&_HLS_part=2", Assert.Single(network.Asked).Target);
+    }
+
+    [Fact]
+    public void An_edge_passes_over_an_owner_that_stands_still()
+    {
+        using var network = new TestNetwork();
+        network.Get("e1");
+        var owner = network.Asked.Single().Edge;
+        network.Invalidate("/a");
+
+        network.Node(owner).Pause(TimeSpan.FromHours(1));
+
+        Assert.Equal(["old", "old"], network.GetAtOnce(TestNetwork.Edges[..3].Except([owner]), "/a"));
+    }
+
+    [Fact]
+    public void A_late_request_is_hedged_to_the_copy_of_another_edge()
+    {
+        using var network = new TestNetwork();
+        for (var i = 0; i < 80; i++)
+            network.Get("e4", $"/{i}");
+        var target = network.Asked.First(asked => asked.Edge == "e5").Target;
+        network.Invalidate(target);
+        for (var i = 0; i < 60; i++)
+            network.GetAtOnce(TestNetwork.Edges[..3], target);
+        network.Asked.Clear();
+
+        network.Node("e5").Pause(TimeSpan.FromHours(1));
+
+        Assert.Equal("old", network.Get("e4", target));
+        Assert.Empty(network.Asked);
+    }
+
+    [Fact]
+    public void Requests_go_through_another_region_while_the_direct_path_is_slow()
+    {
+        using var network = new TestNetwork { LatencyMs = asked => asked.Edge is "e4" or "e5" ? 500 : 20 };
+        for (var i = 0; i < 10; i++)
+            network.GetAtOnce(["e1", "e4"], $"/{i}");
+        network.Wait(2);
+
+        network.Get("e4", "/detour");
+        Assert.Contains(network.Asked[^1].Edge, TestNetwork.Edges[..3]);
+
+        network.Wait(31);
+        network.Get("e4", "/direct");
+        Assert.Contains(network.Asked[^1].Edge, TestNetwork.Edges[3..]);
+    }
+
+    [Theory]
+    [InlineData("GET", true)]
+    [InlineData("OPTIONS", true)]
+    [InlineData("DELETE", false)]
+    public void Only_a_safe_request_fails_over(string method, bool isSafe)
+    {
+        using var network = new TestNetwork("second-origin = \"http://second\", methods = all")
+        {
+            Origin = (asked, response) => response.StatusCode = asked.Origin == "first" ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.OK,
+        };
+
+        Assert.Equal(isSafe, network.Send("e1", method, "/a").IsSuccessStatusCode);
+        Assert.Equal(isSafe ? ["first", "second"] : ["first"], network.Asked.Select(asked => asked.Origin));
+    }
+
+    [Fact]
+    public void An_edge_remembers_a_silent_origin_and_returns_to_it_later()
+    {
+        using var network = new TestNetwork("second-origin = \"http://second\", cache = off, origin-timeout = 1 s") { LatencyMs = asked => asked.Origin == "first" ? 60_000 : 20 };
+
+        Assert.All(Enumerable.Range(0, 20), _ => Assert.Equal("old", network.Get("e1")));
+        Assert.Equal(5, network.Asked.Count(asked => asked.Origin == "first"));
+
+        network.LatencyMs = _ => 20;
+        network.Wait(2);
+        network.Get("e1");
+        Assert.Equal("first", network.Asked[^1].Origin);
+    }
+
+    [Fact]
+    public void Of_several_origins_the_nearest_gets_the_requests_and_quick_errors_attract_none()
+    {
+        using var network = new TestNetwork("""origin = ["http://far", "http://near", "http://broken"], cache = off""")
+        {
+            LatencyMs = asked => asked.Origin switch { "far" => 300, "near" => 20, _ => 1 },
+            Origin = (asked, response) => response.StatusCode = asked.Origin == "broken" ? HttpStatusCode.BadGateway : HttpStatusCode.OK,
+        };
+
+        Assert.All(Enumerable.Range(0, 60), _ => Assert.Equal("old", network.Get("e1")));
+        Assert.Equal(["near"], network.Asked.TakeLast(30).Select(asked => asked.Origin).Distinct());
+    }
+
+    [Fact]
+    public void A_change_goes_straight_to_the_origin_and_the_next_fetch_passes_owner_and_shield()
+    {
+        using var network = new TestNetwork("shield = us, methods = all");
+        network.Get("e4");
+        network.Content = "new";
+
+        network.Send("e1", "DELETE", "/a");
+
+        Assert.Equal("e1", network.Asked[^1].Edge);
+        Assert.Equal("new", network.Get("e1"));
+    }
+
+    [Fact]
+    public void Stale_copies_answer_while_the_origin_is_down()
+    {
+        using var network = new TestNetwork("default-time = 10 s, shield = us");
+        network.Get("e4");
+        network.Origin = (_, _) => throw new HttpRequestException("down");
+        network.Wait(20);
+
+        Assert.Equal(["old"], network.GetAtOnce(Crowd, "/a").Distinct());
+    }
+
+    [Fact]
+    public void A_spent_budget_leaves_the_copies_and_the_second_origin()
+    {
+        using var network = new TestNetwork("""budget = 20 MB per day, behaviors = [{ path = "/spare/*", second-origin = "http://second" }]""");
+        for (var i = 0; i < 30; i++)
+            network.GetAtOnce(["e1", "e4"], $"/{i}");
+        network.Wait(2);
+
+        Assert.InRange(network.Asked.Count, 15, 20);
+        Assert.Equal(network.Asked.Count * 1_000_000L, network.Run("c1", host => host.Node.Control.BudgetsAsync()).Single().Sent);
+        Assert.Equal(["old", "503", "old"], [network.Get("e1", "/0"), network.Get("e1", "/more"), network.Get("e1", "/spare/more")]);
+        Assert.InRange(network.Send("e1", "GET", "/more").Headers.RetryAfter!.Delta!.Value.TotalHours, 23, 24);
+    }
+
+    [Fact]
+    public void The_log_proposes_a_time_only_for_objects_that_stay_the_same()
+    {
+        using var network = new TestNetwork("""default-time = 1 s, behaviors = [{ path = "/same" }]""");
+        for (var i = 0; i < 5; i++, network.Wait(2))
+        {
+            network.Content = "same";
+            network.Get("e1", "/same");
+            network.Content = $"{i}";
+            network.Get("e1", "/other");
+        }
+
+        var paths = PathSummary.Sum(TestNetwork.Edges.SelectMany(edge => network[edge].Edge!.Follower.Sites.Log.Summaries));
+
+        Assert.Equal([("*", 5, null), ("/same", 5, 8)], paths.Select(path => (path.Path, path.Requests, path.ProposedSeconds)));
+    }
+}

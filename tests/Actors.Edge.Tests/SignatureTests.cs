@@ -1,0 +1,103 @@
+using System.Net;
+using System.Security.Cryptography;
+using Actors.TestKit;
+using CsCheck;
+
+namespace Actors.Edge.Tests;
+
+public sealed class SignatureTests : IDisposable
+{
+    private const string Url = "http://site.test/private/a?size=1";
+
+    private static readonly string Key = ECDsa.Create(ECCurve.NamedCurves.nistP256).ExportPkcs8PrivateKeyPem();
+    private static readonly DateTimeOffset Soon = SimClock.Start.AddMinutes(1);
+    private static readonly AccessPolicy Folder = new("http*://site.test/private/*", Soon);
+
+    private readonly UrlSigner _signer = new(Key, "K1");
+    private readonly TestNetwork _network = new("""behaviors = [{ path = "/private/*", signed-by = readers }, { path = "/staff/*", signed-by = staff }]""");
+
+    public SignatureTests() => _network.Change(control => control.AddKeyAsync("K1", "readers", Key));
+
+    public void Dispose()
+    {
+        _signer.Dispose();
+        _network.Dispose();
+    }
+
+    [Fact]
+    public void Signed_URLs_and_cookies_share_one_copy_and_the_origin_sees_no_signature()
+    {
+        Assert.Equal("old", _network.Get("e1", Url, Cookies(Folder)));
+        Assert.Equal("old", _network.Get("e2", _signer.Sign(Url, Soon)));
+        Assert.Equal("old", _network.Get("e3", _signer.Sign(Url, Folder with { From = SimClock.Start, Viewers = IPNetwork.Parse("192.0.2.0/24") })));
+
+        Assert.Equal([("/private/a?size=1", null)], _network.Asked.Select(asked => (asked.Target, asked.Header("Cookie"))));
+    }
+
+    [Fact]
+    public void A_request_without_a_valid_signature_gets_403_although_the_edge_has_a_copy()
+    {
+        var signed = _signer.Sign(Url, Soon);
+        _network.Warm(signed);
+
+        Assert.All(
+            [
+                Url, signed.Replace("size=1", "size=2"), signed.Replace("=K1", "=K2"), signed.Replace("Expires=", "Expires=9"), signed.Replace("Signature=", "Signature=%"),
+                signed.Replace("Expires=", "Expires=99999999"), signed + "&more", signed + "&Policy=e30_", _signer.Sign(Url, SimClock.Start), _signer.Sign("http://site.test/staff/a", Soon),
+                _signer.Sign(Url, Folder with { From = Soon }), _signer.Sign(Url, Folder with { Viewers = IPNetwork.Parse("198.51.100.0/24") }),
+                _signer.Sign(Url, Folder with { Resource = "http://other.test/*" }), "//private/a", "/private%2Fa", "/a/..;/private/a",
+            ],
+            url => Assert.Equal("403", _network.Get("e1", url)));
+        Assert.Equal("403", _network.Get("e1", _signer.Sign(Url, SimClock.Start), Cookies(Folder)));
+        Assert.Equal(HttpStatusCode.Forbidden, _network.Send("e1", "DELETE", Url).StatusCode);
+        Assert.Empty(_network.Asked);
+    }
+
+    [Fact]
+    public void A_withdrawn_key_ends_at_once_and_with_the_lease_at_a_cut_off_edge()
+    {
+        _network.Set("when-cut-off = ask");
+        _network.Cut("e2");
+
+        _network.Change(control => control.WithdrawKeyAsync("K1"));
+        Assert.Equal("403", _network.Get("e1", _signer.Sign(Url, Soon)));
+        Assert.Contains(_network.StatusOf("e2").Warnings, line => line.Contains("withdrawn key", StringComparison.Ordinal));
+
+        _network.Wait(10);
+        Assert.Equal("503", _network.Get("e2", _signer.Sign(Url, Soon)));
+    }
+
+    [Fact]
+    public void An_edge_with_a_wrong_clock_uses_the_time_of_the_others_and_the_status_names_it()
+    {
+        _network.Node("e1").Clock.WallOffset = TimeSpan.FromMinutes(5);
+        _network.Wait(3);
+
+        Assert.Equal("old", _network.Get("e1", _signer.Sign(Url, Soon)));
+        Assert.Equal(["has a clock that is 300 s ahead: set it, for example by NTP"], _network.StatusOf("e1").Warnings);
+    }
+
+    [Fact]
+    public void A_signed_URL_survives_a_redirect_and_signed_cookies_cause_none()
+    {
+        var url = $"http://{_network.Distribution.Id}.edge.localhost/private/a.m3u8";
+        _network.Set("redirect = on");
+        _network.Viewer = IPAddress.Parse("198.51.100.7");
+
+        Assert.Equal("old", _network.Get("e4", _network.Send("e1", "GET", _signer.Sign(url, Soon)).Headers.Location!.ToString()));
+        Assert.Equal("old", _network.Get("e1", url, Cookies(new AccessPolicy(url, Soon))));
+    }
+
+    [Fact]
+    public void A_policy_is_read_as_it_was_written_and_a_damaged_one_throws_nothing() =>
+        Gen.Select(Gen.String[Gen.Char[' ', '~'], 0, 40], Gen.Int[0, int.MaxValue], Gen.Bool, Gen.Byte).Sample((resource, number, isNarrow, damage) =>
+        {
+            var policy = new AccessPolicy(resource, DateTimeOffset.FromUnixTimeSeconds(number)) { From = isNarrow ? Soon : null, Viewers = isNarrow ? IPNetwork.Parse("2001:db8::/32") : null };
+            var json = policy.ToJson();
+            Assert.Equal(policy, AccessPolicy.TryRead(json));
+            json[number % json.Length] = damage;
+            Assert.Null(Record.Exception(() => AccessPolicy.TryRead(json)));
+        }, iter: 1_000);
+
+    private string Cookies(AccessPolicy policy) => "Cookie: " + string.Join("; ", _signer.SignCookies(policy).Select(cookie => $"{cookie.Key}={cookie.Value}"));
+}

@@ -186,9 +186,9 @@ internal static class Program
 
     private static Command Journal(string[] args)
     {
-        var against = Names("--against", "The journals to compare with: postgresql, sqlite, or backup for ours with the actors on a backup's node", "backup,postgresql,sqlite");
+        var against = Names("--against", "The journals to compare with: postgresql, sqlite, or backup for ours with the actors on a backup's node", "backup,postgresql");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
-        var warmup = Number("--warmup", "Seconds of load before the first measurement that are not counted", 15);
+        var warmup = Number("--warmup", "Seconds of load before the first measurement that are not counted", 12);
         var entities = Number("--entities", "The number of remembered entities", 10_000);
         return Run(new Command("persistence", "Persistent actors and remembered entities, beside Akka.Persistence.Sql") { against, seconds, warmup, entities }, args,
             (parsed, report, cancellation) => JournalRun.RunAsync(

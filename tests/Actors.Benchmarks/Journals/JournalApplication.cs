@@ -44,6 +44,7 @@ internal static class JournalApplication
             await Start(system, "old").Ask<long>(new Fill(History), Limit);
             while (recoveries.Count < 9)
                 recoveries.Add(await RecoveryMsAsync(system, "old"));
+            Report.Progress($"{string.Join(", ", rates.Select(rate => $"{rate:f0}"))} events/s, recovery in {Statistics.Median(recoveries):f0} ms; creating {order.Entities} entities");
             var region = await RegionAsync(system, () => { });
             await Parallel.ForAsync(0, order.Entities, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (id, _) => await region.Ask<long>(new ShardingEnvelope($"{id}", new Fill(1)), Limit, cancellation));
         }, cancellation);
@@ -53,6 +54,7 @@ internal static class JournalApplication
         {
             await RecoveryMsAsync(system, "old");       // the plugins have started
             var (awake, left) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), order.Entities);
+            Report.Progress("starting the remembered entities");
             clock.Start();
             await RegionAsync(system, () => _ = Interlocked.Decrement(ref left) == 0 && awake.TrySetResult());
             await awake.Task.WaitAsync(Limit, cancellation);
@@ -126,6 +128,8 @@ internal static class JournalApplication
 
         foreach (var plugin in (string[])["akka.persistence.journal", "akka.persistence.snapshot-store"])
             akka.AddHocon($$"""{{plugin}} { plugin = {{plugin}}.sql, sql { provider-name = "{{order.Provider}}", connection-string = "{{order.Connection}}" } }""", HoconAddMode.Prepend);
+        if (order.Provider.StartsWith("SQLite", StringComparison.Ordinal))
+            akka.AddHocon("akka.persistence.journal.sql.parallelism = 1", HoconAddMode.Prepend);       // further writers would only wait for SQLite's lock
         akka.AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append);
     }
 

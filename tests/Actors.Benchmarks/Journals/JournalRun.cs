@@ -11,6 +11,10 @@ internal static class JournalRun
     {
         if (journals.Except(["actors", "backup", "postgresql", "sqlite"]).FirstOrDefault() is { } unknown)
             throw new BenchmarkException($"--against: '{unknown}' is not a journal: write backup, postgresql or sqlite");
+
+        // The applications of all journals inherit these settings of the node program. With profiles, the runtime still compiles after the warm-up.
+        Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");
+        Environment.SetEnvironmentVariable("DOTNET_GCgen0size", "4000000");
         var results = new Dictionary<string, JournalResult>();
         foreach (var journal in journals)
         {
@@ -26,7 +30,7 @@ internal static class JournalRun
 
         Report.Table(
             "Persistent actors with events of 100 bytes",
-            ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s, {count:n0} actors"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
+            ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
             results.Select(IReadOnlyList<string> (row) =>
                 [row.Key, row.Key is "actors" or "backup" ? "3" : "1", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
         report.Close(results);

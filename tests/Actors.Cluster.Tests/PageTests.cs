@@ -5,12 +5,19 @@ using static Microsoft.Playwright.Assertions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>The page that shows the cluster, in a real browser. With <c>ACTORS_SCREENSHOTS=DIR</c>, these tests also make the pictures of the README.</summary>
-public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper output) : IClassFixture<PageTests.Cluster>
+public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper output) : IClassFixture<PageTests.Cluster>, IAsyncLifetime
 {
     private const string Leader = "#picture [data-role=leads] .name";
 
     /// <summary>How long the charts of a screenshot continue before and after the failover.</summary>
     private static readonly TimeSpan ForCharts = TimeSpan.FromSeconds(20);
+
+    private IPage? _page;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    /// <summary>An open page would go on drawing during the next tests.</summary>
+    public Task DisposeAsync() => _page?.CloseAsync() ?? Task.CompletedTask;
 
     [SkippableFact]
     public async Task A_key_that_looks_like_markup_stays_text()
@@ -55,6 +62,17 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await cluster.Up!.WholeAsync();
     }
 
+    [SkippableFact]
+    public async Task The_keyboard_chooses_another_group_and_a_broken_address_shows_the_first_one()
+    {
+        var page = await OpenAsync("%E0%");
+        await Expect(page.Locator("#cluster-title")).ToHaveTextAsync("Group clicks");
+        foreach (var key in (string[])["Tab", "ArrowRight", "Enter"])
+            await page.Keyboard.PressAsync(key);
+        await Expect(page.Locator("#cluster-title")).ToHaveTextAsync("Group ledger");
+        await Expect(page.Locator("#space")).ToHaveValueAsync("ledger");
+    }
+
     [LongFact]
     public async Task A_chain_that_loses_its_middle_gets_a_new_arrow()
     {
@@ -75,7 +93,7 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     private async Task<IPage> OpenAsync(string group)
     {
         await cluster.StartAsync();
-        return await cluster.Browser!.OpenAsync($"{cluster.Up!.Urls[0]}/#group={group}", output);
+        return _page = await cluster.Browser!.OpenAsync($"{cluster.Up!.Urls[0]}/#group={group}", output);
     }
 
     /// <summary>Waits until the writer has more acknowledged writes, and returns their number.</summary>

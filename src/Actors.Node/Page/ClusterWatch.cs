@@ -31,13 +31,14 @@ internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own,
     private long _lookedAt;
 
     /// <summary>The cluster as it is now, or as it was less than <paramref name="age"/> ago.</summary>
-    public async Task<ClusterPicture> LookAsync(TimeSpan age)
+    /// <param name="known">A status that the caller has just collected; null for none.</param>
+    public async Task<ClusterPicture> LookAsync(TimeSpan age, StatusDocument? known)
     {
         await _looking.WaitAsync();
         try
         {
             if (_last is null || Environment.TickCount64 - _lookedAt >= age.TotalMilliseconds)
-                (_last, _lookedAt) = (await CollectAsync(), Environment.TickCount64);
+                (_last, _lookedAt) = (await CollectAsync(known ?? await status.CollectAsync(null)), Environment.TickCount64);
             return _last;
         }
         finally
@@ -48,9 +49,8 @@ internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own,
 
     public void Dispose() => _looking.Dispose();
 
-    private async Task<ClusterPicture> CollectAsync()
+    private async Task<ClusterPicture> CollectAsync(StatusDocument document)
     {
-        var document = await status.CollectAsync(null);
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         var recordings = await Task.WhenAll(document.Nodes.Select(async node => (node.Name, Recording: await RecordingAsync(node, now))));
         var names = document.Nodes.Select(node => node.Name).ToList();

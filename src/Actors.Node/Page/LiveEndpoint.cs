@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace Actors.Node.Page;
 
 /// <summary><c>GET /v1/live</c>: the state of the cluster and its changes, as server-sent events for the page.</summary>
-internal sealed class LiveEndpoint(ClusterWatch watch, IHostApplicationLifetime lifetime)
+internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IHostApplicationLifetime lifetime)
 {
     /// <summary>A change of roles should be seen as it happens.</summary>
     private static readonly TimeSpan DuringChange = TimeSpan.FromMilliseconds(200);
@@ -35,19 +35,21 @@ internal sealed class LiveEndpoint(ClusterWatch watch, IHostApplicationLifetime 
         var interval = DuringChange;
         try
         {
-            while (true)
+            // The first picture needs only the status. It does not wait for 15 minutes of recordings from every node.
+            var first = await status.CollectAsync(null);
+            AddStatus(first);
+            await SendAsync();
+            for (; ; first = null)
             {
-                var picture = await watch.LookAsync(interval / 2);
+                var picture = await watch.LookAsync(interval / 2, first);
                 var groups = picture.Status.Groups;
-                events.Add("nodes", new { picture.Status.Nodes, picture.Trials, picture.Up });
-                events.Add("groups", new { names = groups.Select(group => group.Name) });
-                events.AddChanged("group", groups, group => group.Name);
+                AddStatus(picture.Status);
+                events.Add("trials", new { picture.Trials, picture.Up });
                 events.AddChanged("broadcast", picture.Broadcast, group => group.Group);
                 events.Add("events", picture.Events);
                 events.Add("time", new { nodes = picture.Status.Nodes.Select(node => node.Name), rows = picture.Rows.Where(row => row.Second > lastRow - SecondsAgain) });
                 lastRow = picture.Rows.Count > 0 ? picture.Rows[^1].Second : 0;
-                await response.Body.WriteAsync(events.Take(), end.Token);
-                await response.Body.FlushAsync(end.Token);
+                await SendAsync();
                 var isSettled = groups.All(group => group.Members.Any(member => Roles.Leads(member.Role)));
                 interval = (isSettled ? Usual : DuringChange) + (groups.Count * PerGroup);
                 await Task.Delay(interval, end.Token);
@@ -56,6 +58,19 @@ internal sealed class LiveEndpoint(ClusterWatch watch, IHostApplicationLifetime 
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
             // The page was closed, or the node stops.
+        }
+
+        void AddStatus(StatusDocument document)
+        {
+            events.Add("nodes", document.Nodes);
+            events.Add("groups", document.Groups.Select(group => group.Name));
+            events.AddChanged("group", document.Groups, group => group.Name);
+        }
+
+        async Task SendAsync()
+        {
+            await response.Body.WriteAsync(events.Take(), end.Token);
+            await response.Body.FlushAsync(end.Token);
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class PageFiles(NodeInfo self)
         var neighbours = UpCluster.Find(self) is var (run, _) ? string.Concat(run.Nodes.Select(node => " " + node.Http)) : "";
         var headers = context.Response.Headers;
         headers.ContentSecurityPolicy = $"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'{neighbours}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        headers.ContentLength = content.Length;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
         context.Response.ContentType = Path.GetExtension(name) switch

@@ -87,7 +87,7 @@ internal sealed class Recorder : IDisposable
         var group = (string)tags[0].Value!;
         if (instrument.Name == "actors.heartbeat.silence")
             _heardAt[group] = Stopwatch.GetTimestamp();
-        else if (_followed.IsEmpty || !_followed.ContainsKey(group))
+        else if (!_followed.ContainsKey(group))
             Interlocked.Increment(ref _latencies[LatencyCounts.StepOf(seconds)]);
     }
 

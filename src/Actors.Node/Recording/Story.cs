@@ -71,7 +71,7 @@ internal static class Story
             "left" => $"{first.Node} was left out of {what}.",
             "joined" => $"{first.Node} is a member of {what}.",
             _ when first.Before.Length == 0 => $"{first.Node} became the {first.Role} of {what}.",
-            _ => $"{first.Node} became the {first.Role} of {what} in place of {first.Before}." + (silence < 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" {first.Before} had been silent for {silence / 1000.0:0.00} s, and writes waited up to that long.")),
+            _ => $"{first.Node} became the {first.Role} of {what} in place of {first.Before}" + (silence < 0 ? "." : string.Create(CultureInfo.InvariantCulture, $", which had been silent for {silence / 1000.0:0.00} s. Writes waited up to that long.")),
         });
     }
 

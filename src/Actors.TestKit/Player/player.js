@@ -392,4 +392,7 @@ byId("to-violation").hidden = !run.violation;
 byId("verdict").classList.toggle("broken", run.violation !== null);
 byId("verdict").textContent = run.violation ? `“${run.violation.property}” does not hold at ${seconds(run.violation.at)}: ${run.violation.detail}` : "Every property held.";
 byId("faults").querySelector("p").textContent = run.violation ? "The smallest schedule that was found with which the run still fails:" : "The faults of this run:";
-byId("faults").querySelector("pre").textContent = run.schedule;
+// The faults with their times come first. The rates of the whole run follow, with short numbers.
+const schedule = Map.groupBy(run.schedule.split("\n").map(line => line.trim()).filter(line => line), line => /^\w+Faults \{/.test(line) ? "rates" : "timed");
+const shorten = line => line.replace(/00:00:(\d\d\.?\d*)/g, (_, time) => `${Number((1000 * time).toFixed(3))} ms`).replace(/0\.\d{5,}\b/g, rate => Number(rate).toPrecision(2));
+byId("faults").querySelector("pre").textContent = [...schedule.get("timed") ?? [], "", ...schedule.get("rates")?.map(shorten) ?? []].join("\n").trim();

@@ -57,8 +57,9 @@ internal static class PageRun
         figures.Add(new Figure("first picture, first visit after the node's start", "ms", visits[0]));
         figures.Add(new Figure("first picture, median of later visits", "ms", Statistics.Median(visits.Skip(1))));
         figures.Add(new Figure("50 nodes and 1,000 groups", "frames/s", await VisitAsync(browser, url, FramesAsync, "large-cluster.js")));
-        figures.Add(new Figure("idle node", "% of a core", await NodeCpuAsync()));
+        var before = await NodeCpuAsync();
         figures.Add(new Figure("idle node with an open page", "% of a core", await VisitAsync(browser, url, _ => NodeCpuAsync())));
+        figures.Add(new Figure("idle node before and after that", "% of a core", (before + await NodeCpuAsync()) / 2));
 
         Report.Table("The page of a node", ["figure", "unit", "value"], figures.Select(figure => new[] { figure.Name, figure.Unit, $"{figure.Value:f2}" }));
         report.Close(figures);
@@ -91,12 +92,17 @@ internal static class PageRun
     {
         using var meter = new Meter("Actors");
         var commits = meter.CreateHistogram<double>("actors.commit.duration");
+        double without;
+        await using (new Timer(_ => { }, null, 0, 1000))    // a node's timer and pool threads are awake anyway
+            without = await OwnCpuAsync();
         using var recorder = new Recorder(new NodeId("n1"), SampleFile.PathIn(folder));
-        var idle = await PercentOfCoreAsync(() => Environment.CpuUsage.TotalTime.TotalSeconds, time, cancellation);
+        var idle = await OwnCpuAsync() - without;
         var clock = Stopwatch.StartNew();
         for (var write = 0; write < RecordedWrites; write++)
             commits.Record(0.002, new KeyValuePair<string, object?>("group", "default"));
         return [new Figure("recording, without writes", "% of a core", idle), new Figure("recording of a write", "ns", clock.Elapsed.TotalNanoseconds / RecordedWrites)];
+
+        Task<double> OwnCpuAsync() => PercentOfCoreAsync(() => Environment.CpuUsage.TotalTime.TotalSeconds, time, cancellation);
     }
 
     private static async Task<double> PercentOfCoreAsync(Func<double> cpuSeconds, TimeSpan time, CancellationToken cancellation)

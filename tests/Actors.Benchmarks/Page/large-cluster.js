@@ -11,8 +11,8 @@ const row = second => ({ second, writes: names.map((_, i) => 100 + (second + i) 
 function events(isFirst) {
   const now = Math.floor(Date.now() / 1000);
   const seconds = isFirst ? 900 : 3;
-  return event("nodes", { nodes: names.map(name => ({ name, pid: 1, http: "", reachable: true, logBytes: now % 1000 * 1000 })), trials: {}, up: null })
-    + (isFirst ? event("groups", { names: groups.map(group => group.name) }) : "")
+  return event("nodes", names.map(name => ({ name, pid: 1, http: "", reachable: true, logBytes: now % 1000 * 1000 })))
+    + (isFirst ? event("groups", groups.map(group => group.name)) : "")
     + groups.map((group, i) => !isFirst && i % 10 !== 0 ? "" : event("group", {
       ...group, protocol: "primary-backup", entriesPerSecond: i % 10 === 0 ? 5000 / (1 + i) + now % 7 : 0,
       members: group.nodes.map((node, place) => ({ node, role: place === 0 ? "primary" : "backup", lastIndex: now })),

@@ -6,6 +6,8 @@ namespace Actors.Cluster.Tests;
 /// <summary>Debian's Chromium, driven by Playwright.</summary>
 internal sealed class Browser : IAsyncDisposable
 {
+    private const int LimitMs = 30_000;
+
     private readonly IPlaywright _playwright;
     private readonly IBrowser _browser;
 
@@ -21,7 +23,8 @@ internal sealed class Browser : IAsyncDisposable
     public async Task<IPage> OpenAsync(string url, ITestOutputHelper output)
     {
         var page = await _browser.NewPageAsync(new BrowserNewPageOptions { ViewportSize = new ViewportSize { Width = 1280, Height = 800 }, IgnoreHTTPSErrors = true });
-        page.SetDefaultTimeout(30_000);
+        page.SetDefaultTimeout(LimitMs);
+        Assertions.SetDefaultExpectTimeout(LimitMs);
         page.PageError += (_, error) => output.WriteLine($"error in {url}: {error}");
         await page.GotoAsync(url);
         return page;

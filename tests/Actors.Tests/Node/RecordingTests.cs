@@ -63,7 +63,7 @@ public sealed class RecordingTests : IDisposable
             ("n2", Role(5_000, "candidate", 5, "", "n1 n2 n3", silence: 240)), ("n2", Role(5_010, "primary", 5, "n2", "n1 n2 n3", silence: 260)), ("n3", Role(5_020, "backup", 5, "n2", "n1 n2 n3")),
             ("n2", Role(6_000, "primary", 5, "n2", "n2 n3")), ("n2", Role(20_000, "primary", 5, "n2", "n1 n2 n3"))]);
         Assert.Equal(
-            ["n2 became the primary of stock in place of n1. n1 had been silent for 0.26 s, and writes waited up to that long.", "n1 was left out of stock.", "n1 is a member of stock."],
+            ["n2 became the primary of stock in place of n1, which had been silent for 0.26 s. Writes waited up to that long.", "n1 was left out of stock.", "n1 is a member of stock."],
             story.Select(each => each.Text));
         Assert.Equal([(5_010L, "leader", "n2"), (6_000, "left", "n1"), (20_000, "joined", "n1")], story.Select(each => (each.At, each.Kind, each.Node)));
     }
@@ -75,7 +75,7 @@ public sealed class RecordingTests : IDisposable
         {
             ("n2", Role(i, "backup", 4, "n1", "n1 n2", $"g{i}")), ("n2", Role(5_000 + i, "primary", 5, "n2", "n1 n2", $"g{i}", silence: i == 7 ? 250 : 4_000)),
         }));
-        Assert.Equal("n2 became the primary of 300 groups in place of n1. n1 had been silent for 0.25 s, and writes waited up to that long.", Assert.Single(story).Text);
+        Assert.Equal("n2 became the primary of 300 groups in place of n1, which had been silent for 0.25 s. Writes waited up to that long.", Assert.Single(story).Text);
     }
 
     [Fact]

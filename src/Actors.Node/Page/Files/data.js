@@ -1,9 +1,9 @@
 // Keys and values of the chosen group or keyspace, and the shards of a keyspace.
 
 import { send } from "/page/api.js";
-import { byId, html, keyed, say, set } from "/page/dom.js";
+import { byId, html, keyed, say } from "/page/dom.js";
 import { cluster, leads, serves } from "/page/model.js";
-import { shardsOf } from "/page/groups.js";
+import { choose, shardsOf } from "/page/groups.js";
 import { bytes, rate } from "/page/words.js";
 
 const PAGE = 50;
@@ -11,30 +11,31 @@ const LONG = 200;           // so many characters of a value are shown
 
 let space = null;
 let next = null;            // the path of the next page
+let loads = 0;              // only the answer to the latest request for keys is shown
 let edited = null;          // the entry in the dialog; null for a new key
 
 const root = () => `/v1/${space.kind}s/${encodeURIComponent(space.name)}`;
 
-export function startData(choose) {
-  byId("search").addEventListener("submit", event => {
-    event.preventDefault();
-    load();
-  });
-  byId("space").addEventListener("change", event => choose(event.target.selectedOptions[0].space));
-  byId("more").addEventListener("click", () => load(next));
-  byId("add").addEventListener("click", () => edit(null));
-  byId("edit-delete").addEventListener("click", remove);
-  byId("edit-cancel").addEventListener("click", () => byId("edit").close());
-  byId("edit").firstElementChild.addEventListener("submit", save);
-}
+byId("search").addEventListener("submit", event => {
+  event.preventDefault();
+  load();
+});
+byId("space").addEventListener("change", event => choose(event.target.selectedOptions[0].space));
+byId("more").addEventListener("click", () => load(next));
+byId("add").addEventListener("click", () => edit(null));
+byId("edit-delete").addEventListener("click", remove);
+byId("edit-cancel").addEventListener("click", () => byId("edit").close());
+byId("edit").firstElementChild.addEventListener("submit", save);
 
-/** Shows the keys of another group or keyspace. */
-export function showData(all, chosen) {
-  const stores = all.filter(each => each.kind !== "broadcast");
-  keyed(byId("space"), stores, each => `${each.kind} ${each.name}`, each => Object.assign(html("option", {}, each.name), { space: each }), (option, each) => option.selected = each.kind === space?.kind && each.name === space?.name);
-  if (chosen.kind !== "broadcast" && (chosen.kind !== space?.kind || chosen.name !== space?.name)) {
+/** Shows the keys of the chosen group or keyspace. */
+export function showData(stores, chosen) {
+  byId("data").hidden = !chosen;
+  if (!chosen)
+    return;
+  keyed(byId("space"), stores, each => `${each.kind} ${each.name}`, each => Object.assign(html("option", {}, each.name), { space: each }), () => {});
+  if (chosen.kind !== space?.kind || chosen.name !== space?.name) {
     space = chosen;
-    byId("search").firstElementChild.disabled = false;
+    byId("space").selectedIndex = stores.indexOf(chosen);
     load();
   }
   showShards();
@@ -42,11 +43,14 @@ export function showData(all, chosen) {
 
 async function load(path) {
   const prefix = byId("prefix").value;
+  const number = ++loads;
+  if (!path)
+    byId("keys").tBodies[0].replaceChildren();      // rows of another space must not be changed in this one
   try {
     const answer = await (await send("GET", path ?? `${root()}/keys?limit=${PAGE}&prefix=${encodeURIComponent(prefix)}`)).json();
+    if (number !== loads)
+      return;
     const body = byId("keys").tBodies[0];
-    if (!path)
-      body.replaceChildren();
     body.append(...answer.entries.map(newRow));
     next = answer.next;
     byId("more").hidden = next === null;

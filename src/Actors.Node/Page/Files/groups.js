@@ -10,16 +10,23 @@ const FEW = 12;     // so many groups have their names on them
 export function spaces() {
   const keyspaces = new Set(cluster.all.map(group => group.keyspace).filter(name => name));
   return [
-    ...cluster.all.filter(group => !group.keyspace).map(group => ({ kind: "group", name: group.name })),
-    ...[...keyspaces].map(name => ({ kind: "keyspace", name })),
+    ...cluster.all.filter(group => !group.keyspace).map(group => ({ kind: "group", name: group.name, hasKeys: true })),
+    ...[...keyspaces].map(name => ({ kind: "keyspace", name, hasKeys: true })),
     ...[...cluster.broadcast.keys()].map(name => ({ kind: "broadcast", name })),
   ];
 }
 
 export const shardsOf = keyspace => cluster.all.filter(group => group.keyspace === keyspace);
 
-/** Shows the overview, and calls choose(space) for a click. */
-export function showGroups(all, chosen, choose) {
+/** The address of the page names the space that is drawn in full. */
+export const choose = space => location.replace(`#${space.kind}=${encodeURIComponent(space.name)}`);
+
+export function chosenOf(all) {
+  const named = new URLSearchParams(location.hash.slice(1));
+  return all.find(space => named.get(space.kind) === space.name) ?? all.find(space => space.name === "default") ?? all[0];
+}
+
+export function showGroups(all, chosen) {
   const root = byId("groups");
   root.hidden = all.length < 2;
   if (root.hidden)
@@ -35,12 +42,22 @@ export function showGroups(all, chosen, choose) {
     const [tone, words] = worst(groups);
     const load = groups.reduce((sum, group) => sum + group.entriesPerSecond, 0);
     set(button, {
-      "data-tone": tone, "data-load": Math.min(4, Math.floor(Math.log10(1 + load) * 1.5)), "aria-pressed": String(isChosen),
+      "data-tone": tone, "data-load": Math.min(4, Math.floor(Math.log10(1 + load) * 1.5)), "aria-pressed": String(isChosen), tabindex: isChosen ? 0 : -1,
       title: `${space.name}: ${words}, ${rate(load)} writes/s`, "aria-label": `${space.name}: ${words}`,
     });
     say(button.lastChild, space.kind === "keyspace" ? `${count(groups.length)} shards` : space.kind === "broadcast" ? "broadcast" : load >= 1 ? `${rate(load)}/s` : "");
   });
 }
+
+// A thousand groups are one stop of the tab key. The arrow keys move between them.
+byId("groups").addEventListener("keydown", event => {
+  const { target, currentTarget: root } = event;
+  const next = { ArrowLeft: target.previousSibling, ArrowRight: target.nextSibling, Home: root.firstChild, End: root.lastChild }[event.key];
+  if (next) {
+    event.preventDefault();
+    next.focus();
+  }
+});
 
 function worst(groups) {
   const order = ["good", "info", "warn", "bad"];

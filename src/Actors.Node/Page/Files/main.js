@@ -1,47 +1,27 @@
 // Puts the parts of the page together.
 
-import { follow, know } from "/page/api.js";
-import { showData, startData } from "/page/data.js";
 import { byId, html, keyed, say, set } from "/page/dom.js";
-import { shardsOf, showGroups, spaces } from "/page/groups.js";
+import { chosenOf, shardsOf, showGroups, spaces } from "/page/groups.js";
+import { live } from "/page/live.js";
 import { cluster, conditionOf, healthOf, leads, present, writesOf } from "/page/model.js";
-import { showNodes, showWriter } from "/page/nodes.js";
 import { Picture } from "/page/picture.js";
-import { showTime } from "/page/time.js";
 import { count, duration, list, rate, several } from "/page/words.js";
 
 const picture = new Picture(byId("picture"));
-let chosen = null;
 let isDue = false;
-
-function choose(space) {
-  chosen = space;
-  history.replaceState(null, "", `#${space.kind}=${encodeURIComponent(space.name)}`);
-  show();
-}
-
-/** The group that the address of the page names, or the first one. */
-function restore(all) {
-  const [kind, name] = location.hash.slice(1).split("=");
-  return all.find(space => space.kind === kind && space.name === decodeURIComponent(name ?? "")) ?? all.find(space => space.name === "default") ?? all[0];
-}
 
 function show() {
   const all = spaces();
-  if (!all.some(space => space.kind === chosen?.kind && space.name === chosen?.name))
-    chosen = restore(all);
+  const chosen = chosenOf(all);
   showHealth();
   if (chosen) {
-    showGroups(all, chosen, choose);
-    showChosen();
-    showWriter(chosen.kind === "broadcast" ? all[0] : chosen);
-    showData(all, chosen);
+    showGroups(all, chosen);
+    showChosen(chosen);
   }
-  showNodes();
-  showTime();
+  setTimeout(async () => (await import("/page/details.js")).showDetails(all, chosen));      // after this frame
 }
 
-function showChosen() {
+function showChosen(chosen) {
   const group = cluster.groups.get(chosen.name);
   const shards = chosen.kind === "keyspace" ? shardsOf(chosen.name) : [];
   say(byId("cluster-title"), chosen.kind === "keyspace" ? `Keyspace ${chosen.name}` : chosen.kind === "broadcast" ? `Broadcast group ${chosen.name}` : `Group ${chosen.name}`);
@@ -85,20 +65,23 @@ function showHealth() {
   });
 }
 
-startData(choose);
-follow((name, data) => {
-  cluster.take(name, data);
-  if (name === "nodes")
-    know([...cluster.nodes.map(node => node.http)].filter(() => cluster.up !== null));
-  // Several events come together: the page is drawn once.
-  if (!isDue) {
-    isDue = true;
-    requestAnimationFrame(() => {
-      isDue = false;
-      show();
-    });
-  }
-}, () => {
+/** Several events come together, and the page is drawn once. */
+function showSoon() {
+  if (isDue || cluster.nodes.length === 0)
+    return;
+  isDue = true;
+  requestAnimationFrame(() => {
+    isDue = false;
+    show();
+  });
+}
+
+addEventListener("hashchange", showSoon);
+live.addEventListener("change", showSoon);
+live.addEventListener("lost", () => {
   set(byId("health"), { "data-tone": "bad" });
   say(byId("health").lastElementChild, "No node answers");
-}, () => 2500 + 5 * cluster.names.length);
+});
+showSoon();
+if (document.hidden)
+  import("/page/details.js");     // a hidden tab draws nothing, and its node may be gone when it is shown

@@ -7,7 +7,7 @@ export const serves = role => leads(role) || role === "backup" || role === "midd
 export const cluster = {
   nodes: [],              // as in /v1/status
   trials: {},             // by node: what a person does to it
-  up: null,               // the 'actors up' that runs the nodes
+  up: undefined,          // the 'actors up' that runs the nodes; null when there is none
   names: [],              // of the groups, in order
   groups: new Map(),
   broadcast: new Map(),
@@ -18,8 +18,9 @@ export const cluster = {
   /** Takes an event of /v1/live. */
   take(name, data) {
     switch (name) {
-      case "nodes": Object.assign(this, data); break;
-      case "groups": this.names = data.names; break;
+      case "nodes": this.nodes = data; break;
+      case "trials": Object.assign(this, data); break;
+      case "groups": this.names = data; break;
       case "group": this.groups.set(data.name, data); break;
       case "broadcast": this.broadcast.set(data.group, data); break;
       case "events": this.events = data; break;

@@ -35,7 +35,7 @@ export function showNodes() {
     keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], ([action]) => action, ([action, word]) =>
       html("button", { "aria-label": `${word}: ${node.name}`, class: action === "start" ? "main" : null, onclick: event => act(event.currentTarget, node, action) }, word), () => {});
   });
-  byId("no-trials").hidden = cluster.up !== null || cluster.nodes.length === 0;
+  byId("no-trials").hidden = cluster.up !== null;
 }
 
 const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }), html("menu", {}), html("p", { class: "bad", role: "alert" }));
@@ -55,7 +55,7 @@ async function act(button, node, action) {
 /** Shows what the writer has done. It writes to the group or keyspace that the page shows. */
 export function showWriter(space) {
   const root = byId("writer");
-  root.hidden = cluster.up === null;
+  root.hidden = !cluster.up || !space;
   if (root.hidden)
     return;
   if (!root.firstChild) {

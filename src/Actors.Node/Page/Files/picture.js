@@ -6,6 +6,7 @@ import { count } from "/page/words.js";
 
 const still = matchMedia("(prefers-reduced-motion: reduce)");
 const JOURNEY = 650;        // milliseconds that a drawn write takes from node to node
+const ROOM = 3000;          // square pixels that a node needs in a crowded picture
 const DOT = 3.5;            // the radius of a drawn write
 
 const ROLES = {
@@ -99,7 +100,7 @@ export class Picture {
       return;
     const { places, areas, card, height } = arrange(members.map(member => member.node), width, this.#root.clientHeight);
     this.#root.style.minHeight = `${Math.min(height, arrange(members.map(member => member.node), width, 0).height)}px`;
-    set(this.#svg, { viewBox: `0 0 ${width} ${height}`, height, "aria-label": title });
+    set(this.#svg, { viewBox: `0 0 ${width} ${height}`, height, "aria-label": title, "data-crowded": links.length > 12 });
     keyed(this.#areas, areas, area => area.name, area => svg("g", {}, svg("rect", { rx: 16 }), svg("text", {}, area.name)), (element, area) => {
       set(element.firstChild, { x: area.x, y: area.y, width: area.width, height: area.height });
       set(element.lastChild, { x: area.x + 16, y: area.y + 24 });
@@ -148,13 +149,15 @@ export class Picture {
   }
 
   #stop() {
+    if (!this.#running)
+      return;
     this.#running = false;
     this.#dots.getContext("2d").clearRect(0, 0, this.#dots.width, this.#dots.height);
   }
 
   #move(now) {
     // One dot stands for many writes: ten times as many writes are one or two more dots at a time.
-    const each = Math.min(6, Math.ceil(1 + Math.log10(1 + this.#rate) * 1.5));
+    const each = Math.min(this.#lines.length > 12 ? 2 : 6, Math.ceil(1 + Math.log10(1 + this.#rate) * 1.5));
     const context = this.#dots.getContext("2d");
     context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
     context.clearRect(0, 0, this.#dots.width, this.#dots.height);
@@ -181,7 +184,7 @@ export function arrange(names, width, room) {
   const card = { size, width: { dot: 34, small: 104, card: 156 }[size], height: { dot: 34, small: 50, card: 62 }[size] };
   const places = new Map();
   if (regions.size < 2) {
-    const least = size === "dot" ? Math.min(560, Math.max(300, width * 0.6)) : names.length < 3 ? 170 : width < 560 ? 250 + 45 * Math.max(0, names.length - 3) : Math.min(400, 240 + 20 * names.length);
+    const least = size === "dot" ? Math.max(Math.min(600, Math.max(300, width * 0.7)), names.length * ROOM / width) : names.length < 3 ? 170 : width < 560 ? 250 + 45 * Math.max(0, names.length - 3) : Math.min(400, 240 + 20 * names.length);
     const height = Math.max(least, Math.min(room, 560));
     circle(names, places, width / 2, height / 2, (Math.min(width, 980) - card.width) / 2 - 14, (height - card.height) / 2 - 12);
     return { places, areas: [], card, height };
@@ -198,8 +201,10 @@ export function arrange(names, width, room) {
   return { places, areas, card, height: rows * (height + 14) };
 }
 
-/** Puts nodes on an ellipse that fills the room from edge to edge, whatever their number. */
+/** Puts nodes on an ellipse that fills the room from edge to edge, or in rows when they would overlap there. */
 function circle(names, places, x, y, rx, ry) {
+  if (names.length > 12 && 2 * Math.PI * Math.min(rx, Math.abs(ry)) < 32 * names.length)
+    return grid(names, places, x, y, rx, Math.abs(ry));
   const start = names.length === 2 ? Math.PI : -Math.PI / 2;
   const angles = names.map((_, i) => start + 2 * Math.PI * i / names.length);
   const spread = wave => {
@@ -211,9 +216,19 @@ function circle(names, places, x, y, rx, ry) {
   names.forEach((name, i) => places.set(name, { x: x + rx * across[i], y: y + ry * down[i] }));
 }
 
+/** Every second row runs backwards, so that the neighbours in a chain stay next to each other. */
+function grid(names, places, x, y, rx, ry) {
+  const columns = Math.max(2, Math.ceil(Math.sqrt(names.length * rx / ry)));
+  const last = Math.max(1, Math.ceil(names.length / columns) - 1);
+  names.forEach((name, i) => {
+    const row = Math.floor(i / columns);
+    places.set(name, { x: x + rx * (2 * (i % columns) / (columns - 1) - 1) * (row % 2 ? -1 : 1), y: y + ry * (2 * row / last - 1) });
+  });
+}
+
 /** The line between two cards, from edge to edge. */
 export function between(from, to, card) {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
-  const edge = 1 / Math.max(Math.abs(dx) / (card.width / 2 + 5), Math.abs(dy) / (card.height / 2 + 5), 0.001);
+  const edge = card.size === "dot" ? (card.width / 2 + 3) / Math.hypot(dx, dy) : 1 / Math.max(Math.abs(dx) / (card.width / 2 + 5), Math.abs(dy) / (card.height / 2 + 5), 0.001);
   return { x1: from.x + dx * edge, y1: from.y + dy * edge, x2: to.x - dx * edge, y2: to.y - dy * edge };
 }

@@ -6,7 +6,7 @@ import { count, duration, minute, rate, several, time } from "/page/words.js";
 
 const LEFT = 2;
 const RIGHT = 56;           // for the numbers of the scales
-const TOP = 22;             // above the lines of a chart, for its title
+const TOP = 32;             // above the lines of a chart, for its title
 const LANES = [
   { name: "Writes per second", height: 110 },
   { name: "Time to commit: half, and 99 %", height: 90 },
@@ -19,6 +19,7 @@ let chart = null;
 let reading = null;         // the second under the pointer
 
 export function showTime() {
+  byId("time").hidden = false;
   chart ??= newChart();
   draw();
   showEvents();

@@ -1,22 +1,21 @@
-// How numbers and times are written.
+// How numbers and times are written. Intl is not used, because its first use loads data and delays the first picture.
 
-const whole = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
-const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
-const shortClock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" });
-
-export const count = number => whole.format(number);
+export const count = number => String(Math.round(number)).replace(/\B(?=(\d{3})+$)/g, ",");
 
 export const several = (number, one, more = one + "s") => `${count(number)} ${number === 1 ? one : more}`;
 
-export const rate = perSecond => perSecond >= 10 || perSecond === 0 ? whole.format(perSecond) : perSecond.toFixed(1);
+export const rate = perSecond => perSecond >= 10 || perSecond === 0 ? count(perSecond) : perSecond.toFixed(1);
 
 /** A duration in milliseconds. */
 export const duration = ms => ms === null || ms === undefined ? "–" : ms < 1 ? `${ms.toFixed(2)} ms` : ms < 100 ? `${ms.toFixed(1)} ms` : ms < 1000 ? `${ms.toFixed(0)} ms` : `${(ms / 1000).toFixed(2)} s`;
 
 export const bytes = size => size < 1e3 ? `${size} B` : size < 1e6 ? `${(size / 1e3).toFixed(1)} kB` : size < 1e9 ? `${(size / 1e6).toFixed(1)} MB` : `${(size / 1e9).toFixed(2)} GB`;
 
-export const time = ms => clock.format(ms);
+export const time = ms => {
+  const date = new Date(ms);
+  return [date.getHours(), date.getMinutes(), date.getSeconds()].map(part => String(part).padStart(2, "0")).join(":");
+};
 
-export const minute = ms => shortClock.format(ms);
+export const minute = ms => time(ms).slice(0, 5);
 
 export const list = names => names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;

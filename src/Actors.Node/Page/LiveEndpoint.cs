@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
+using Actors.Edge.Hosting;
+using Actors.Edge.Peers;
 using Actors.Node.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
@@ -7,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 namespace Actors.Node.Page;
 
 /// <summary><c>GET /v1/live</c>: the state of the cluster and its changes, as server-sent events for the page.</summary>
-internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IHostApplicationLifetime lifetime)
+internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IHostApplicationLifetime lifetime, NetworkService? network = null)
 {
     /// <summary>A change of roles should be seen as it happens.</summary>
     private static readonly TimeSpan DuringChange = TimeSpan.FromMilliseconds(200);
@@ -62,6 +64,8 @@ internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IH
 
         void AddStatus(StatusDocument document)
         {
+            if (network is not null)
+                events.Add("network", new { control = NetworkService.Name, NetworkStatus.Of(network.Node).Edges });
             events.Add("nodes", document.Nodes);
             events.Add("groups", document.Groups.Select(group => group.Name));
             events.AddChanged("group", document.Groups, group => group.Name);

@@ -1,7 +1,7 @@
 // Keys and values of the chosen group or keyspace, and the shards of a keyspace.
 
 import { send } from "/page/api.js";
-import { byId, html, keyed, say } from "/page/dom.js";
+import { byId, html, isConfirmed, keyed, say } from "/page/dom.js";
 import { cluster, leads, serves } from "/page/model.js";
 import { choose, shardsOf } from "/page/groups.js";
 import { bytes, rate } from "/page/words.js";
@@ -96,11 +96,8 @@ function save(event) {
   change("PUT", edited ?? { key: byId("edit-key").value }, { headers: { ...condition, "Content-Type": "application/octet-stream" }, body: byId("edit-value").value });
 }
 
-/** The first click asks, the second one deletes. */
-function remove() {
-  if (byId("edit-delete").textContent === "Delete")
-    say(byId("edit-delete"), "Really delete?");
-  else
+function remove(event) {
+  if (isConfirmed(event.target))
     change("DELETE", edited, { headers: { "If-Match": `"${edited.revision}"` } });
 }
 

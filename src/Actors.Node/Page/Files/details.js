@@ -1,6 +1,8 @@
 // The parts of the page that load after the first picture.
 
 import { showData } from "/page/data.js";
+import { showDistributions } from "/page/distributions.js";
+import { cluster } from "/page/model.js";
 import { showNodes, showWriter } from "/page/nodes.js";
 import { showTime } from "/page/time.js";
 
@@ -11,4 +13,6 @@ export function showDetails(all, chosen) {
   showNodes();
   showTime();
   showData(stores, store);
+  if (cluster.network)
+    showDistributions();
 }

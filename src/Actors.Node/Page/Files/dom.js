@@ -31,6 +31,13 @@ export function say(element, text) {
     element.textContent = text;
 }
 
+/** The first click on a button that deletes asks, and the second one confirms. */
+export function isConfirmed(button) {
+  const wasAsked = button.textContent !== "Delete";
+  say(button, "Really delete?");
+  return wasAsked;
+}
+
 /** Makes the children of an element match the items. A child stays while its item stays, so it keeps the focus, and changes of it can be animated. */
 export function keyed(parent, items, key, create, update) {
   const old = parent.items ?? new Map();

@@ -1,18 +1,20 @@
 // The overview of all groups: a colour for the condition, and a size for the load. One of them is drawn in full.
 
 import { byId, html, keyed, say, set } from "/page/dom.js";
-import { cluster, healthOf } from "/page/model.js";
+import { cluster, healthOf, healthOfEdge } from "/page/model.js";
 import { count, rate } from "/page/words.js";
 
 const FEW = 12;     // so many groups have their names on them
 
-/** All that the page can draw: groups, keyspaces and broadcast groups. */
+/** All that the page can draw: the delivery network, groups, keyspaces and broadcast groups. */
 export function spaces() {
   const keyspaces = new Set(cluster.all.map(group => group.keyspace).filter(name => name));
+  const control = cluster.network?.control;
   return [
-    ...cluster.all.filter(group => !group.keyspace).map(group => ({ kind: "group", name: group.name, hasKeys: true })),
+    ...control ? [{ kind: "network", name: "delivery network" }] : [],
+    ...cluster.all.filter(group => !group.keyspace).map(group => ({ kind: "group", name: group.name, hasKeys: group.name !== control })),
     ...[...keyspaces].map(name => ({ kind: "keyspace", name, hasKeys: true })),
-    ...[...cluster.broadcast.keys()].map(name => ({ kind: "broadcast", name })),
+    ...[...cluster.broadcast.keys()].filter(name => name !== control).map(name => ({ kind: "broadcast", name })),
   ];
 }
 
@@ -39,13 +41,13 @@ export function showGroups(all, chosen) {
       return;                 // of a thousand groups, few change in a second
     Object.assign(button, { state, isChosen });
     const groups = space.kind === "group" ? [state] : space.kind === "keyspace" ? shardsOf(space.name) : [];
-    const [tone, words] = worst(groups);
+    const [tone, words] = worst(space.kind === "network" ? cluster.network.edges.map(healthOfEdge) : groups.map(healthOf));
     const load = groups.reduce((sum, group) => sum + group.entriesPerSecond, 0);
     set(button, {
       "data-tone": tone, "data-load": Math.min(4, Math.floor(Math.log10(1 + load) * 1.5)), "aria-pressed": String(isChosen), tabindex: isChosen ? 0 : -1,
       title: `${space.name}: ${words}, ${rate(load)} writes/s`, "aria-label": `${space.name}: ${words}`,
     });
-    say(button.lastChild, space.kind === "keyspace" ? `${count(groups.length)} shards` : space.kind === "broadcast" ? "broadcast" : load >= 1 ? `${rate(load)}/s` : "");
+    say(button.lastChild, space.kind === "keyspace" ? `${count(groups.length)} shards` : space.kind === "broadcast" ? "broadcast" : space.name === cluster.network?.control ? "control group" : load >= 1 ? `${rate(load)}/s` : "");
   });
 }
 
@@ -59,7 +61,7 @@ byId("groups").addEventListener("keydown", event => {
   }
 });
 
-function worst(groups) {
+function worst(conditions) {
   const order = ["good", "info", "warn", "bad"];
-  return groups.map(healthOf).reduce((one, other) => order.indexOf(other[0]) > order.indexOf(one[0]) ? other : one, ["good", "complete"]);
+  return conditions.reduce((one, other) => order.indexOf(other[0]) > order.indexOf(one[0]) ? other : one, ["good", "complete"]);
 }

@@ -3,9 +3,9 @@
 import { byId, html, keyed, say, set } from "/page/dom.js";
 import { chosenOf, shardsOf, showGroups, spaces } from "/page/groups.js";
 import { live } from "/page/live.js";
-import { cluster, conditionOf, healthOf, leads, present, writesOf } from "/page/model.js";
+import { cluster, conditionOf, healthOf, healthOfEdge, leads, present, writesOf } from "/page/model.js";
 import { Picture } from "/page/picture.js";
-import { count, duration, list, rate, several } from "/page/words.js";
+import { bytes, count, duration, hitRatio, list, rate, several } from "/page/words.js";
 
 const picture = new Picture(byId("picture"));
 let isDue = false;
@@ -24,13 +24,18 @@ function show() {
 function showChosen(chosen) {
   const group = cluster.groups.get(chosen.name);
   const shards = chosen.kind === "keyspace" ? shardsOf(chosen.name) : [];
-  say(byId("cluster-title"), chosen.kind === "keyspace" ? `Keyspace ${chosen.name}` : chosen.kind === "broadcast" ? `Broadcast group ${chosen.name}` : `Group ${chosen.name}`);
+  say(byId("cluster-title"), { group: `Group ${chosen.name}`, keyspace: `Keyspace ${chosen.name}`, broadcast: `Broadcast group ${chosen.name}`, network: "Delivery network" }[chosen.kind]);
   if (chosen.kind === "group") {
     picture.show(group);
     say(byId("group-facts"), `${group.protocol} · ${rate(group.entriesPerSecond)} writes/s · ${healthOf(group)[1]}`);
   } else if (chosen.kind === "keyspace") {
     picture.showKeyspace(chosen.name, shards);
     say(byId("group-facts"), `${several(shards.length, "shard")} · ${rate(shards.reduce((sum, shard) => sum + shard.entriesPerSecond, 0))} writes/s`);
+  } else if (chosen.kind === "network") {
+    const { edges } = cluster.network;
+    const sum = name => edges.reduce((sum, edge) => sum + edge.traffic[name], 0);
+    picture.showEdges(edges);
+    say(byId("group-facts"), `${hitRatio({ hits: sum("hits"), requests: sum("requests") })} · ${bytes(sum("bytesToViewers"))} to viewers · ${bytes(sum("bytesFromOrigins"))} from origins`);
   } else {
     const broadcast = cluster.broadcast.get(chosen.name);
     picture.showBroadcast(broadcast);
@@ -49,9 +54,11 @@ function showHealth() {
   const without = cluster.all.filter(group => !group.members.some(member => leads(member.role)));
   const broken = cluster.all.find(group => healthOf(group)[0] === "bad");
   const off = cluster.nodes.filter(node => conditionOf(node)[1] !== "good");
+  const edges = (cluster.network?.edges ?? []).map(healthOfEdge).filter(([tone]) => tone !== "good");
   const [tone, text] = without.length > 0 ? ["bad", cluster.all.length === 1 ? "Nobody leads the group, so writes wait" : `${count(without.length)} of ${count(cluster.all.length)} groups cannot take writes`]
     : broken ? ["bad", `In ${broken.name}, ${healthOf(broken)[1]}`]
     : off.length > 0 ? ["warn", `${list(off.map(said))}. Writes continue.`]
+    : edges.length > 0 ? ["warn", list(edges.map(([, words]) => words))]
     : cluster.all.some(group => healthOf(group)[0] !== "good") ? ["info", "All nodes run. Some of them are still joining."]
     : ["good", `All ${several(cluster.nodes.length, "node")} serve`];
   set(byId("health"), { "data-tone": tone });

@@ -11,6 +11,7 @@ export const cluster = {
   names: [],              // of the groups, in order
   groups: new Map(),
   broadcast: new Map(),
+  network: null,          // of a delivery network: its edges as in /v1/edges, and the name of its control group
   rows: new Map(),        // of the time line, by second
   rowNodes: [],
   events: [],
@@ -23,6 +24,7 @@ export const cluster = {
       case "groups": this.names = data; break;
       case "group": this.groups.set(data.name, data); break;
       case "broadcast": this.broadcast.set(data.group, data); break;
+      case "network": this.network = data; break;
       case "events": this.events = data; break;
       case "time":
         this.rowNodes = data.nodes;
@@ -72,6 +74,9 @@ export function healthOf(group) {
     return ["good", "complete"];
   return coming.length === absent.length ? ["info", `${absent.join(", ")} ${coming.length === 1 ? "joins" : "join"}`] : ["warn", `without ${absent.join(", ")}`];
 }
+
+/** The condition of an edge, as a tone and a few words. */
+export const healthOfEdge = edge => edge.state === "serving" ? ["good", "complete"] : ["warn", `${edge.name} is ${edge.state}`];
 
 /** How many log entries a member lacks that it should have by now: what is on its way at this moment does not count. */
 export function lagOf(group, member) {

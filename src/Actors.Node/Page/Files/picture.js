@@ -1,8 +1,8 @@
 // Draws one group: its nodes at places that never change, and the way of a write between them.
 
-import { cluster, colour, conditionOf, lagOf, leads, serves } from "/page/model.js";
+import { cluster, colour, conditionOf, healthOfEdge, lagOf, leads, serves } from "/page/model.js";
 import { html, keyed, say, set, svg } from "/page/dom.js";
-import { count } from "/page/words.js";
+import { bytes, count, hitRatio, several } from "/page/words.js";
 
 const still = matchMedia("(prefers-reduced-motion: reduce)");
 const JOURNEY = 650;        // milliseconds that a drawn write takes from node to node
@@ -51,23 +51,46 @@ export class Picture {
 
   /** Draws a keyspace: on each node, a square for each shard that it holds. The full ones are those that it leads. */
   showKeyspace(name, shards) {
+    this.#drawRegions(shards.length <= 60 ? "few shards" : "shards", cluster.nodes, () => [html("div", { class: "squares" })], (holder, node) => {
+      const held = shards.filter(shard => shard.members.some(member => member.node === node.name && (serves(member.role) || member.role === "learner")));
+      const led = held.filter(shard => shard.members.some(member => member.node === node.name && leads(member.role)));
+      keyed(holder.lastChild, held, shard => shard.name, shard => html("i", { title: shard.name.slice(name.length + 1) }), (square, shard) => {
+        const member = shard.members.find(each => each.node === node.name);
+        set(square, { class: leads(member.role) ? "leads" : serves(member.role) ? "holds" : "joins" });
+      });
+      return [`leads ${led.length} of ${held.length}`, "good"];
+    });
+  }
+
+  /** Draws the edges of a delivery network, each with its hit ratio since its start. */
+  showEdges(edges) {
+    const byName = new Map(edges.map(edge => [edge.name, edge]));
+    const create = () => [html("p", { class: "ratio" }), html("div", { class: "bar" }, html("i", {})), html("small", {}), html("small", { class: "warnings" })];
+    this.#drawRegions("edges", cluster.nodes.filter(node => byName.has(node.name)), create, (holder, node) => {
+      const edge = byName.get(node.name);
+      const [, , ratio, bar, facts, warnings] = holder.children;
+      say(ratio, hitRatio(edge.traffic));
+      bar.firstChild.style.width = `${100 * edge.traffic.hits / Math.max(1, edge.traffic.requests)}%`;
+      say(facts, `${edge.viewers} · ${several(edge.traffic.requests, "request")} · ${bytes(edge.traffic.bytesToViewers)}`);
+      say(warnings, edge.warnings.map(warning => `${edge.name} ${warning}.`).join(" "));
+      return [edge.state, healthOfEdge(edge)[0]];
+    });
+  }
+
+  /** Draws a box for each node, in its region. fill(box, node) returns the words and the tone of the box while the node is well. */
+  #drawRegions(kind, nodes, create, fill) {
     this.redraw = () => {};
     this.#stop();
-    if (this.#root.firstChild?.className !== "keyspace")
-      this.#root.replaceChildren(html("div", { class: "keyspace" }));
-    set(this.#root.firstChild, { "data-few": shards.length <= 60 });
-    const zones = Map.groupBy(cluster.nodes, node => node.zone?.split("/")[0] ?? "");
-    keyed(this.#root.firstChild, zones, ([zone]) => zone, ([zone]) => html("div", { class: "region" }, html("h3", { hidden: zone === "" }, zone), html("div", {})), (region, [, nodes]) =>
-      keyed(region.lastChild, nodes, node => node.name, node => html("div", { class: "holder" }, html("b", {}, node.name), html("span", { class: "soft" }), html("div", { class: "squares" })), (holder, node) => {
-        const held = shards.filter(shard => shard.members.some(member => member.node === node.name && (serves(member.role) || member.role === "learner")));
-        const led = held.filter(shard => shard.members.some(member => member.node === node.name && leads(member.role)));
-        const [condition, tone] = conditionOf(node);
+    this.#root.style.minHeight = "";
+    if (this.#root.firstChild?.className !== `regions ${kind}`)
+      this.#root.replaceChildren(html("div", { class: `regions ${kind}` }));
+    const regions = Map.groupBy(nodes, node => node.zone?.split("/")[0] ?? "");
+    keyed(this.#root.firstChild, regions, ([name]) => name, ([name]) => html("div", { class: "region" }, html("h3", { hidden: name === "" }, name), html("div", {})), (region, [, inside]) =>
+      keyed(region.lastChild, inside, node => node.name, node => html("div", { class: "holder" }, html("b", {}, node.name), html("span", { class: "soft" }), ...create()), (holder, node) => {
+        const [usual, condition] = [fill(holder, node), conditionOf(node)];
+        const [words, tone] = condition[1] === "good" ? usual : condition;
         set(holder, { "data-tone": tone, "data-colour": colour(node.name) });
-        say(holder.children[1], tone === "good" ? `leads ${led.length} of ${held.length}` : condition);
-        keyed(holder.lastChild, held, shard => shard.name, shard => html("i", { title: shard.name.slice(name.length + 1) }), (square, shard) => {
-          const member = shard.members.find(each => each.node === node.name);
-          set(square, { class: leads(member.role) ? "leads" : serves(member.role) ? "holds" : "joins" });
-        });
+        say(holder.children[1], words);
       }));
   }
 

@@ -6,6 +6,8 @@ export const several = (number, one, more = one + "s") => `${count(number)} ${nu
 
 export const rate = perSecond => perSecond >= 10 || perSecond === 0 ? count(perSecond) : perSecond.toFixed(1);
 
+export const hitRatio = ({ hits, requests }) => requests === 0 ? "no requests yet" : `${Math.round(100 * hits / requests)} % hits`;
+
 /** A duration in milliseconds. */
 export const duration = ms => ms === null || ms === undefined ? "–" : ms < 1 ? `${ms.toFixed(2)} ms` : ms < 100 ? `${ms.toFixed(1)} ms` : ms < 1000 ? `${ms.toFixed(0)} ms` : `${(ms / 1000).toFixed(2)} s`;
 

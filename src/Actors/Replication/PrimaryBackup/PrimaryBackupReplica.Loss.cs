@@ -46,7 +46,8 @@ internal sealed partial class PrimaryBackupReplica
 
     private string? WhyNot(AcceptLoss m)
     {
-        if (_views.IsEmpty || (Id.IsNone && !_history.IsReturning))
+        // A replica that was left out has no id, but still has its log and belongs to the group. It may be the only one that is left.
+        if (_views.IsEmpty || (Id.IsNone && !_history.IsReturning && !_views.Newest.Nodes.Contains(_environment.Node)))
             return $"{_environment.Node} is no member of group '{_settings.Id}'";
         if (_role is ReplicaRole.Primary || !KnownLeader.IsNone)
             return $"group '{_settings.Id}' has a primary: nothing has to be given up";

@@ -7,6 +7,6 @@ namespace Actors.Cluster.Tests;
 [CollectionDefinition(nameof(MostlyWaiting))]
 public sealed class MostlyWaiting;
 
-/// <summary>Tests that check a promised time, such as the longest pause of writes. They run last, and no other test of this project runs beside them.</summary>
+/// <summary>Tests that check a promised time, such as the longest pause of writes, or that need roles to stay as they are. They run last, and no other test of this project runs beside them.</summary>
 [CollectionDefinition(nameof(Undisturbed), DisableParallelization = true)]
 public sealed class Undisturbed;

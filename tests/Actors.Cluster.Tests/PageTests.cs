@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>The page that shows the cluster, in a real browser. With <c>ACTORS_SCREENSHOTS=DIR</c>, these tests also make the pictures of the README.</summary>
+[Collection(nameof(Undisturbed))]
 public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper output) : IClassFixture<PageTests.Cluster>, IAsyncLifetime
 {
     private const string Leader = "#picture [data-role=leads] .name";
@@ -48,7 +49,7 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await page.ClickAsync($"[aria-label='Kill: {primary}']");       // perhaps the node that served this page
 
         await Expect(page.Locator(Leader)).Not.ToHaveTextAsync(primary!);
-        await Expect(page.Locator("#events li").First).ToContainTextAsync(primary!);
+        await Expect(page.Locator("#events")).ToContainTextAsync($"in place of {primary}");
         await WritesAsync(page, above: before + 100);
         if (screenshots is not null)
         {

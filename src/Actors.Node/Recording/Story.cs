@@ -35,6 +35,7 @@ internal static class Story
     private static IEnumerable<Change> Changes(IReadOnlyList<(string Node, Moment Moment)> moments)
     {
         var (leader, epoch, members) = ("", 0L, (IReadOnlyList<string>)[]);
+        var recorded = moments.Select(each => (each.Node, each.Moment.Epoch)).ToHashSet();
         foreach (var (node, moment) in moments)
         {
             if (moment.Epoch < epoch || moment.Leader.Length == 0 || moment.Members.Count == 0)
@@ -42,7 +43,7 @@ internal static class Story
             if (node != moment.Leader)
             {
                 // A member knows the leader and the view. That is all there is of a leader that has crashed since.
-                if (leader.Length == 0)
+                if (leader.Length == 0 || (moment.Epoch > epoch && !recorded.Contains((moment.Leader, moment.Epoch))))
                     (leader, epoch, members) = (moment.Leader, moment.Epoch, moment.Members);
                 continue;
             }

@@ -17,6 +17,7 @@ internal sealed class AnswerInvariants
     private readonly string _replica;
     private readonly Dictionary<(LogPosition Session, long Sequence), ulong> _replies = [];
     private readonly Dictionary<Life, long> _readIndex = [];        // the index of the last stale read that a replica answered in this run
+    private readonly HashSet<NodeId> _givenUp = [];
     private readonly Dictionary<Life, TimeSpan> _heardAt = [];      // when a replica last handled a message of a primary; no entry while the replica is the leader
     private readonly HashSet<Life> _leads = [];
     private readonly Dictionary<LogPosition, long> _waitsFrom = [];     // for each session, the lowest request for which its client still waits
@@ -48,6 +49,9 @@ internal sealed class AnswerInvariants
         Require(value == truth, "Stale Reads Were True", $"{key} was read as '{value}' at index {reply.Index}, where it had '{truth}'");
     }
 
+    /// <summary>The group continues from <paramref name="node"/>. Each other replica may put its log aside and begin empty, so its stale reads may go back once.</summary>
+    public void OnLossAccepted(NodeId node) => _givenUp.UnionWith(_simulation.Nodes.Select(other => other.Id).Where(other => other != node));
+
     private void RequireSame(in Reply reply)
     {
         var content = Fnv.Mix(Fnv.Mix(XxHash64.HashToUInt64(reply.Result.Payload.Span), (ulong)reply.Result.Outcome), (ulong)reply.Result.Index);
@@ -63,7 +67,7 @@ internal sealed class AnswerInvariants
     private void OnStaleRead(Life life, in Reply reply)
     {
         var before = _readIndex.GetValueOrDefault(life);
-        Require(reply.Result.Index >= before, "Stale Reads Never Go Back", $"{life.Node.Id} answers as of {reply.Result.Index} after {before}");
+        Require(reply.Result.Index >= before || _givenUp.Remove(life.Node.Id), "Stale Reads Never Go Back", $"{life.Node.Id} answers as of {reply.Result.Index} after {before}");
         _readIndex[life] = reply.Result.Index;
         if (life.Stopped > 0 || life.ClockStoppedAt is not null)
             return;     // no age can be checked after the clock stood still

@@ -193,6 +193,7 @@ internal sealed class GroupInvariants
     {
         _quorums?.OnLossAccepted(node, Log(node).Last);
         _reads?.OnLossAccepted(node);
+        _answers.OnLossAccepted(node);
     }
 
     /// <summary>A replica has read its state for a query, and then stops for <paramref name="duration"/> before it answers.</summary>

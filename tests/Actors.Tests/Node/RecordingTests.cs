@@ -81,12 +81,11 @@ public sealed class RecordingTests : IDisposable
     [Fact]
     public void A_failover_names_a_killed_primary_that_only_its_backups_have_recorded()
     {
-        string[] all = ["n1", "n2", "n3"];
         var story = Story.Of(
         [
-            ("n3", new Moment(1_000, "stock", "primary", 2, "n3", all, -1)),
-            ("n2", new Moment(5_000, "stock", "backup", 3, "n1", all, -1)),
-            ("n2", new Moment(9_000, "stock", "primary", 4, "n2", all, -1)),
+            ("n3", Role(1_000, "primary", 2, "n3", "n1 n2 n3", silence: -1)),
+            ("n2", Role(5_000, "backup", 3, "n1", "n1 n2 n3", silence: -1)),
+            ("n2", Role(9_000, "primary", 4, "n2", "n1 n2 n3", silence: -1)),
         ]);
         Assert.Equal("n2 became the primary of stock in place of n1.", story[^1].Text);
     }

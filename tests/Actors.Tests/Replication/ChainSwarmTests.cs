@@ -22,9 +22,10 @@ public sealed class ChainSwarmTests
         Assert.InRange(sweep.FewestFaults, 3, long.MaxValue);
     }
 
-    /// <summary>With this seed, the last node of the directory waits to join again when all others are lost.</summary>
-    [Fact]
-    public void The_directory_continues_from_a_node_that_was_left_out() => Assert.Null(GroupSwarm.Run(4851, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
+    [Theory]
+    [InlineData(993)]       // a member that was given up answers stale reads before and after it puts its log aside
+    [InlineData(4851)]      // the last node of the directory waits to join again when all others are lost
+    public void A_chain_gets_over_rare_cases_of_an_accepted_loss(int seed) => Assert.Null(GroupSwarm.Run(seed, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
 
     [Fact]
     public void A_chain_goes_on_without_the_members_that_never_recover()

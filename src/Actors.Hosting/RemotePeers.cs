@@ -24,7 +24,6 @@ internal sealed class RemotePeers : IPeers
     private readonly ConcurrentDictionary<NodeId, Target> _participants = new();
     private readonly ConcurrentDictionary<string, Target> _clients = new();
     private readonly Func<NodeId, TimeSpan>? _delayTo;
-    private readonly IScheduler _scheduler;
     private int _clientCount;
 
     /// <param name="system">This node's system; it must have its remoting address.</param>
@@ -32,7 +31,7 @@ internal sealed class RemotePeers : IPeers
     /// <param name="delayTo">How long messages to a node are held back; null for not at all.</param>
     public RemotePeers(ExtendedActorSystem system, IReadOnlyDictionary<NodeId, NodeAddress> nodes, Func<NodeId, TimeSpan>? delayTo = null)
     {
-        (_delayTo, _scheduler) = (delayTo, system.Scheduler);
+        _delayTo = delayTo;
         _provider = system.Provider;
         _connections = DirectConnections.Of(system);
         _nodes = new(nodes.Where(node => node.Value != NodeAddress.FromCluster));
@@ -134,7 +133,7 @@ internal sealed class RemotePeers : IPeers
         if (path.Address == _provider.DefaultAddress)
             return new Target(path, null);
         var remote = new RoutedRef(_connections, _provider.ResolveActorRef(path), path, _provider);
-        return new Target(path, _delayTo?.Invoke(NodeAt(path.Address)) is { Ticks: > 0 } delay ? new DelayedRef(remote, delay, _provider, _scheduler) : remote);
+        return new Target(path, _delayTo?.Invoke(NodeAt(path.Address)) is { Ticks: > 0 } delay ? new DelayedRef(remote, delay, _provider) : remote);
     }
 
     private IActorRef Ref(Target target) => target.Remote ?? _provider.ResolveActorRef(target.Path);

@@ -4,6 +4,7 @@ using Actors.Broadcast;
 using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Order;
 using Actors.Sharding;
@@ -178,12 +179,27 @@ internal sealed class ReplicationExtension : IExtension
     {
         var table = new ShardMapTable(Handle.Group(ShardMaps.Group), settings.Name);
         var keyspace = new Keyspace(settings.Name, settings.Order, Handle.Group, Settings.Client.RequestTimeout) { Table = table, Holds = home => settings.NodesOf(home).Contains(Settings.Node) };
+        if (settings.SharesNearCopies)
+            ShareNearCopies(system, keyspace, settings.RegionAround(Settings.Node), end);
         Handle.AddKeyspace(keyspace);
         system.ActorOf(ShardMaps.Props(settings, keyspace, new ReplicatedRegister(Node, ShardMaps.Group), Handle.AddShard), $"replication-keyspace-{settings.Name}");
         var log = Logging.GetLogger(system, typeof(RangeMover));
         var mover = new RangeMover(table, keyspace.Group, TimeProvider.System, line => log.Info("keyspace '{0}': {1}", settings.Name, line));
         _ = new HandoverRunner(Handle, keyspace, mover, log).RunAsync(end);
         return mover;
+    }
+
+    private void ShareNearCopies(ExtendedActorSystem system, Keyspace keyspace, IReadOnlyList<NodeId> region, CancellationToken end)
+    {
+        var holders = system.ActorOf(NearHolders.Props(keyspace, Settings.Node, region, Peers), $"replication-near-{keyspace.Name}");
+        Node.Tell(new ServeRequests(new GroupId(keyspace.Name), holders), ActorRefs.NoSender);
+        keyspace.AskHolder = async (query, timeout) =>
+        {
+            var done = new TaskCompletionSource<GroupReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var stop = end.Register(() => done.TrySetResult(NearHolders.Stopped));
+            holders.Tell(new Query(query, ReadMode.Near, timeout, reply => done.TrySetResult(reply)), ActorRefs.NoSender);
+            return await done.Task.ConfigureAwait(false);
+        };
     }
 
     private async Task<Done> HandOver(ActorSystem system)

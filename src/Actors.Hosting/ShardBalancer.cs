@@ -25,7 +25,7 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
 
     private readonly Dictionary<NodeId, long> _seen = [];                       // when each node last answered
     private readonly Dictionary<GroupId, (NodeId Node, long At)> _joining = []; // the nodes that were asked to join
-    private readonly Dictionary<string, ShardSizes> _sizes = [];                // by keyspace
+    private readonly Dictionary<string, ShardReshaper> _reshapers = keyspaces.ToDictionary(settings => settings.Name, settings => new ShardReshaper(settings, (Keyspace)replication.Keyspace(settings.Name), log));
 
     public async Task RunAsync(CancellationToken end)
     {
@@ -67,7 +67,7 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
             var steps = homes.SelectMany(home => home.Placement.Plan(home.Shards)).ToList();
             await Task.WhenAll(steps.Select(TakeAsync)).ConfigureAwait(false);
             if (steps.Count == 0 && !looks.Any(shard => shard.Shard.IsChanging))
-                Reshape(keyspace, looks);
+                _reshapers[keyspace.Name].Continue(looks.ToDictionary(look => look.Shard.Group, look => (look.Bytes, look.Shard.EntriesPerSecond)));
         }
 
         return count;
@@ -84,35 +84,6 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
         catch (OperationFailedException e)
         {
             log.Warning("keyspace '{0}': the map may be an earlier one, so no range is handed over: {1}", keyspace.Name, e.Message);
-        }
-    }
-
-    /// <summary>Gives a new region a shard, or splits or merges one if its size demands it. One at a time, because the data is copied.</summary>
-    private void Reshape(KeyspaceSettings settings, IReadOnlyList<ShardLook> looks)
-    {
-        var keyspace = (Keyspace)replication.Keyspace(settings.Name);
-        if (keyspace.Map is not { } map || map.Moves.Any(move => move.IsUnderWay))
-            return;
-        var known = looks.ToDictionary(look => look.Shard.Group);
-        if (!_sizes.TryGetValue(settings.Name, out var sizes))
-            _sizes[settings.Name] = sizes = new ShardSizes(settings.SplitAboveBytes, settings.Founding);
-        if (settings.Homes.FirstOrDefault(home => map.Groups.All(shard => shard.Home != home)) is { } home)
-            _ = LogAsync($"region {home} gets a shard", keyspace.ExtendAsync(home, settings));
-        else if (map.Shards.All(shard => known.ContainsKey(shard.Group))
-            && sizes.Next([.. map.Shards.Select(shard => new ShardSize(shard.Group, shard.Home, known[shard.Group].Bytes, known[shard.Group].Shard.EntriesPerSecond))], Stopwatch.GetElapsedTime(0)) is var (group, isSplit))
-            _ = LogAsync($"{group} is {(isSplit ? "split" : "merged")}", isSplit ? keyspace.SplitAsync(group) : keyspace.MergeAsync(group));
-
-        async Task LogAsync(string what, Task change)
-        {
-            log.Info("balance: {0}", what);
-            try
-            {
-                await change.ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is OperationFailedException or MalformedException)
-            {
-                log.Warning("balance: {0} later: {1}", what, e.Message);
-            }
         }
     }
 

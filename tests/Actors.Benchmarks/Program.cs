@@ -117,7 +117,9 @@ internal static class Program
     private static Command Near(string[] args)
     {
         var times = Number("--times", "The number of keys", 200);
-        return Run(new Command("near", "Near reads of keys in another region") { times }, args, (parsed, report, cancellation) => NearRun.RunAsync(parsed.GetRequiredValue(times), report, cancellation));
+        var shared = new Option<bool>("--shared") { Description = "With near-copies = region" };
+        return Run(new Command("near", "Near reads of keys in another region") { times, shared }, args,
+            (parsed, report, cancellation) => NearRun.RunAsync(parsed.GetRequiredValue(times), parsed.GetValue(shared), report, cancellation));
     }
 
     private static Command Soak(string[] args)

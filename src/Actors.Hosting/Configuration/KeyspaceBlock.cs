@@ -7,7 +7,7 @@ namespace Actors.Hosting.Configuration;
 internal static class KeyspaceBlock
 {
     // The map of a keyspace decides on the members of its groups, and the groups are all of one kind.
-    private static readonly string[] Keys = ["by", "shard-key", "shards", "copies", "on", "home", "survive", "split-above", .. ActorsBlock.GroupKeys.Except(["members", "protocol", "authority", "durability"])];
+    private static readonly string[] Keys = ["by", "shard-key", "shards", "copies", "on", "home", "survive", "near-copies", "split-above", "split-above-writes", .. ActorsBlock.GroupKeys.Except(["members", "protocol", "authority", "durability"])];
 
     private const string HomeInKey = "key";
 
@@ -27,7 +27,9 @@ internal static class KeyspaceBlock
                 ShardKeyParts = block.Count("shard-key", defaults.ShardKeyParts),
                 HasHomes = hasHomes,
                 SurvivesRegion = ActorsBlock.Word(block, "survive", ["zone", "region"]) == "region",
+                SharesNearCopies = ActorsBlock.Word(block, "near-copies", ["node", "region"]) == "region",
                 SplitAboveBytes = block.Bytes("split-above", defaults.SplitAboveBytes),
+                SplitAboveWrites = block.Count("split-above-writes", defaults.SplitAboveWrites),
                 Shards = Given(block, "shards"),
                 Copies = Given(block, "copies"),
                 Nodes = [.. defaults.Nodes.Where(node => nodes?.Contains(node) != false && home?.Contains(node) != false)],
@@ -44,7 +46,7 @@ internal static class KeyspaceBlock
         var home = keyspace.Text("home", "");
         var regions = options.Zones.ToLookup(node => node.Value.Split('/')[0], node => new NodeId(node.Key));
         return regions.Contains(home) ? [.. regions[home]]
-            : throw keyspace.Fault("home", $"= {home} is not in actors.regions; " + (regions.Count == 0 ? $"write such as actors.regions.{home} = [n1, n2, n3]" : $"there are {string.Join(", ", regions.Select(region => region.Key).Order(StringComparer.Ordinal))}"));
+            : throw keyspace.Fault("home", $"= {home} has no nodes in actors.regions; " + (regions.Count == 0 ? $"write such as actors.regions.{home} = [n1, n2, n3]" : $"there are {string.Join(", ", regions.Select(region => region.Key).Order(StringComparer.Ordinal))}"));
     }
 
     private static List<NodeId> Tagged(SettingsBlock keyspace, SettingsBlock tags)

@@ -1,11 +1,13 @@
 using System.CommandLine;
 using System.Diagnostics;
+using System.Net;
 using System.Text.Json;
 using Actors.Node.Http;
 
 namespace Actors.Node.Commands;
 
 /// <summary><c>actors join NODE</c> and <c>actors remove NODE</c>: add a node to a group, or remove it. With <c>--broadcast</c>, the group is a broadcast group.</summary>
+/// <remarks>In a cluster with keyspaces and no default group, they apply to all shards.</remarks>
 internal static class MembersCommand
 {
     public static Command Join(Terminal terminal) => Create(
@@ -32,11 +34,23 @@ internal static class MembersCommand
             var (who, group) = (context.Parsed.GetValue(node)!, context.Parsed.GetValue(broadcast));
             var groups = group is null ? $"/v1/groups/{context.Group}" : $"/v1/broadcast/{Uri.EscapeDataString(group)}";
             var answer = await context.Client.SendAsync($"{groups}/members/{Uri.EscapeDataString(who)}", uri => new HttpRequestMessage(method, uri));
+            if (answer.Status is HttpStatusCode.NotFound && group is null && context.Group == ClientCommand.DefaultGroup && HasShardsInstead(await FullMembership.StatusAsync(context.Client)))
+                return await ChangeShardsAsync(context, who, joins: method == HttpMethod.Put);
             if (!answer.IsOk)
                 throw answer.ToException();
             await terminal.Error.WriteLineAsync(group is null ? await finish(context, who) : await MembersAsync(context, groups));
             return ExitCode.Ok;
         });
+    }
+
+    private static bool HasShardsInstead(StatusDocument status) => status.Groups.Any(group => group.Keyspace is not null) && status.Groups.All(group => group.Name != ClientCommand.DefaultGroup);
+
+    private static async Task<int> ChangeShardsAsync(ClientContext context, string node, bool joins)
+    {
+        await context.WriteAsync(joins ? HttpMethod.Delete : HttpMethod.Put, $"/v1/balance/drained/{Uri.EscapeDataString(node)}");
+        var when = (await context.ReadAsync("/v1/balance")).As<BalanceState>().On ? "now" : "after 'actors balance on'";
+        await context.Terminal.Error.WriteLineAsync($"copies of shards move {(joins ? "to" : "away from")} {node} {when}; 'actors shards' shows how far they are");
+        return ExitCode.Ok;
     }
 
     private static async Task<string> MembersAsync(ClientContext context, string group)

@@ -44,13 +44,13 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
             _ = await ReadNearAsync(keys[context.Random.Next(keys.Count)]).ConfigureAwait(false);
     }
 
-    /// <summary>True when every key has a copy that answers with the latest value.</summary>
+    /// <summary>True when every key has a copy that answers with the latest value. A copy on this node answers at once.</summary>
     public async Task<bool> AllFollowAsync()
     {
         foreach (var key in HasCopies ? keys : [])
         {
             var asked = simulation.Now;
-            if (await ReadNearAsync(key).ConfigureAwait(false) is not { } revision || simulation.Now > asked || !history.HadSince(key, revision, asked))
+            if (await ReadNearAsync(key).ConfigureAwait(false) is not { } revision || (keyspace.AskHolder is null && simulation.Now > asked) || !history.HadSince(key, revision, asked))
                 return false;
         }
 

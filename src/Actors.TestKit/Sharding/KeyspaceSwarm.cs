@@ -19,9 +19,13 @@ internal sealed class KeyspaceSwarm
     private const string Moved = "a range moved to another shard";
     private const string GivenUp = "a hand-over was given up";
     private const string Emptied = "a shard had no places left";
+    private const string ChangeDuringCopy = "a key changed during its copy";
 
     /// <summary>The node outside. It has users, but no shards.</summary>
     private static readonly NodeId Client = new("client");
+
+    /// <summary>Another node outside, in some runs. It holds a part of the near copies.</summary>
+    private static readonly NodeId Neighbour = new("neighbour");
 
     /// <summary>The clients work for about this time.</summary>
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(10);
@@ -37,6 +41,8 @@ internal sealed class KeyspaceSwarm
     private readonly int _lookMs;           // a node looks for hand-overs within this time
     private readonly double _lateSteps;     // the share of steps of a hand-over that begin late, or whose answer is handled late, because the process is busy
     private readonly double _lateCopies;    // the share of requests of which another copy arrives, up to seconds later
+    private readonly bool _hasOutages;      // all shards restart during copies; the only mover is on the node outside, so that its copy continues
+    private readonly bool _isToAndFro;      // the same range leaves a group and comes back, again and again
     private bool _isCalm;                   // no new hand-over begins
     private KeyspaceEnd? _end;
 
@@ -49,8 +55,13 @@ internal sealed class KeyspaceSwarm
         _lookMs = 50 + random.Next(2_000);
         _lateSteps = random.Chance(0.5) ? 0 : 0.4 * random.NextDouble();
         _lateCopies = random.Chance(0.8) ? 0 : random.NextDouble();
-        _settings = DrawSettings(random);
-        _history = new ShardHistory(simulation.World, ShardMap.Found(_settings));
+        var notes = simulation.RandomFor("notes");
+        _hasOutages = notes.Chance(0.2);
+        _settings = DrawSettings(random) with { NoteBytes = !_hasOutages && notes.Chance(0.2) ? notes.Next(600) : ChangeNotes.MostBytes, SharesNearCopies = simulation.RandomFor("near").Chance(0.2) };
+        _isToAndFro = !_hasOutages && simulation.RandomFor("shape").Chance(0.1);
+        if (_isToAndFro)
+            (_settings, _pause, _lookMs, _lateSteps) = (_settings with { Shards = 2 }, TimeSpan.FromMilliseconds(300), 200, 0);
+        _history = new ShardHistory(simulation.World, ShardMap.Found(_settings)) { OnChangeDuringCopy = () => simulation.Moment(ChangeDuringCopy, Client) };
         _chunkBytes = _load.LongestValue == 0 && random.Chance(0.8) ? 20 + random.Next(200) : 50_000;
         _hosts = [.. _settings.Nodes.Where(_ => random.Chance(0.5))];
         _users = 1 + random.Next(4);
@@ -59,6 +70,8 @@ internal sealed class KeyspaceSwarm
         simulation.Sometimes(GivenUp);
         simulation.Sometimes(Emptied);
     }
+
+    private IReadOnlyList<NodeId> Outside => _settings.SharesNearCopies ? [Client, Neighbour] : [Client];
 
     /// <summary>Runs one seed.</summary>
     /// <param name="seed">Any number.</param>
@@ -81,6 +94,8 @@ internal sealed class KeyspaceSwarm
         foreach (var node in _settings.Nodes)
             _simulation.AddNode(node.Value, StartNode);
         _simulation.AddNode(Client.Value, StartClient);
+        if (_settings.SharesNearCopies)
+            _simulation.AddNode(Neighbour.Value, context => Connect(context));
         plan ??= options.Change(DrawPlan(_simulation.RandomFor("plan")));
         try
         {
@@ -108,14 +123,25 @@ internal sealed class KeyspaceSwarm
 
     private FaultPlan DrawPlan(SeededRandom random)
     {
+        if (_isToAndFro)
+            return new FaultPlan();     // under faults, few ranges come back within a run
         var plan = new FaultMix
         {
             Nodes = _settings.Nodes,
-            Bystanders = [Client],
+            Bystanders = Outside,
             Duration = Duration,
             Kinds = [.. Enum.GetValues<FaultKind>().Where(kind => kind < FaultKind.HandOver && kind is not (FaultKind.Wipe or FaultKind.BitRot or FaultKind.DiskFull))],
         }.Draw(random);
+        if (_hasOutages)
+            return plan with { Events = [.. DrawOutages(random)] };
         return random.Chance(_settings.Copies == 1 ? 0.8 : 0.3) ? plan with { Events = [.. plan.Events.Concat(DrawRestarts(random)).OrderBy(item => item.At)] } : plan;
+    }
+
+    /// <summary>All nodes restart soon after a source has noted a change. The change is stored by then, and the note is lost.</summary>
+    private IEnumerable<FaultEvent> DrawOutages(SeededRandom random)
+    {
+        for (var at = TimeSpan.Zero; at < Duration; at += random.Between(Duration / 10, Duration / 4))
+            yield return new FaultEvent(at, FaultKind.Crash, _settings.Nodes, TimeSpan.FromMilliseconds(1 + random.Next(50))) { Upon = new FaultMoment(ChangeDuringCopy, TimeSpan.FromMilliseconds(60 + random.Next(600))) };
     }
 
     /// <summary>Nodes that restart quickly, so that the requests of a hand-over only wait.</summary>
@@ -160,8 +186,8 @@ internal sealed class KeyspaceSwarm
         context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
         context.ActorOf(ShardMaps.Props(_settings, keyspace, new ReplicatedRegister(node, ShardMaps.Group), StartGroup), "maps");
         var table = new ShardMapTable(Group(ShardMaps.Group), Name);
-        var mover = new RangeMover(table, id => new LateGroup(keyspace.Group(id), () => DelayMs(context, _lateSteps, 2_000), time), time, _simulation.Note) { ChunkBytes = _chunkBytes };
-        Begin(() => MoveAsync(mover, context, time));
+        if (!_hasOutages)
+            Begin(() => MoveAsync(table, id => new LateGroup(keyspace.Group(id), () => DelayMs(context, _lateSteps, 2_000), time), context, time));
         Begin(() => ReshapeAsync(table, context, time));
         if (_hosts.IndexOf(context.Id) is >= 0 and var host)
             KeyValueWorkload.Start(context, _load, 100 + host, Requests(keyspace));
@@ -173,9 +199,10 @@ internal sealed class KeyspaceSwarm
             : clients[id] = new SimGroupClient(id, message => node.Tell(new ForClient(id, message), ActorRefs.NoSender));
     }
 
-    /// <summary>Carries out the hand-overs, from time to time on each node.</summary>
-    private async Task MoveAsync(RangeMover mover, SimNodeContext context, TimeProvider time)
+    /// <summary>Carries out the hand-overs, from time to time.</summary>
+    private async Task MoveAsync(ShardMapTable table, Func<GroupId, IReplicatedGroup> group, SimNodeContext context, TimeProvider time)
     {
+        var mover = new RangeMover(table, group, time, _simulation.Note) { ChunkBytes = _chunkBytes };
         while (true)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(context.Random.Next(_lookMs)), time).ConfigureAwait(false);
@@ -207,8 +234,8 @@ internal sealed class KeyspaceSwarm
                 await table.ChangeAsync(map =>
                 {
                     Note(map);
-                    var shard = map.Shards[(int)(choice * map.Shards.Count)];
-                    return _isCalm ? map : isSplit ? map.Split(shard.Group, Name, shard.Nodes) : map.Merge(shard.Group);
+                    var shard = _isToAndFro ? map.Shards[^1] : map.Shards[(int)(choice * map.Shards.Count)];
+                    return _isCalm ? map : (_isToAndFro ? map.Shards.Count == 1 : isSplit) ? map.Split(shard.Group, Name, shard.Nodes) : map.Merge(shard.Group);
                 }).ConfigureAwait(false);
             }
             catch (OperationFailedException e)
@@ -231,18 +258,31 @@ internal sealed class KeyspaceSwarm
     /// <summary>Starts users on a node without replicas.</summary>
     private void StartClient(SimNodeContext context)
     {
-        var clients = new Dictionary<GroupId, IReplicatedGroup>();
-        var table = new ShardMapTable(Group(ShardMaps.Group), Name);
-        var hasCopies = context.Random.Next(2) == 0;
-        var time = new SimTime(context);
-        var keyspace = new Keyspace(Name, _settings.Order, id => new LateGroup(Group(id), () => DelayMs(context, _lateSteps / 4, 500), time), TimeSpan.FromSeconds(10)) { Time = time, Holds = _ => !hasCopies };
-        keyspace.Refresh = () => Begin(OpenAsync);
+        var (keyspace, table, group) = Connect(context);
         for (var user = 1; user <= _users; user++)
             KeyValueWorkload.Start(context, _load, user, Requests(keyspace));
-        Begin(LookAsync);
+        if (_hasOutages)
+            Begin(() => MoveAsync(table, id => new LateGroup(group(id), () => DelayMs(context, share: 1, 100), keyspace.Time), context, keyspace.Time));
         var reader = new KeyspaceReader(_simulation, _history, keyspace, _load.KeyNames, context);
         reader.Start(Begin);
         _end = new KeyspaceEnd(_simulation, keyspace, table, _load, reader);
+    }
+
+    /// <summary>Opens the keyspace on a node without replicas.</summary>
+    private (Keyspace Keyspace, ShardMapTable Table, Func<GroupId, IReplicatedGroup> Group) Connect(SimNodeContext context)
+    {
+        var peers = new EchoingPeers(context);
+        _history.OnServesOthers += peers.Echo;
+        var clients = new Dictionary<GroupId, IReplicatedGroup>();
+        var table = new ShardMapTable(Group(ShardMaps.Group), Name);
+        var hasCopies = context.Random.Next(2) == 0 || _settings.SharesNearCopies;
+        var time = new SimTime(context);
+        var keyspace = new Keyspace(Name, _settings.Order, id => new LateGroup(Group(id), () => DelayMs(context, _lateSteps / 4, 500), time), TimeSpan.FromSeconds(10)) { Time = time, Holds = _ => !hasCopies };
+        keyspace.Refresh = () => Begin(OpenAsync);
+        if (_settings.SharesNearCopies)
+            SimNearHolders.Start(context, keyspace, Outside);
+        Begin(LookAsync);
+        return (keyspace, table, Group);
 
         async Task LookAsync()
         {
@@ -266,8 +306,8 @@ internal sealed class KeyspaceSwarm
         {
             if (clients.TryGetValue(id, out var known))
                 return known;
-            var client = context.ActorOf(GroupClient.Props(id, _settings.Nodes, default, context.Peers, context.Clock, new ClientSettings()), $"c-{id}");
-            return clients[id] = new SimGroupClient(id, message => client.Tell(message, ActorRefs.NoSender));
+            var client = context.ActorOf(GroupClient.Props(id, _settings.Nodes, default, peers, context.Clock, new ClientSettings()), $"c-{id}");
+            return clients[id] = new SimGroupClient(id, message => client.Tell(peers.Watched(message), ActorRefs.NoSender));
         }
     }
 

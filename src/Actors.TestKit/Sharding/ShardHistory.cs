@@ -16,6 +16,12 @@ internal sealed class ShardHistory(World world, ShardMap founded)
     private readonly Dictionary<GroupId, Progress> _shards = founded.Groups.ToDictionary(shard => shard.Group, shard => new Progress { Served = founded.RangeOf(shard.Group) });
     private readonly Dictionary<string, List<Change>> _changes = [];
 
+    /// <summary>Called when a group has begun to serve other places than before.</summary>
+    public Action<GroupId>? OnServesOthers { get; set; }
+
+    /// <summary>Called when a key has changed while its range is being copied.</summary>
+    public Action? OnChangeDuringCopy { get; set; }
+
     /// <summary>Watches the state machine of one run of a replica.</summary>
     public IStateMachine Watched(GroupId group, IStateMachine shard)
     {
@@ -48,9 +54,13 @@ internal sealed class ShardHistory(World world, ShardMap founded)
         shard.Index = index;
         foreach (var change in published)
             Add(group, change);
-        if (owner is null)
+        if (shard.Given is { } given && published.Any(change => given.Contains(change.Key.Span)))
+            OnChangeDuringCopy?.Invoke();
+        if (owner?.Invoke() is not { } owned)
             return;
-        shard.Served = owner().Served;
+        if (owned.Served != shard.Served)
+            OnServesOthers?.Invoke(group);
+        (shard.Served, shard.Given) = (owned.Served, owned.Move is { IsIncoming: false } move ? move.Range : null);
         foreach (var (other, progress) in _shards)
             world.Require(other == group || shard.Served is null || progress.Served is null || !shard.Served.Overlaps(progress.Served), "One Owner", $"{group} serves {shard.Served} while {other} serves {progress.Served}");
     }
@@ -82,6 +92,9 @@ internal sealed class ShardHistory(World world, ShardMap founded)
 
         /// <summary>The places that the shard serves after that entry.</summary>
         public PlaceRange? Served { get; set; }
+
+        /// <summary>The places that the shard is handing over.</summary>
+        public PlaceRange? Given { get; set; }
     }
 
     private sealed class Machine(ShardHistory history, GroupId group, ShardMachine shard) : IStateMachine, INamedMachine, IDividedMachine, ILossAware

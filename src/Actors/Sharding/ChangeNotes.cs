@@ -2,21 +2,44 @@ using Actors.Storage;
 
 namespace Actors.Sharding;
 
-/// <summary>The keys that have changed since a revision. They are kept in memory only. After a restart, the copy of the range begins again.</summary>
-/// <param name="completeAfter">All changes after this revision are noted.</param>
-internal sealed class ChangeNotes(long completeAfter)
+/// <summary>The keys of a range that have changed since a revision. They are kept in memory only. A copy that needs forgotten notes begins again.</summary>
+/// <param name="range">The range that is handed over.</param>
+/// <param name="completeAfter">The revision at which the notes begin.</param>
+/// <param name="mostBytes">When the notes take more memory, the oldest notes are forgotten.</param>
+internal sealed class ChangeNotes(PlaceRange range, long completeAfter, long mostBytes)
 {
-    private readonly SortedSet<Note> _notes = new(Comparer<Note>.Create((a, b) => BytesComparer.Instance.Compare(a.Key, b.Key)));
+    /// <summary>The usual limit. It is enough for about 700,000 short keys.</summary>
+    public const long MostBytes = 128 << 20;
 
-    public long CompleteAfter => completeAfter;
+    private const int BytesPerNote = 160;       // without the key
+
+    private readonly SortedSet<Note> _notes = new(Comparer<Note>.Create((a, b) => BytesComparer.Instance.Compare(a.Key, b.Key)));
+    private readonly LinkedList<Note> _byAge = [];      // the oldest change first
+    private long _bytes;
+
+    /// <summary>All changes after this revision are noted.</summary>
+    public long CompleteAfter { get; private set; } = completeAfter;
 
     public void Add(byte[] key, long revision)
     {
-        var note = new Note(key) { Revision = revision };
+        if (!range.Contains(key))
+            return;
+        var note = new Note(key);
         if (_notes.TryGetValue(note, out var known))
-            known.Revision = revision;
+        {
+            note = known;
+            _byAge.Remove(note.Age);
+        }
         else
+        {
             _notes.Add(note);
+            _bytes += key.Length + BytesPerNote;
+        }
+
+        note.Revision = revision;
+        _byAge.AddLast(note.Age);
+        while (_bytes > mostBytes)
+            Forget(_byAge.First!.Value);
     }
 
     /// <summary>The keys that have changed after <paramref name="revision"/>, in order, beginning with <paramref name="from"/>.</summary>
@@ -28,10 +51,20 @@ internal sealed class ChangeNotes(long completeAfter)
             : [];
     }
 
+    private void Forget(Note note)
+    {
+        _notes.Remove(note);
+        _byAge.Remove(note.Age);
+        _bytes -= note.Key.Length + BytesPerNote;
+        CompleteAfter = note.Revision;
+    }
+
     private sealed class Note(byte[] key)
     {
         public byte[] Key => key;
 
         public long Revision { get; set; }
+
+        public LinkedListNode<Note> Age => field ??= new(this);
     }
 }

@@ -65,6 +65,9 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     /// <summary>True when this node may hold shards with this home itself, and needs no copies of their keys.</summary>
     public Func<string, bool> Holds { get; init; } = _ => true;
 
+    /// <summary>Gives a near read and its time-out to <see cref="NearHolders"/>; null when this node keeps copies of its own.</summary>
+    public Func<ReadOnlyMemory<byte>, TimeSpan?, Task<GroupReply>>? AskHolder { get; set; }
+
     /// <summary>The map in the group that decides on it.</summary>
     public ShardMapTable? Table { get; init; }
 
@@ -86,11 +89,22 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         => new KeyspaceWatch(this, prefix).RunAsync(after, cancellation);
 
     public async Task SplitAsync(GroupId shard, CancellationToken cancellation = default)
+        => await SplitAtAsync(shard, await MiddleOfAsync(shard).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+
+    /// <summary>Splits a shard so that each part gets about half of its writes.</summary>
+    /// <exception cref="OperationFailedException">No place divides the writes, or the shard cannot be split now.</exception>
+    public async Task SplitWritesAsync(GroupId shard)
+    {
+        var middle = await AskForPlaceAsync(shard, ShardRequest.MiddleOfWrites).ConfigureAwait(false)
+            ?? throw new OperationFailedException(Outcome.Failed, $"no split would divide the writes of {shard}: they are too few, or most go to one shard key or to the end of the keys");
+        await SplitAtAsync(shard, middle, default).ConfigureAwait(false);
+    }
+
+    private async Task SplitAtAsync(GroupId shard, byte[]? middle, CancellationToken cancellation)
     {
         // The new group begins on the present nodes of the old one, because these are up. The balancer moves the copies later.
         var replicas = Group(shard) is GroupHandle handle ? await handle.StatusAsync(StatusLimit).ConfigureAwait(false) : [];
         var members = replicas.Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch)?.Members ?? throw new OperationFailedException(Outcome.Unavailable, $"{shard} has no primary now");
-        var middle = await MiddleOfAsync(shard).ConfigureAwait(false);
         await ReshapeAsync(shard, map => map.Split(shard, Name, members, middle), cancellation).ConfigureAwait(false);
     }
 
@@ -98,11 +112,11 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     public Task ExtendAsync(string home, KeyspaceSettings settings) => Table!.ChangeAsync(map => map.Extend(home, settings));
 
     /// <summary>The place at which a shard should be split, because half of its data comes after it; null when the places of a keyspace are spread evenly anyway, or all keys have the same one.</summary>
-    public async Task<byte[]?> MiddleOfAsync(GroupId shard)
+    public async Task<byte[]?> MiddleOfAsync(GroupId shard) => order.IsSorted ? await AskForPlaceAsync(shard, ShardRequest.Middle).ConfigureAwait(false) : null;
+
+    private async Task<byte[]?> AskForPlaceAsync(GroupId shard, byte query)
     {
-        if (!order.IsSorted)
-            return null;
-        var reply = await Group(shard).QueryAsync(new[] { ShardRequest.Middle }).ConfigureAwait(false);
+        var reply = await Group(shard).QueryAsync(new[] { query }).ConfigureAwait(false);
         return reply.Outcome is not Outcome.Ok ? throw new OperationFailedException(reply.Outcome, reply.Error) : reply.Payload.IsEmpty ? null : reply.Payload.ToArray();
     }
 

@@ -15,6 +15,14 @@ internal sealed class KeyspaceKeys(Keyspace keyspace) : IReplicatedGroup
         => SendAsync(KeyValueCodec.ReadCommand(command.Span).Key, command, timeout, (group, request, left) => group.SubmitAsync(request, token, left));
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+        => mode is ReadMode.Near && keyspace.AskHolder is { } ask && KeyValueCodec.ReadQuery(query.Span) is { Op: KeyValueOp.Get } get && keyspace.NearOf(get.Key) is not null
+            ? ask(query, timeout)
+            : QueryHereAsync(query, mode, timeout);
+
+    /// <summary>Answers a near read as the holder of its key. Any thread may call <paramref name="complete"/>.</summary>
+    public async Task AnswerNearAsync(ReadOnlyMemory<byte> query, TimeSpan? timeout, Action<GroupReply> complete) => complete(await QueryHereAsync(query, ReadMode.Near, timeout).ConfigureAwait(false));
+
+    private Task<GroupReply> QueryHereAsync(ReadOnlyMemory<byte> query, ReadMode mode, TimeSpan? timeout)
     {
         var parsed = KeyValueCodec.ReadQuery(query.Span);
         if (parsed.Op is KeyValueOp.Get && mode is ReadMode.Near && keyspace.NearOf(parsed.Key) is { } near)

@@ -42,6 +42,12 @@ public sealed record KeyspaceSettings
     /// <summary>A shard that has become larger is split. Two neighbours that together have less than a quarter are merged after an hour without writes, if the keyspace did not begin with them.</summary>
     public long SplitAboveBytes { get; init; } = 512 << 20;
 
+    /// <summary>A shard with more writes per second is split, if it also has more than 1.25 times a node's even share of all writes. 0 turns such splits off.</summary>
+    public int SplitAboveWrites { get; init; } = 1_000;
+
+    /// <summary>One node of a region holds the near copy of a key, and the other nodes ask that node. Without it, each node fetches and keeps copies of its own.</summary>
+    public bool SharesNearCopies { get; init; }
+
     /// <summary>The nodes that may hold shards.</summary>
     public required IReadOnlyList<NodeId> Nodes { get; init; }
 
@@ -71,6 +77,7 @@ public sealed record KeyspaceSettings
         Require(!IsSorted || Shards == 0 || Shards == Homes.Count, "shards ", $"= {Shards} does not go with by = range: such a keyspace begins with one shard{(HasHomes ? " in each region" : "")}, and is split as it grows");
         Require(Shards == 0 || Shards >= Homes.Count, "shards ", $"must be at least the number of regions ({Homes.Count}), is {Shards}");
         Require(SplitAboveBytes >= 1 << 20, "split-above ", "must be at least 1 MiB");
+        Require(SplitAboveWrites >= 0, "split-above-writes ", $"must be a number of writes per second, or 0 for no splits by load, is {SplitAboveWrites}");
         var map = ShardMap.Found(this);
         Require(map.Encode().Length <= KeyValueLimits.MaxValueBytes, "shards ", $"= {map.Shards.Count} with copies = {CopiesWanted} is too much for the map of the keyspace: use fewer");
         var wanted = Group(DefaultsOf(map, map.Shards[0])).MinInView;
@@ -87,6 +94,9 @@ public sealed record KeyspaceSettings
     /// <summary>The number of copies, also when <see cref="Copies"/> has its default.</summary>
     internal int CopiesWanted => Copies > 0 ? Copies : Math.Min(3, Homes.Min(home => NodesOf(home).Count));
 
+    /// <summary>The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</summary>
+    internal long NoteBytes { get; init; } = ChangeNotes.MostBytes;
+
     /// <summary>Where the keys are.</summary>
     internal PlaceOrder Order => new(ShardKeyParts, IsSorted, HasHomes);
 
@@ -101,6 +111,9 @@ public sealed record KeyspaceSettings
 
     /// <summary>The copies of a shard should be in different zones.</summary>
     internal string ZoneOf(NodeId node) => SurvivesRegion ? RegionOf(node) : Zones.GetValueOrDefault(node, node.Value);
+
+    /// <summary>All nodes in the region of <paramref name="node"/>; only the node itself when it has no region.</summary>
+    internal IReadOnlyList<NodeId> RegionAround(NodeId node) => [.. Zones.Keys.Where(other => RegionOf(other) == RegionOf(node)).Union([node])];
 
     private string RegionOf(NodeId node) => Zones.GetValueOrDefault(node, "").Split('/')[0];
 
@@ -130,7 +143,7 @@ public sealed record KeyspaceSettings
             MinInView = Math.Min(2, CopiesWanted),
             LogCacheBytes = 2 << 20,        // a node has many shards
             LogLimitBytes = 32 << 20,
-            StateMachine = () => new ShardMachine(StateMachine(), map.FoundingRangeOf(shard.Group), Order),
+            StateMachine = () => new ShardMachine(StateMachine(), map.FoundingRangeOf(shard.Group), Order, NoteBytes),
         };
 
         // Other regions answer late, and a write should not wait for the farthest one.

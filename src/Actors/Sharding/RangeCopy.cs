@@ -48,7 +48,7 @@ internal sealed class RangeCopy(long number, long copy, Func<RangeRead, TimeSpan
         {
             var (page, revision) = await read(new RangeRead(RangeReadKind.Changes, number, since, from), Left).ConfigureAwait(false);
             if (!page.IsKnown)
-                throw new OperationFailedException(Outcome.Unavailable, "the source's primary has changed, so the copy begins again");
+                throw new OperationFailedException(Outcome.Unavailable, "the source has restarted, or too many of its keys have changed during the copy");
             if (pages == 0)
                 _copiedAt = revision;
             await AddAsync(page).ConfigureAwait(false);

@@ -7,7 +7,8 @@ namespace Actors.Sharding;
 
 /// <summary>The part of a shard's state machine that knows which places the group owns, and hands ranges over. The record of that is replicated state, but not part of a backup.</summary>
 /// <param name="founding">The range with which the group began; null for none.</param>
-internal sealed class RangeKeeper(PlaceRange? founding)
+/// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> take.</param>
+internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
 {
     private const int KeysPerEntry = 1_000;     // no entry removes more, so that none takes long
     private const int TokensPerPage = 2_000;    // those of other ranges included
@@ -32,10 +33,10 @@ internal sealed class RangeKeeper(PlaceRange? founding)
     /// <summary>Called for each command. Returns the notes of its changes; null when no other group needs them.</summary>
     public ChangeNotes? NotesOf(ApplyContext context)
     {
-        if (OwnerIn(context.State).Move is not { IsIncoming: false })
+        if (OwnerIn(context.State).Move is not { IsIncoming: false } move)
             return null;
         _timestamp = context.Timestamp.ToUnixTimeMilliseconds();
-        return _notes ??= new ChangeNotes(context.Index - 1);
+        return _notes ??= new ChangeNotes(move.Range, context.Index - 1, noteBytes);
     }
 
     // ---- Steps of a hand-over ----
@@ -149,7 +150,7 @@ internal sealed class RangeKeeper(PlaceRange? founding)
         var from = read.From.Key.Length > 0 ? read.From.Key.ToArray() : range.From;
         return read.Kind is RangeReadKind.All
             ? _ahead.Read(from, range.To, state).Select(pair => (pair.Key, (byte[]?)pair.Value))
-            : _notes!.After(read.After, from).Where(key => range.Contains(key)).Select(key => (key, state.Get(key)));
+            : _notes!.After(read.After, from).Select(key => (key, state.Get(key)));
     }
 
     private byte[] ReadTokens(RangeRead read, PlaceRange range, IStateReader state)

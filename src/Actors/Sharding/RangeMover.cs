@@ -26,12 +26,14 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     /// <summary>A mover that adds nothing to its copy for this long has ended.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
+    private const int MostCopies = 3;       // a range that changes faster than the source can note would be copied without an end
     private const int MostRounds = 10;      // under constant load, the last changes are copied while the range is sealed
 
     /// <summary>The size of the chunks that are copied.</summary>
     public int ChunkBytes { get; init; } = RangeChunk.LongestBytes;
 
     private readonly ConcurrentDictionary<long, long> _progress = [];       // for each open hand-over, when it last got further
+    private readonly ConcurrentDictionary<long, int> _copies = [];          // for each open hand-over, how often all its keys were copied
     private readonly ConcurrentDictionary<long, bool> _running = [];        // the hand-overs that this mover carries out now
 
     /// <summary>Continues all hand-overs that it does not carry out already, and waits for them. Those that are interrupted continue with the next call.</summary>
@@ -111,7 +113,10 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
                 return await ResumeAsync(move).ConfigureAwait(false);
             if (await IsBeingCopiedAsync(move).ConfigureAwait(false))
                 return move;
+            if (_copies.GetValueOrDefault(move.Number) == MostCopies)
+                return await DecideAsync(move, isTaken: false).ConfigureAwait(false);
             var copy = await BeginAsync(move).ConfigureAwait(false);
+            _copies[move.Number] = _copies.GetValueOrDefault(move.Number) + 1;
             for (var round = 0; round < MostRounds && !await copy.AddChangesAsync().ConfigureAwait(false); round++)
                 NoteProgress(move);
             if ((await table.ReadAsync().ConfigureAwait(false)).Moves.All(open => open.Number != move.Number || open.State is not MoveState.Open))
@@ -198,6 +203,7 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     {
         var map = await table.ChangeAsync(map => map.Decide(move.Number, isTaken, revision, completeAt)).ConfigureAwait(false);
         _progress.TryRemove(move.Number, out _);
+        _copies.TryRemove(move.Number, out _);
         return map.Moves.FirstOrDefault(decided => decided.Number == move.Number) ?? move with { State = MoveState.Ended };
     }
 

@@ -12,14 +12,16 @@ namespace Actors.Sharding;
 /// <param name="inner">The user's state machine.</param>
 /// <param name="founding">The range with which the group began; null for none.</param>
 /// <param name="order">Where the keys are.</param>
-internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, PlaceOrder order) : IStateMachine, INamedMachine, IDividedMachine, ILossAware
+/// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
+internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes) : IStateMachine, INamedMachine, IDividedMachine, ILossAware
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
     /// <summary>The condition that the status shows until a <see cref="RangeMover"/> has confirmed the range.</summary>
     public const string InDoubt = "the shard may have lost a decision about its range, and serves nothing until the map of the keyspace has confirmed it";
 
-    private readonly RangeKeeper _range = new(founding);
+    private readonly RangeKeeper _range = new(founding, noteBytes);
+    private readonly WriteSample _writes = new(order);
 
     public byte HighestLevel => inner.HighestLevel;
 
@@ -38,6 +40,7 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
         RequirePlace(space);
         _range.RequireServed(space, context.State);
         inner.Apply(request, new SpaceContext(context, space, _range.NotesOf(context)), reply);
+        _writes.Add(space);
     }
 
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
@@ -57,6 +60,9 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
                 break;
             case ShardRequest.Middle:
                 reply.Write(_range.OwnerIn(state).Served is { } range ? DataMiddle.Find(range, order, (StateSpace)state) : null);
+                break;
+            case ShardRequest.MiddleOfWrites:
+                reply.Write(_range.OwnerIn(state).Served is { } written ? _writes.MiddleIn(written) : null);
                 break;
             case >= (byte)RangeReadKind.All and <= (byte)RangeReadKind.Owner:
                 _range.Read(RangeRead.Decode(query.ToArray()), state, reply);

@@ -16,6 +16,9 @@ internal static class ShardRequest
     /// <summary>A query for the place that divides the shard's data into two halves. The answer is empty when all keys have the same place.</summary>
     public const byte Middle = 130;
 
+    /// <summary>A query for the place that divides the shard's latest writes. The answer is empty when no place does; see <see cref="WriteSample"/>.</summary>
+    public const byte MiddleOfWrites = 131;
+
     public static byte[] In(ReadOnlySpan<byte> space, ReadOnlySpan<byte> request)
     {
         var writer = new ByteWriter(1 + 4 + space.Length + request.Length);

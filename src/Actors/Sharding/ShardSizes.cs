@@ -9,37 +9,72 @@ namespace Actors.Sharding;
 /// <param name="EntriesPerSecond">How many log entries it commits.</param>
 internal sealed record ShardSize(GroupId Group, string Home, long Bytes, double EntriesPerSecond);
 
-/// <summary>Decides which shard should be split because it has become large, or merged because it and its neighbour have stayed small.</summary>
-/// <remarks>A merge needs two shards that are much smaller than a half after a split. So the shards do not change to and fro.</remarks>
-/// <param name="splitAbove">The size above which a shard is split.</param>
-/// <param name="founding">A keyspace is not merged below the shards with which it began.</param>
-internal sealed class ShardSizes(long splitAbove, FoundingShards founding)
+/// <summary>How the range of a shard should change.</summary>
+internal enum Reshaping
+{
+    /// <summary>The shard is large, so each part gets half of its data.</summary>
+    SplitData,
+
+    /// <summary>The shard is busy, so each part gets half of its writes.</summary>
+    SplitWrites,
+
+    /// <summary>The shard and the shard before it are small and idle.</summary>
+    Merge,
+}
+
+/// <summary>Decides which shard should be split because it is large or busy, or merged because it and its neighbour have stayed small.</summary>
+/// <remarks>A merge needs two idle shards that are much smaller than a half after a split. So the shards do not change to and fro.</remarks>
+/// <param name="settings">The limits. A keyspace is not merged below the shards with which it began.</param>
+internal sealed class ShardSizes(KeyspaceSettings settings)
 {
     /// <summary>Two shards are merged after they have been small and idle for this long.</summary>
     public static readonly TimeSpan MergeAfter = TimeSpan.FromHours(1);
 
+    /// <summary>A shard is split after it has been busy for this long.</summary>
+    public static readonly TimeSpan SplitAfter = TimeSpan.FromSeconds(30);
+
+    /// <summary>A step that was tried is not proposed again for this long.</summary>
+    public static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+
     private const double MostWhenIdle = 1;      // entries per second
+    private const double MostOfEvenShare = 1.25;
 
-    private readonly Dictionary<(GroupId, GroupId), TimeSpan> _smallSince = [];
+    private readonly Dictionary<(GroupId, Reshaping), TimeSpan> _due = [];      // the steps that the last look asked for, and when each may begin
 
-    /// <summary>The next step; null when the sizes are right.</summary>
+    /// <summary>The next step; null when the shards should stay as they are.</summary>
     /// <param name="shards">All shards, in the order of their places.</param>
     /// <param name="now">A time that never goes back.</param>
-    public (GroupId Group, bool IsSplit)? Next(IReadOnlyList<ShardSize> shards, TimeSpan now)
+    public (GroupId Group, Reshaping How)? Next(IReadOnlyList<ShardSize> shards, TimeSpan now)
     {
-        if (shards.MaxBy(shard => shard.Bytes) is { } largest && largest.Bytes > splitAbove)
-            return (largest.Group, true);
-        var small = shards.Zip(shards.Skip(1)).Where(AreSmall).Select(pair => (pair.First.Group, pair.Second.Group)).ToHashSet();
-        foreach (var pair in _smallSince.Keys.Except(small).ToList())
-            _smallSince.Remove(pair);
-        foreach (var pair in small)
-            _smallSince.TryAdd(pair, now);
-        var homes = shards.CountBy(shard => shard.Home).ToDictionary();
-        var merged = _smallSince.Where(pair => now - pair.Value >= MergeAfter).Select(pair => shards.First(shard => shard.Group == pair.Key.Item2))
-            .FirstOrDefault(shard => homes[shard.Home] > founding.Count / founding.Homes.Count);
-        return merged is null ? null : (merged.Group, false);
+        var wanted = shards.GroupBy(shard => shard.Home).SelectMany(home => Wanted([.. home])).OrderBy(step => step.How).ToList();
+        foreach (var step in _due.Keys.Except(wanted).ToList())
+            _due.Remove(step);
+        foreach (var step in wanted)
+            _due.TryAdd(step, now + step.How switch { Reshaping.SplitWrites => SplitAfter, Reshaping.Merge => MergeAfter, _ => TimeSpan.Zero });
+        return wanted.FindAll(step => _due[step] <= now) is [var next, ..] ? next : null;
+    }
+
+    /// <summary>Notes that a step was tried. After a success, the shard must be measured again. After a failure, other shards get their turn.</summary>
+    public void PutOff((GroupId Group, Reshaping How) step, TimeSpan now) => _due[step] = now + RetryAfter;
+
+    /// <summary>The steps that the present sizes and loads ask for, among the shards of one home.</summary>
+    private IEnumerable<(GroupId Group, Reshaping How)> Wanted(List<ShardSize> shards)
+    {
+        foreach (var shard in shards.Where(shard => shard.Bytes > settings.SplitAboveBytes).OrderByDescending(shard => shard.Bytes))
+            yield return (shard.Group, Reshaping.SplitData);
+
+        // A shard with more than a node's share overloads any node that leads it. The placement can spread smaller loads.
+        var evenShare = shards.Sum(shard => shard.EntriesPerSecond) / Math.Max(1, settings.NodesOf(shards[0].Home).Count);
+        var most = settings.SplitAboveWrites == 0 ? double.MaxValue : Math.Max(settings.SplitAboveWrites, MostOfEvenShare * evenShare);
+        foreach (var shard in shards.Where(shard => shard.EntriesPerSecond > most).OrderByDescending(shard => shard.EntriesPerSecond))
+            yield return (shard.Group, Reshaping.SplitWrites);
+
+        if (shards.Count <= settings.Founding.Count / settings.Homes.Count)
+            yield break;
+        foreach (var (_, second) in shards.Zip(shards.Skip(1)).Where(AreSmall))
+            yield return (second.Group, Reshaping.Merge);
     }
 
     private bool AreSmall((ShardSize First, ShardSize Second) pair)
-        => pair.First.Home == pair.Second.Home && pair.First.Bytes + pair.Second.Bytes < splitAbove / 4 && Math.Max(pair.First.EntriesPerSecond, pair.Second.EntriesPerSecond) < MostWhenIdle;
+        => pair.First.Bytes + pair.Second.Bytes < settings.SplitAboveBytes / 4 && Math.Max(pair.First.EntriesPerSecond, pair.Second.EntriesPerSecond) < MostWhenIdle;
 }

@@ -10,10 +10,14 @@ internal static class NearRun
     private const string Home = "http://127.0.0.1:8081";
     private const string Away = "http://127.0.0.1:8084";
 
-    public static async Task RunAsync(int times, Report report, CancellationToken cancellation)
+    public static async Task RunAsync(int times, bool isShared, Report report, CancellationToken cancellation)
     {
         var node = Path.Combine(AppContext.BaseDirectory, "Actors.Node.dll");
-        using var up = new ServerProcess("up", ["dotnet", node, "up", "--config", Path.Combine(FindConfig(), "regions.conf")]);
+        var config = Path.Combine(Site.Loopback(report.DataFolder).NewFolder("near"), "regions.conf");
+        File.Copy(Path.Combine(FindConfig(), "base.conf"), Path.Combine(Path.GetDirectoryName(config)!, "base.conf"));
+        File.Copy(Path.Combine(FindConfig(), "regions.conf"), config);
+        await File.AppendAllTextAsync(config, $"actors.keyspaces.articles.near-copies = {(isShared ? "region" : "node")}\n", cancellation);
+        using var up = new ServerProcess("up", ["dotnet", node, "up", "--config", config]);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         report.Measured($"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}");
         up.Start();
@@ -46,12 +50,12 @@ internal static class NearRun
         report.Close(new { first, next, visible });
 
         async Task PutAsync(string key, string value)
-            => (await http.PutAsync($"{Home}/v1/keyspaces/articles/keys/{key}", new StringContent(value), cancellation)).EnsureSuccessStatusCode();
+            => (await http.PutAsync($"{Home}/v1/keyspaces/articles/keys/eu/paper/{key}", new StringContent(value), cancellation)).EnsureSuccessStatusCode();
 
         async Task<(string Value, double Milliseconds)> ReadAsync(string key)
         {
             var start = Stopwatch.GetTimestamp();
-            var value = await http.GetStringAsync($"{Away}/v1/keyspaces/articles/keys/{key}?read=near", cancellation);
+            var value = await http.GetStringAsync($"{Away}/v1/keyspaces/articles/keys/eu/paper/{key}?read=near", cancellation);
             return (value, Stopwatch.GetElapsedTime(start).TotalMilliseconds);
         }
     }

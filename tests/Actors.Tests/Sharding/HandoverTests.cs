@@ -28,7 +28,7 @@ public sealed class HandoverTests
     {
     }
 
-    private HandoverTests(PlaceOrder order)
+    private HandoverTests(PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
     {
         NodeId[] nodes = [new("n0"), new("n1"), new("n2")];
         var settings = new KeyspaceSettings
@@ -44,7 +44,7 @@ public sealed class HandoverTests
             StateMachine = () => new KeyValueMachine(),
         }.Validated();
         var founded = ShardMap.Found(settings);
-        _keyspace = new Keyspace("orders", order, id => _groups[id] = new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order)), TimeSpan.FromSeconds(5));
+        _keyspace = new Keyspace("orders", order, id => _groups[id] = new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order, noteBytes)), TimeSpan.FromSeconds(5));
         _keyspace.Refresh = () => _keyspace.Open(_table!.ReadAsync().GetAwaiter().GetResult());
         _table = new ShardMapTable(_maps, "orders");
         new KeyValueClient(_maps).PutAsync("orders"u8.ToArray(), founded.Encode()).GetAwaiter().GetResult();
@@ -104,6 +104,50 @@ public sealed class HandoverTests
             await test.Keys.PutAsync($"customer{i:D2}/name", "x");
         await test.ReshapeAsync(isSplit: true, 0);
         Assert.Equal([50, 50], (await test._table.ReadAsync()).Shards.Select(shard => test._groups[shard.Group].Places.Count));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_middle_of_the_writes_divides_the_busy_keys(bool isSorted)
+    {
+        var test = new HandoverTests(new PlaceOrder(1, isSorted));
+        var map = test._keyspace.Map!;
+        var busy = Enumerable.Range(0, 100).Select(i => $"z{i}").Where(key => map.Find(PlaceOf(key)) == 0).Take(8).ToList();
+        for (var i = 0; i < 4_000; i++)
+            await test.Keys.PutAsync(i < 1_000 ? $"quiet{i}" : busy[i % busy.Count], "x");
+        var middle = await test._groups[map.Shards[0].Group].QueryAsync(new[] { ShardRequest.MiddleOfWrites });
+        Assert.Equal(4, busy.Count(key => PlaceOf(key).AsSpan().SequenceCompareTo(middle.Payload.Span) < 0));
+
+        byte[] PlaceOf(string key) => map.Order.PlaceOf(Encoding.UTF8.GetBytes(key));
+    }
+
+    [Theory, InlineData("one/"), InlineData("growing")]
+    public async Task Writes_to_one_shard_key_or_to_the_end_of_the_keys_split_no_shard(string prefix)
+    {
+        var test = new HandoverTests(new PlaceOrder(1, IsSorted: true));
+        for (var i = 0; i < 3_000; i++)
+            await test.Keys.PutAsync($"{prefix}{i:D4}", "x");
+        var e = await Assert.ThrowsAsync<OperationFailedException>(() => test._keyspace.SplitWritesAsync(test._keyspace.Shards[0]));
+        Assert.StartsWith("no split would divide the writes of orders.s1", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_range_that_changes_faster_than_its_source_can_note_stays_there_with_all_its_keys()
+    {
+        var (test, written) = (new HandoverTests(new PlaceOrder(1), noteBytes: 500), 0);
+        var mover = new RangeMover(test._table, id => new LateGroup(test._keyspace.Group(id), Write, TimeProvider.System), TimeProvider.System, test._log.Add);
+        await test.BeginAsync(isSplit: false, 1);
+        for (var i = 0; i < 4; i++)
+            await mover.RunAsync();
+        Assert.Equal(3, test._log.Count(line => line.EndsWith("too many of its keys have changed during the copy", StringComparison.Ordinal)));
+        Assert.EndsWith("stay in orders.s2", test._log[^1], StringComparison.Ordinal);
+        Assert.Equal(written, (await AllAsync(test.Keys)).Count);
+
+        int Write()
+        {
+            for (var i = 0; i < 10; i++)
+                test.Keys.PutAsync($"{written++}", "x").GetAwaiter().GetResult();
+            return 0;
+        }
     }
 
     [Fact]

@@ -30,6 +30,9 @@ internal sealed record ForReplica(GroupId Group, object Message) : INoSerializat
 /// <summary>Local → node: start another group. Nothing happens if the node has it already.</summary>
 internal sealed record StartGroup(GroupSettings Settings) : INoSerializationVerificationNeeded;
 
+/// <summary>Local → node: pass the requests of other nodes for <paramref name="Name"/>, which is not a group, to <paramref name="Server"/>.</summary>
+internal sealed record ServeRequests(GroupId Name, IActorRef Server) : INoSerializationVerificationNeeded;
+
 /// <summary>Asks a node's replicas to hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/> when they have done so, or when that has taken too long.</summary>
 public sealed class PrepareToStop : INoSerializationVerificationNeeded
 {
@@ -63,6 +66,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     private readonly SortedDictionary<GroupId, GroupSettings> _groups = [];
     private readonly SortedDictionary<GroupId, ReplicaRole> _roles = [];
     private readonly Dictionary<GroupId, IActorRef> _clients = [];
+    private readonly Dictionary<GroupId, IActorRef> _servers = [];      // see ServeRequests
     private readonly SortedDictionary<GroupId, IActorRef> _replicas = [];       // the present replica of each group, or its replacement when it is out of service
     private readonly SortedDictionary<GroupId, TimeSpan> _pauses = [];
     private readonly Dictionary<string, Exception> _failures = [];      // by the name of the child, until its end is noticed
@@ -156,7 +160,9 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         {
             case NodeBeat m: OnNodeBeat(m); break;
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
+            case Requests m when _servers.TryGetValue(m.Group, out var server): server.Tell(m, ActorRefs.NoSender); break;
             case ReplicationMessage m: OnMessageWithoutReplica(m); break;
+            case ServeRequests m: _servers[m.Name] = m.Server; break;
             case StartGroup m: OnStartGroup(m.Settings); break;
             case ForClient m: _clients[m.Group].Tell(m.Message); break;
             case ForReplica m: _replicas.GetValueOrDefault(m.Group, _clients[m.Group]).Tell(m.Message); break;      // without a replica, the client finds one on another node

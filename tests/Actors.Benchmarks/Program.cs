@@ -76,11 +76,12 @@ internal static class Program
         var warmup = Number("--warmup", "Seconds of load before each measurement that are not counted. In this time the runtime compiles our servers", 10);
         var rounds = Number("--rounds", "How many times each measurement is repeated", 5);
         var valueBytes = Number("--value-bytes", "Length of the written value in bytes", 100);
-        return Run(new Command(name, description) { against, outstanding, seconds, warmup, rounds, valueBytes }, args, (parsed, report, cancellation) =>
+        var hotKey = new Option<bool>("--hot-key") { Description = "All requests are for one key, which a second client writes all the time" };
+        return Run(new Command(name, description) { against, outstanding, seconds, warmup, rounds, valueBytes, hotKey }, args, (parsed, report, cancellation) =>
             ThroughputRun.RunAsync(
                 new ThroughputRun.Options(
                     operation, parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(rounds),
-                    parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(valueBytes)),
+                    parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(valueBytes), parsed.GetValue(hotKey)),
                 report, cancellation));
     }
 

@@ -7,7 +7,7 @@ namespace Actors.Benchmarks;
 internal static class ThroughputRun
 {
     public sealed record Options(
-        Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds, int WarmupSeconds, int ValueBytes);
+        Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds, int WarmupSeconds, int ValueBytes, bool HasHotKey);
 
     private sealed record Sample(int Round, string Target, string Meaning, int Outstanding, DriveResult Result);
 
@@ -21,6 +21,8 @@ internal static class ThroughputRun
         public double P99Ms => Median(r => r.P99Ms);
 
         public double ServerMicros => Median(r => r.ServerMicrosPerOperation);
+
+        public double BusiestMicros => Median(r => r.BusiestCpuSeconds * 1e6 / r.Operations);
 
         public double ClientMicros => Median(r => r.ClientMicrosPerOperation);
 
@@ -61,7 +63,7 @@ internal static class ThroughputRun
             {
                 var order = new DriveOrder(
                     target, options.Operation, outstanding, options.WarmupSeconds, options.Seconds, options.ValueBytes, [.. system.Servers.Select(s => s.Pid)]);
-                var result = await ChildProgram.RunAsync<DriveOrder, DriveResult>(Machine.Loopback, Driver.Command, order, cancellation);
+                var result = await ChildProgram.RunAsync<DriveOrder, DriveResult>(Machine.Loopback, Driver.Command, order with { HasHotKey = options.HasHotKey }, cancellation);
                 if (result.Errors > 0)
                     throw new BenchmarkException($"{target.Name}: {result.Errors} of {result.Errors + result.Operations} requests failed, the first with: {result.FirstError}");
                 Report.Progress($"round {round}/{options.Rounds} {target.Name} {outstanding} outstanding: {result.PerSecond:n0}/s");
@@ -75,11 +77,11 @@ internal static class ThroughputRun
         var operation = options.Operation == Operation.Write ? "write" : "read";
         Report.Table(
             $"{options.Operation}s of {options.ValueBytes} bytes: medians of {options.Rounds} rounds of {options.Seconds} s",
-            ["outstanding", "system", $"{operation}s/s", "min to max", "p50 ms", "p99 ms", $"server CPU µs/{operation}", $"client CPU µs/{operation}"],
+            ["outstanding", "system", $"{operation}s/s", "min to max", "p50 ms", "p99 ms", $"server CPU µs/{operation}", "of the busiest", $"client CPU µs/{operation}"],
             rows.Select(r => new[]
             {
                 $"{r.Outstanding}", r.Target, $"{r.PerSecond:n0}", $"{r.Rounds.Min(x => x.PerSecond):n0} to {r.Rounds.Max(x => x.PerSecond):n0}",
-                $"{r.P50Ms:f2}", $"{r.P99Ms:f2}", $"{r.ServerMicros:f1}", $"{r.ClientMicros:f1}",
+                $"{r.P50Ms:f2}", $"{r.P99Ms:f2}", $"{r.ServerMicros:f1}", $"{r.BusiestMicros:f2}", $"{r.ClientMicros:f1}",
             }));
 
         var ours = rows[0].Target;

@@ -55,6 +55,7 @@ public class ChainTests(ITestOutputHelper output)
     [LongTheory]
     [InlineData("barrier")]
     [InlineData("lease")]
+    [InlineData("any")]
     public Task A_tail_and_a_head_that_were_paused_give_no_old_answers(string reads) => RunAsync(async (cluster, work) =>
     {
         foreach (var place in (int[])[Links - 1, 0])

@@ -148,14 +148,14 @@ internal static class ActorsBlock
         var authority = Word(group, "authority", protocol is Protocol.Chain ? ["directory", "self"] : ["self", "directory"]);
         if (protocol is Protocol.Chain && authority == "self")
             throw group.Fault("authority", "must be directory with protocol = chain: the members of a chain hold no elections");
-        var reads = Word(group, "reads", isLossy ? ["stale", "barrier", "lease"] : ["barrier", "lease", "stale"]);
+        var reads = Word(group, "reads", isLossy ? ["stale", "barrier", "lease", "any"] : ["barrier", "lease", "any", "stale"]);
         var settings = defaults with
         {
             Protocol = protocol,
             Commit = commit switch { "all" => CommitRule.All, "majority" => CommitRule.Majority, _ => CommitRule.One },
             Authority = authority == "directory" ? ViewAuthority.Directory : ViewAuthority.Self,
             Durability = isLossy ? Durability.Memory : Durability.Fsync,
-            Reads = reads switch { "lease" => ReadGuard.Lease, "stale" => ReadGuard.Stale, _ => ReadGuard.Barrier },
+            Reads = reads switch { "lease" => ReadGuard.Lease, "any" => ReadGuard.Any, "stale" => ReadGuard.Stale, _ => ReadGuard.Barrier },
         };
         return settings.Conflict is var (setting, rule) ? throw group.Fault(setting, rule) : settings;
     }

@@ -9,7 +9,7 @@ namespace Actors.TestKit;
 /// For a chain this includes the Update Propagation Invariant of van Renesse and Schneider (OSDI 2004, section 3.2): a member has every entry that its
 /// successor has.
 /// </remarks>
-internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, Protocol protocol)
+internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, GroupSettings settings)
 {
     private const string Repaired = "a chain went on after a change of its view";
     private const string Grew = "a learner became the tail";
@@ -18,7 +18,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     private const string LastOne = "the last eligible replica went on alone";
     private const string ReadsOn = "a tail that was left out answered by its lease";
 
-    private readonly bool _isChain = protocol is Protocol.Chain;
+    private readonly bool _isChain = settings.Protocol is Protocol.Chain;
     private readonly SortedDictionary<Epoch, View> _views = [];
     private readonly Dictionary<Epoch, Life?> _leaders = [];      // in primary-backup, the run of the primary that has sent messages in this epoch
     private readonly Dictionary<LogPosition, UInt128> _entries = [];
@@ -28,6 +28,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     private readonly Dictionary<Life, long> _commits = [];         // the highest commit index that each run of a node has sent
     private readonly HashSet<MemberId> _caughtUp = [];              // the learners that had everything committed when their predecessor or primary got their acknowledgement
     private readonly PassedReads _reads = new(simulation);
+    private readonly LinkReads? _links = settings.Reads is ReadGuard.Any ? new(simulation) : null;
     private (Epoch Epoch, View? View) _active;
     private (long Index, UInt128 Hash) _answered;       // the highest entry that was answered to a client
     private long _committed;
@@ -37,7 +38,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     /// <summary>Registers the events that a good sweep must see.</summary>
     public void Expect()
     {
-        string[] ofChain = [Repaired, Grew, OneLeft, ReadsOn];
+        string[] ofChain = [Repaired, Grew, OneLeft, ReadsOn, .. _links is null ? [] : new[] { LinkReads.Clean, LinkReads.Dirty }];
         foreach (var name in _isChain ? ofChain : [WentOn, LastOne])
             simulation.Sometimes(name);
     }
@@ -68,6 +69,9 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
 
     /// <summary>The tail tells the head that it has answered reads.</summary>
     public void OnAnswered(ReadsPassed m) => _reads.OnAnswered(m, _views[m.Epoch]);
+
+    /// <summary>A member begins to handle requests.</summary>
+    public void OnRequests(NodeId at, Requests m) => _links?.OnRequests(at, m);
 
     private void OnChange(Epoch expected, GroupRecord record)
     {
@@ -101,6 +105,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     /// <summary>A chain member forwards entries, or a primary sends them.</summary>
     public void OnAppend(Append m)
     {
+        _links?.OnAppend(m);
         OnAct(m.From, m.Epoch, m.Commit);
         if (!_isChain)
             OnLed(m);
@@ -133,6 +138,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     /// <summary>A member acknowledges entries to its predecessor or primary. The founding entry is not checked, because all members get it from the directory.</summary>
     public void OnAppended(Appended m)
     {
+        _links?.OnAppended(m);
         OnAct(m.From, m.Epoch, m.Commit);
         if (!_views.TryGetValue(m.Epoch, out var view) || !view.IsMember(m.From))
             return;
@@ -152,6 +158,8 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     public void OnReplies(Replies m, Epoch epoch)
     {
         var isTail = _views.TryGetValue(epoch, out var view) && view.Members[^1].Node == m.From;
+        if (!isTail && view is not null)
+            _links?.OnReplies(m, view.Members.FirstOrDefault(id => id.Node == m.From), epoch);
         foreach (var reply in m.Items)
         {
             if (reply.Kind is RequestKind.Read)

@@ -37,13 +37,13 @@ internal sealed class GroupInvariants
         else
             _sightings = new GroupSightings(simulation, settings, _keys);
         if (settings.Authority is ViewAuthority.Directory)
-            _directed = new DirectedInvariants(simulation, _keys, settings.Protocol);
+            _directed = new DirectedInvariants(simulation, _keys, settings);
         else if (_sightings is not null)
             _quorums = new QuorumInvariants(simulation, _keys, sent, _sightings);
         if (settings.Protocol is Protocol.PrimaryBackup && _sightings is not null)
             _reads = new ReadConfirmations(simulation);
         _directed?.Expect();
-        _hitsReader = simulation.RandomFor("target").Chance(settings.Reads is ReadGuard.Lease ? 0.8 : 0.5);
+        _hitsReader = simulation.RandomFor("target").Chance(settings.HasLeases ? 0.8 : 0.5);
         _lossy?.Expect();
         Applied = new AppliedHistory(simulation.World, (index, node) => sent.At(index) ?? Log(node).At(index));
         var replica = ReplicationNode.ReplicaName(settings.Id);
@@ -51,6 +51,8 @@ internal sealed class GroupInvariants
         simulation.World.Observer = (actor, message) =>
         {
             _answers.OnHandled(actor, message);
+            if (message is Requests requests && actor.Name.EndsWith(replica, StringComparison.Ordinal))
+                _directed?.OnRequests(actor.Life!.Node.Id, requests);
             if (message is Appended m && actor.Life is { } life && actor.Name.EndsWith(replica, StringComparison.Ordinal))
             {
                 _directed?.OnHandled(life, m);

@@ -187,6 +187,8 @@ public static class GroupSwarm
             settings = settings with { Authority = ViewAuthority.Directory, Commit = CommitRule.All, Reads = ReadGuard.Barrier, MinInView = authority.Chance(0.5) ? 1 : settings.MinInView };
         if (settings.Protocol is Protocol.Chain && simulation.RandomFor("min in view").Chance(0.3))
             settings = settings with { MinInView = 1 };
+        if (options.ReadsAnywhere)
+            settings = settings with { Reads = ReadGuard.Any };
         if (options.IsLossy)
             settings = settings with { Commit = CommitRule.One, Durability = Durability.Memory, Reads = ReadGuard.Stale };
         double[] shares = [0, 0.4, 1];
@@ -228,7 +230,7 @@ public static class GroupSwarm
         simulation.AddNode(SwarmScenarios.Observer.Value, context =>
         {
             observer = context.ActorOf(ClientProps(context), "client");
-            if (group.Settings.Reads is ReadGuard.Lease)
+            if (group.Settings.HasLeases)
                 context.ActorOf(Props.Create(() => new LeaseProbe(group, context.Peers)), "probe");
         });
         var users = 0;
@@ -244,7 +246,7 @@ public static class GroupSwarm
             });
         }
 
-        if (group.Settings is { Protocol: Protocol.Chain, Reads: ReadGuard.Lease })
+        if (group.Settings is { Protocol: Protocol.Chain, HasLeases: true })
         {
             load.Onlooker = users;      // the other users wait for their writes while a tail is left out, so they read nothing from it
             simulation.AddNode("onlooker", context =>

@@ -11,6 +11,8 @@ internal sealed class HesitantMachine(IStateMachine machine, Func<TimeSpan> hesi
 {
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) => machine.Apply(command, context, reply);
 
+    public IReadOnlyList<byte[]>? KeysOf(ReadOnlySpan<byte> command) => machine.KeysOf(command);
+
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         machine.Query(query, state, reply);

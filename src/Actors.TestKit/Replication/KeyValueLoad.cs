@@ -56,13 +56,13 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
     public TimeSpan Think { get; set; } = TimeSpan.FromMilliseconds(1 + random.Next(300));
 
     /// <summary>The share of stale reads. 0 in half of the runs.</summary>
-    public double StaleReads { get; } = random.Chance(0.5) ? 0 : random.NextDouble();
+    public double StaleReads { get; init; } = random.Chance(0.5) ? 0 : random.NextDouble();
 
     /// <summary>The share of barrier reads among the other reads, whatever the group's settings say. 0 in half of the runs.</summary>
-    public double BarrierReads { get; } = random.Chance(0.5) ? 0 : random.NextDouble();
+    public double BarrierReads { get; init; } = random.Chance(0.5) ? 0 : random.NextDouble();
 
     /// <summary>The longest value in bytes. In some runs, only a few such values fit into one message.</summary>
-    public int LongestValue { get; } = random.Chance(0.85) ? 0 : 30_000;
+    public int LongestValue { get; init; } = random.Chance(0.85) ? 0 : 30_000;
 
     /// <summary>The share of operations that repeat a write with its token. 0 in half of the runs.</summary>
     private double Repeats { get; } = random.Chance(0.5) ? 0 : 0.2 * random.NextDouble();

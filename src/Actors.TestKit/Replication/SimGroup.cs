@@ -202,7 +202,7 @@ public sealed class SimGroup
     }
 
     // Replicas only stop where a lease may end in that time.
-    private TimeSpan Hesitation(SimNodeContext context) => _settings.Reads is ReadGuard.Lease && context.Id == _invariants.Reader && context.Random.NextDouble() < Hesitations
+    private TimeSpan Hesitation(SimNodeContext context) => _settings.HasLeases && context.Id == _invariants.Reader && context.Random.NextDouble() < Hesitations
         ? 3 * context.Random.NextDouble() * _settings.ElectionTimeout
         : TimeSpan.Zero;
 

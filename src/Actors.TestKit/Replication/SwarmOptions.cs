@@ -44,6 +44,9 @@ public sealed record SwarmOptions
     /// <summary>The share of messages that arrive twice, from 0 to 1. Null (default): each seed chooses.</summary>
     public double? Duplicate { get => _duplicate; init => _duplicate = value is { } rate ? Rate.Checked(rate, nameof(Duplicate)) : null; }
 
+    /// <summary>True for a chain with <c>reads = any</c>.</summary>
+    internal bool ReadsAnywhere { get; init; }
+
     /// <summary>How many of <paramref name="nodes"/> may stay down. With more, no majority would be left.</summary>
     public static int MostDown(int nodes) => nodes - Quorum.Majority(nodes);
 

@@ -75,7 +75,7 @@ internal static class SwarmScenarios
             events.AddRange(LateCopies(clients.Except(group.DirectoryNodes), simulation.RandomFor("late copies")));
         }
 
-        if (group.Settings is { Protocol: Protocol.Chain, Reads: ReadGuard.Lease })
+        if (group.Settings is { Protocol: Protocol.Chain, HasLeases: true })
             events.AddRange(CutOffReaders(group, simulation.RandomFor("cut-off readers")));
         if (group.DirectoryNodes.Count > 3)
             events.AddRange(SplitDirectory(group, simulation.RandomFor("directory plan")));
@@ -425,7 +425,7 @@ internal static class SwarmScenarios
     }
 
     /// <summary>True when the group reads without leases. A lease would never end while its clock stands still, so clocks may only stop in such groups.</summary>
-    private static bool TrustsNoClock(SimGroup group) => group.Settings.Reads is not ReadGuard.Lease;
+    private static bool TrustsNoClock(SimGroup group) => !group.Settings.HasLeases;
 
     /// <summary>
     /// Some members hear nothing from the primary for a while, and want to elect another one. Then other members restart, and could forget what they promised the primary. At

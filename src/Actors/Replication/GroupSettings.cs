@@ -61,6 +61,9 @@ public enum ReadGuard : byte
 
     /// <summary>Not at all: any replica answers from its present state. A lossy group must use this, and no other group may.</summary>
     Stale = 2,
+
+    /// <summary>As <see cref="Lease"/>, and every link of a chain holds a lease and answers reads (CRAQ). See <see cref="IStateMachine.KeysOf"/>.</summary>
+    Any = 3,
 }
 
 /// <summary>The settings of one replicated group. All its nodes should have the same settings. The members and the commit rule must be the same.</summary>
@@ -226,14 +229,14 @@ public sealed record GroupSettings
         Require(Protocol is Protocol.PrimaryBackup or Protocol.Chain, "protocol", "must be primary-backup or chain");
         Require(Commit is CommitRule.All or CommitRule.Majority or CommitRule.One, "commit", "must be all, majority or one");
         Require(Authority is ViewAuthority.Self or ViewAuthority.Directory, "authority", "must be self or directory");
-        Require(Reads is ReadGuard.Barrier or ReadGuard.Lease or ReadGuard.Stale, "reads", "must be barrier, lease or stale");
+        Require(Enum.IsDefined(Reads), "reads", "must be barrier, lease, any or stale");
         if (Conflict is var (setting, rule))
             Require(false, setting, rule);
         Require(MaxClockDrift is >= 0 and <= 0.5, "max-clock-drift", $"must be from 0 to 0.5, is {MaxClockDrift}");
         Require(MinInView >= 1 && MinInView <= InitialMembers.Count, "min-in-view", $"must be from 1 to the number of members ({InitialMembers.Count}), is {MinInView}");
         Require(HeartbeatInterval >= TimeSpan.FromMilliseconds(1), "heartbeat-interval", "must be at least 1 ms");
         Require(ElectionTimeout >= 3 * HeartbeatInterval, "election-timeout", $"must be at least three times heartbeat-interval ({HeartbeatInterval.TotalMilliseconds} ms), is {ElectionTimeout.TotalMilliseconds} ms");
-        if (Reads is ReadGuard.Lease)
+        if (HasLeases)
             RequireLeaseFits();
         Require(KickAfter >= ElectionTimeout, "kick-after", $"must be at least election-timeout ({ElectionTimeout.TotalMilliseconds} ms), is {KickAfter.TotalMilliseconds} ms");
         Require(MaxLagEntries > 0, "max-lag-entries", "must be above 0");
@@ -257,6 +260,8 @@ public sealed record GroupSettings
         return this;
     }
 
+    internal bool HasLeases => Reads is ReadGuard.Lease or ReadGuard.Any;
+
     /// <summary>The first setting that does not fit the others, and the rule that it breaks; null when all fit.</summary>
     internal (string Setting, string Rule)? Conflict
         => Id == Directory && (Protocol is Protocol.Chain || Authority is ViewAuthority.Directory || IsLossy)
@@ -267,6 +272,8 @@ public sealed record GroupSettings
             ? ("commit", "must be all with authority = directory: the directory may begin a view without the nodes that hold a write committed by fewer than all")
         : Authority is ViewAuthority.Directory && Protocol is not Protocol.Chain && Reads is ReadGuard.Lease
             ? ("reads", "must be barrier in a primary-backup group with authority = directory: leases are available in chains, and with authority = self")
+        : Protocol is not Protocol.Chain && Reads is ReadGuard.Any
+            ? ("reads", "= any needs protocol = chain: the backups of a primary answer only stale reads")
         : Commit is CommitRule.One && !IsLossy
             ? ("commit", "must be all or majority with durability = fsync: a failover loses writes that are on one disk only, even if they are synced")
         : Commit is not CommitRule.One && IsLossy

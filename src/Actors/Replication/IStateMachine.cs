@@ -24,6 +24,13 @@ public interface IStateMachine
     /// <summary>Answers a query from the present state, and must not change the state.</summary>
     /// <exception cref="CommandRejectedException">The query cannot be answered. The client gets the message.</exception>
     void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply);
+
+    /// <summary>All keys of the state that a command may put or delete, in any state. Null, the default, when the command may change any key.</summary>
+    /// <remarks>
+    /// With <see cref="ReadGuard.Any"/>, a query of other keys need not ask the tail while the command is in flight. A machine that names keys must answer
+    /// queries only from the state that it is given, and not from a cache in a field.
+    /// </remarks>
+    IReadOnlyList<byte[]>? KeysOf(ReadOnlySpan<byte> command) => null;
 }
 
 /// <summary>A state machine that must act when an operator has accepted the loss of a part of its group's log.</summary>

@@ -13,7 +13,11 @@ namespace Actors.Benchmarks.Load;
 /// <param name="ValueBytes">The length of the value.</param>
 /// <param name="ServerPids">The processes whose CPU time is counted.</param>
 internal sealed record DriveOrder(
-    LoadTarget Target, Operation Operation, int Outstanding, int WarmupSeconds, int Seconds, int ValueBytes, IReadOnlyList<int> ServerPids);
+    LoadTarget Target, Operation Operation, int Outstanding, int WarmupSeconds, int Seconds, int ValueBytes, IReadOnlyList<int> ServerPids)
+{
+    /// <summary>True when all requests are for one key, which a second client writes all the time.</summary>
+    public bool HasHotKey { get; init; }
+}
 
 /// <summary>The result of a <see cref="DriveOrder"/>.</summary>
 /// <param name="Operations">Requests that succeeded.</param>
@@ -30,6 +34,9 @@ internal sealed record DriveResult(
     long Operations, long Errors, string FirstError, double Seconds, double P50Ms, double P99Ms, double MaxMs,
     double ServerCpuSeconds, double ClientCpuSeconds, double OtherCpuSeconds)
 {
+    /// <summary>CPU time of the server that took the most.</summary>
+    public double BusiestCpuSeconds { get; init; }
+
     public double PerSecond => Operations / Seconds;
 
     [JsonIgnore] // not a number when every request failed
@@ -53,7 +60,11 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
     public static async Task<DriveResult> RunAsync(DriveOrder order, CancellationToken cancellation)
     {
         await using var client = await LoadClients.ConnectAsync(order.Target, order.ValueBytes);
-        return await new Driver(client, order, cancellation).RunAsync();
+        await using var writer = order.HasHotKey ? await LoadClients.ConnectAsync(order.Target, order.ValueBytes) : null;
+        var driving = new Driver(client, order, cancellation).RunAsync();
+        while (writer is not null && !driving.IsCompleted)
+            await writer.WriteAsync(0);
+        return await driving;
     }
 
     private async Task<DriveResult> RunAsync()
@@ -68,8 +79,9 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
         await LoopsAsync(order.Outstanding, order.Seconds, tally);
         var seconds = clock.Elapsed.TotalSeconds;
         var after = CpuTimes();
-        var (servers, self) = (after.Servers - before.Servers, after.Self - before.Self);
-        return tally.Result(seconds, servers, self, Math.Max(0, after.Machine - before.Machine - servers - self));
+        var each = after.Servers.Zip(before.Servers, (end, start) => end - start).ToList();
+        var (servers, self) = (each.Sum(), after.Self - before.Self);
+        return tally.Result(seconds, servers, self, Math.Max(0, after.Machine - before.Machine - servers - self)) with { BusiestCpuSeconds = each.DefaultIfEmpty().Max() };
     }
 
     private Task LoopsAsync(int outstanding, int seconds, Tally tally)
@@ -83,7 +95,7 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
         for (var start = Stopwatch.GetTimestamp(); start < end; start = Stopwatch.GetTimestamp())
         {
             cancellation.ThrowIfCancellationRequested();
-            var key = Random.Shared.Next(LoadClients.Keys);
+            var key = order.HasHotKey ? 0 : Random.Shared.Next(LoadClients.Keys);
             try
             {
                 await (order.Operation == Operation.Write ? client.WriteAsync(key) : client.ReadAsync(key));
@@ -97,8 +109,8 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
         }
     }
 
-    private (double Servers, double Self, double Machine) CpuTimes() =>
-        (order.ServerPids.Sum(ProcessCpu.Seconds), ProcessCpu.Seconds(Environment.ProcessId), ProcessCpu.MachineSeconds());
+    private (double[] Servers, double Self, double Machine) CpuTimes() =>
+        ([.. order.ServerPids.Select(ProcessCpu.Seconds)], ProcessCpu.Seconds(Environment.ProcessId), ProcessCpu.MachineSeconds());
 
     /// <summary>Counts from many threads.</summary>
     private sealed class Tally

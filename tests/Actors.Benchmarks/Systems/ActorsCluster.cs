@@ -28,13 +28,13 @@ internal sealed class ActorsCluster : IElectsLeader
     /// <param name="site">Where the nodes run.</param>
     /// <param name="isChain">True for a chain, with the directory on its first members. False for primary-backup.</param>
     /// <param name="groups">How many groups. Only the first one gets requests.</param>
-    /// <param name="reads">How linearizable reads are guarded: <c>barrier</c> or <c>lease</c>.</param>
+    /// <param name="reads">How linearizable reads are guarded: <c>barrier</c>, <c>lease</c> or <c>any</c>.</param>
     /// <param name="shards">The number of shards of a keyspace that gets the requests. 0: there is no keyspace, and the group gets them.</param>
     /// <param name="isDirected">True when the views come from the directory. Always true for a chain.</param>
     public ActorsCluster(Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0)
     {
         (_isChain, _groups, _reads, _isDirected, _shards) = (isChain, groups, reads, isChain || isDirected, shards);
-        Name = shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease") => "chain-lease", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
+        Name = shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
         var count = site.Machines.Count;
         Version = $"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}";
         _folder = site.NewFolder(Name);
@@ -75,6 +75,7 @@ internal sealed class ActorsCluster : IElectsLeader
             (Operation.Write, true, _) => "a write is synced by all of them, one after the other",
             (_, false, "lease") => "a read at the primary, whose lease excludes others (lease)",
             (_, true, "lease") => "a read at the tail, whose lease excludes others (lease)",
+            (_, true, "any") => "a read at any link, which holds a lease (any)",
             (_, false, _) => _isDirected ? "a read confirmed by all of them (barrier)" : "a read confirmed by a majority (barrier)",
             (_, true, _) => "a read that ran through all of them (barrier)",
         });

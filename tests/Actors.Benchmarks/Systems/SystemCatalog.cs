@@ -10,6 +10,7 @@ internal static class SystemCatalog
         ["lease"] = site => new ActorsCluster(site, reads: "lease"),
         ["directed"] = site => new ActorsCluster(site, isDirected: true),
         ["chain"] = site => new ActorsCluster(site, isChain: true),
+        ["chain-any"] = site => new ActorsCluster(site, isChain: true, reads: "any"),
         ["chain-lease"] = site => new ActorsCluster(site, isChain: true, reads: "lease"),
         ["etcd"] = site => new EtcdCluster(site),
         ["redis"] = site => new RedisTrio(site),

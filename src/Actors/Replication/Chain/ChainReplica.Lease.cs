@@ -14,9 +14,9 @@ internal sealed partial class ChainReplica
     private TimeSpan _leaseUntil;       // zero when there is no lease
     private TimeSpan _silentUntil;      // until then the tail of an earlier view may answer reads
 
-    private bool UsesLeases => _settings.Reads is ReadGuard.Lease;
+    private bool UsesLeases => _settings.HasLeases;
 
-    protected override bool ReadsHere => LeaseHolds;
+    protected override bool ReadsHere => LeaseHolds || LinkLeaseHolds;
 
     // The log has every entry that earlier tails have committed: none of them is after the end that this log, or the predecessor's, had at the entry into the view.
     private bool LeaseHolds => UsesLeases && _serving && IsTail && PromiseIsDurable && !MustBeSilent && _commit >= Math.Max(_entered, _floor) && Now < _leaseUntil;
@@ -34,7 +34,7 @@ internal sealed partial class ChainReplica
 
     private void OnLeaseRenewed(LeaseRenewed m)
     {
-        if (!_serving || !IsTail)
+        if (!_serving || !AnswersByLease)
             return;
         if (m.Epoch == _record!.Epoch)
             _leaseUntil = m.AskedAt + _settings.LeaseDuration;

@@ -7,7 +7,8 @@ namespace Actors.Replication.Chain;
 /// <summary>One member of a chain. The head orders entries, each member saves and forwards them, and the tail commits them and answers the clients.</summary>
 /// <remarks>
 /// After van Renesse and Schneider, OSDI 2004. Views work as in every <see cref="DirectedReplica"/>. This file has the message tables and the neighbours.
-/// <c>ChainReplica.Links.cs</c> has the messages along the chain, <c>ChainReplica.Lease.cs</c> the tail's reads by lease, and <c>ChainReplica.Transfer.cs</c> the state for a new tail.
+/// <c>ChainReplica.Links.cs</c> has the messages along the chain, <c>ChainReplica.Lease.cs</c> the tail's reads by lease, <c>ChainReplica.AnyLink.cs</c> the reads at other links,
+/// and <c>ChainReplica.Transfer.cs</c> the state for a new tail.
 /// </remarks>
 internal sealed partial class ChainReplica : DirectedReplica
 {
@@ -32,6 +33,7 @@ internal sealed partial class ChainReplica : DirectedReplica
     {
         switch (message)
         {
+            case Requests m when IsForThisLink(m): OnReadsAtLink(m); break;
             case Requests m when !IsCutOff: OnRequests(m); break;
             case Pump: OnPump(); break;
             case Appended m: OnAppended(m); break;
@@ -50,6 +52,7 @@ internal sealed partial class ChainReplica : DirectedReplica
             case Append m: OnAppend(m); break;
             case AckDue: OnAckDue(); break;
             case PassReads m: OnPassReads(m); break;
+            case Requests m when IsForThisLink(m): OnReadsAtLink(m); break;
             case Requests m when IsTail: OnRequestsAtTail(m); break;
             case LendState m: OnLendState(m); break;
             case Appended m: OnAppended(m); break;
@@ -64,6 +67,8 @@ internal sealed partial class ChainReplica : DirectedReplica
         switch (message)
         {
             case LeaseRenewed m when m.Epoch != ReadEpochs.InDoubt: OnLeaseRenewed(m); break;
+            case AskVersion m: OnAskVersion(m); break;
+            case CommittedVersion m: OnCommittedVersion(m); break;
             default: base.Common(message); break;
         }
     }
@@ -77,11 +82,14 @@ internal sealed partial class ChainReplica : DirectedReplica
         (_successor, _down, _greeted, _leaseUntil) = (default, null, false, TimeSpan.Zero);
         base.Unlink();
         ForgetReads();
+        ForgetDirtyReads();
     }
 
     /// <summary>Sets the neighbours in the order of the view. A learner comes after the tail.</summary>
     protected override void Link(GroupRecord record, bool isOld)
     {
+        if (ReadsAnywhere)
+            LinkReaders(record);
         List<MemberId> line = [.. record.View.Members, .. record.View.Learners];
         var place = line.IndexOf(Id);
         _predecessor = place > 0 ? line[place - 1] : default;
@@ -99,13 +107,14 @@ internal sealed partial class ChainReplica : DirectedReplica
             Play(ReplicaRole.Tail, Middle);
         else
             Play(ReplicaRole.Middle, Middle);
-        if (UsesLeases && IsTail)
+        if (AnswersByLease)
             Context.Parent.Tell(new ReadsByLease(_settings.Id, true));
     }
 
     protected override void Beat()
     {
         GiveUpLostBatch();
+        AskTail();
         if (_serving && IsHead)
             KeepTerms(_record!.View, []);
         Forward(greet: true);

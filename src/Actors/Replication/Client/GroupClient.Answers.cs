@@ -12,7 +12,7 @@ internal sealed partial class GroupClient
         if (m.From == _target)
             _heardUpTo = _number;
         if (m.ReadsHere)
-            _reader = m.From;
+            (_reader, _spread.Links) = (m.From, m.Readers.All(_nodes.Contains) ? m.Readers : []);
         foreach (var reply in m.Items)
         {
             if (Find(reply) is not { } call)
@@ -59,6 +59,8 @@ internal sealed partial class GroupClient
         if (!call.Near.IsNone)
             _near.Answered(call.Near, Now - call.SentAt, Now);
         call.Near = default;
+        if (call.Kind is RequestKind.Read && number == 0)
+            _spread.Delayed(Now - call.SentAt, Now);
         var result = reply.Result;
         if (call.Kind is RequestKind.Register)
         {
@@ -208,7 +210,11 @@ internal sealed partial class GroupClient
             _toSend.Add(call);
             isSilent |= HasFoundSilence(call);
             if (call.Kind is RequestKind.Read)
+            {
                 _reader = default;      // the reader is silent, or has redirected the reads
+                _spread.Delayed(Now - call.SentAt, Now);
+            }
+
             LeaveNear(call);
         }
 

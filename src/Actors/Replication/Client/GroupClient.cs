@@ -44,6 +44,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private readonly Chooser<NodeId> _near = new(new Random(0));                   // for stale reads, when this node has no replica
     private readonly HashSet<NodeId> _outside = [];                                 // nodes without a replica, until the client looks for another primary
 
+    private readonly ReadSpread _spread = new();
+
     private NodeId _target;                     // the node that is believed to lead the group
     private NodeId _reader;                     // the node that answers reads at once; none when no node has said so
     private readonly Dictionary<NodeId, long> _runs = [];                          // the run of each node's replica, as it was last reported
@@ -200,6 +202,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             Register();
         else
             NumberQueued();
+        if (!_reader.IsNone && _spread.Links.Count > 0 && _toSend.Exists(call => call.Kind is RequestKind.Read))
+            _reader = _spread.Next(_home, Now);
         SendAll();
     }
 

@@ -42,6 +42,9 @@ public sealed class KeyValueMachine : IStateMachine
         }
     }
 
+    /// <inheritdoc/>
+    public IReadOnlyList<byte[]>? KeysOf(ReadOnlySpan<byte> command) => [KeyValueCodec.ReadCommand(command).Key.ToArray()];
+
     private static void Put(in KeyValueCommand put, ApplyContext context, IBufferWriter<byte> reply)
     {
         if (put.Condition != Precondition.None && !Holds(put.Condition, PresentRevision(context.State.Get(put.Key)), reply))

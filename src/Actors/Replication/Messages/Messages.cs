@@ -110,6 +110,12 @@ internal readonly record struct CallerRead(string ReplyTo, long Sequence, ReadOn
 /// <summary>Tail → head: the batch is answered, and the next one may come.</summary>
 internal sealed record ReadsPassed(GroupId Group, Epoch Epoch, MemberId From, long Batch) : ReplicaMessage(Group, Epoch, From);
 
+/// <summary>Link → tail: which entries are committed? The link has reads that an entry in flight may change.</summary>
+internal sealed record AskVersion(GroupId Group, Epoch Epoch, MemberId From, long Number) : ReplicaMessage(Group, Epoch, From);
+
+/// <summary>Tail → link: answers <see cref="AskVersion"/>.</summary>
+internal sealed record CommittedVersion(GroupId Group, Epoch Epoch, MemberId From, long Number, long Commit) : ReplicaMessage(Group, Epoch, From);
+
 /// <summary>
 /// Tail → a middle member, <paramref name="To"/>: offer your state to the learner behind me, if it is at <paramref name="AtLeast"/> or later. Every heartbeat repeats this until the learner
 /// has the state.
@@ -218,6 +224,9 @@ internal sealed record Replies(GroupId Group, NodeId From, long Number, IReadOnl
 
     /// <summary>True when the sender answers <see cref="RequestKind.Read"/> at once, so that clients should send such reads to it. It need not be the replica that takes commands.</summary>
     public bool ReadsHere { get; init; }
+
+    /// <summary>With <see cref="ReadGuard.Any"/>: the links that answer reads, with the tail last. Otherwise empty.</summary>
+    public IReadOnlyList<NodeId> Readers { get; init; } = [];
 
     /// <summary>See <see cref="GroupReply.IsLossy"/>.</summary>
     public bool IsLossy { get; init; }

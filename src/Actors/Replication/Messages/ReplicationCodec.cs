@@ -36,6 +36,8 @@ internal static class ReplicationCodec
         StateChunk => "c",
         PassReads => "k",
         ReadsPassed => "K",
+        AskVersion => "E",
+        CommittedVersion => "e",
         LendState => "l",
         ViewChanged => "W",
         Probe => "P",
@@ -108,6 +110,13 @@ internal static class ReplicationCodec
                 break;
             case ReadsPassed m:
                 w.Int64(m.Batch);
+                break;
+            case AskVersion m:
+                w.Int64(m.Number);
+                break;
+            case CommittedVersion m:
+                w.Int64(m.Number);
+                w.Int64(m.Commit);
                 break;
             case LendState m:
                 ViewRecord.WriteId(w, m.To);
@@ -228,6 +237,8 @@ internal static class ReplicationCodec
                 w.Bool(m.ReadsHere);
                 w.Bool(m.IsLossy);
                 w.Int64(m.Run);
+                if (m.Readers.Count > 0)
+                    ViewRecord.WriteNodes(w, m.Readers);
                 break;
             case Redirect m:
                 w.Text(m.From.Value);
@@ -296,7 +307,7 @@ internal static class ReplicationCodec
     {
         var r = new ByteReader(bytes);
         var group = Group(ref r);
-        if (manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "l" or "W")
+        if (manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W")
         {
             var epoch = new Epoch(r.Int64());
             var from = ViewRecord.ReadId(ref r);
@@ -313,6 +324,8 @@ internal static class ReplicationCodec
                 "l" => new LendState(group, epoch, from, ViewRecord.ReadId(ref r), ViewRecord.ReadId(ref r), r.Int64()),
                 "k" => ReadPassReads(ref r, group, epoch, from),
                 "K" => new ReadsPassed(group, epoch, from, r.Int64()),
+                "E" => new AskVersion(group, epoch, from, r.Int64()),
+                "e" => new CommittedVersion(group, epoch, from, r.Int64(), r.Int64()),
                 "W" => new ViewChanged(group, epoch, from, GroupRecord.Read(ref r)),
                 "o" => new StateOffer(group, epoch, from, ViewRecord.ReadId(ref r), Position(ref r), r.Block()),
                 "O" => new StateOffer(group, epoch, from, ViewRecord.ReadId(ref r), Position(ref r), r.Block()) { Level = r.Byte() },
@@ -447,7 +460,7 @@ internal static class ReplicationCodec
         var from = ViewRecord.ReadNode(ref r);
         var number = r.Int64();
         var items = ByteReader.Array(ref r, SmallestReply, (ref ByteReader r) => new Reply(Kind(ref r), r.Int64(), Position(ref r), r.Int64(), Applied.Read(ref r)));
-        return new Replies(group, from, number, items) { ReadsHere = r.Bool(), IsLossy = r.Bool(), Run = ReadRun(ref r) };
+        return new Replies(group, from, number, items) { ReadsHere = r.Bool(), IsLossy = r.Bool(), Run = ReadRun(ref r), Readers = r.Remaining > 0 ? ViewRecord.ReadNodes(ref r) : [] };
     }
 
     private static long ReadRun(ref ByteReader r)

@@ -53,6 +53,9 @@ internal abstract partial class Replica
     /// <summary>See <see cref="Replies.ReadsHere"/>.</summary>
     protected virtual bool ReadsHere => false;
 
+    /// <summary>See <see cref="Replies.Readers"/>.</summary>
+    protected virtual IReadOnlyList<NodeId> Readers => [];
+
     /// <summary>Answers from the present state if no other replica can lead meanwhile; null when that is not certain.</summary>
     protected virtual List<Reply>? ReadByLease(List<Request> reads) => null;
 
@@ -253,7 +256,7 @@ internal abstract partial class Replica
             var (to, bytes) = (from, 0);
             while (to < items.Count && (to == from || bytes + items[to].Result.Payload.Length + 64 <= GroupSettings.MaxBatchBytes))
                 bytes += items[to++].Result.Payload.Length + 64;
-            Reply(client, new Replies(_settings.Id, _environment.Node, number, from == 0 && to == items.Count ? items : items.GetRange(from, to - from)) { Run = _environment.Run, ReadsHere = ReadsHere, IsLossy = _settings.IsLossy });
+            Reply(client, new Replies(_settings.Id, _environment.Node, number, from == 0 && to == items.Count ? items : items.GetRange(from, to - from)) { Run = _environment.Run, ReadsHere = ReadsHere, Readers = Readers, IsLossy = _settings.IsLossy });
             from = to;
         }
     }

@@ -84,6 +84,9 @@ internal sealed class Applier
     /// <summary>The share of their limit that idempotency tokens take, from 0 to 1.</summary>
     public double TokenUsage => View is null ? 0 : Math.Max((double)_tokens.Count / Limits.MaxTokens, Terms is null ? 0 : (double)_tokens.Bytes / Terms.MaxTokenBytes);
 
+    /// <summary>The state of the state machine.</summary>
+    public IStateReader State => _space;
+
     /// <summary>The latest published changes.</summary>
     public EventRing Events { get; }
 
@@ -157,15 +160,28 @@ internal sealed class Applier
         }
     }
 
-    /// <summary>Answers a query from the present state.</summary>
-    public Applied Query(ReadOnlyMemory<byte> query)
+    /// <summary>The keys of the state machine that an entry may change. Null when they are not known.</summary>
+    public IReadOnlyList<byte[]>? KeysOf(in LogEntry entry)
+    {
+        try
+        {
+            return entry.Kind switch { EntryKind.Command => _machine.KeysOf(entry.Payload.Span), EntryKind.Register => [], _ => null };
+        }
+        catch (Exception e) when (IsOfTheCommand(e))
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Answers a query from the present state. The state machine reads it <paramref name="through"/> another reader, if one is given.</summary>
+    public Applied Query(ReadOnlyMemory<byte> query, IStateReader? through = null)
     {
         if (Restoring is { } restoring)
             return new Applied(Outcome.Unavailable, default, 0, restoring.Line);
         _reply.Truncate(0);
         try
         {
-            _machine.Query(query.Span, _space, _reply);
+            _machine.Query(query.Span, through ?? _space, _reply);
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }
         catch (Exception e) when (IsOfTheCommand(e))

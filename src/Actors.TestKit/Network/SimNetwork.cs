@@ -77,6 +77,9 @@ public sealed class SimNetwork
     /// <summary>True when messages from <paramref name="from"/> reach <paramref name="to"/> at present.</summary>
     public bool Connects(NodeId from, NodeId to) => !Channel(from, to).IsCut;
 
+    /// <summary>A message is dropped before it reaches the codec.</summary>
+    internal event Action<object>? DroppedAtSender;
+
     /// <summary>The present instant, in ticks.</summary>
     internal long Now => _simulation.World.LocalNow;
 
@@ -103,12 +106,14 @@ public sealed class SimNetwork
         var faults = channel.Faults ?? Faults;
         if (channel.IsCut)
         {
+            DroppedAtSender?.Invoke(message);
             Drop("cut", ref _cut, link, message, Now);
             return;
         }
 
         if (_random.Chance(faults.Loss))
         {
+            DroppedAtSender?.Invoke(message);
             Drop("lost", ref _lost, link, message, Now);
             return;
         }

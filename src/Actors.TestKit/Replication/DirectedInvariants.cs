@@ -148,10 +148,15 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
                 Require(Holds(upper, m.Durable, entry.Hash), "Update Propagation", $"{m.From} has entry {entry.Position}, but its predecessor {upper} does not have it");
         }
 
-        if (view.Members[^1] == m.From && m.Commit > _committed)
-            (_committed, _spoken) = (m.Commit, Later(_spoken, m.Epoch));
-
+        NoteCommitOfTail(m);
         OnCommit(m.From, m.Epoch, m.Commit);
+    }
+
+    /// <summary>A commit belongs to the epoch in which the tail first acknowledges it, even when the network drops that acknowledgement.</summary>
+    public void NoteCommitOfTail(Appended m)
+    {
+        if (_views.GetValueOrDefault(m.Epoch)?.Members[^1] == m.From && m.Commit > _committed)
+            (_committed, _spoken) = (m.Commit, Later(_spoken, m.Epoch));
     }
 
     /// <summary>A member that has promised <paramref name="epoch"/> answers a client.</summary>

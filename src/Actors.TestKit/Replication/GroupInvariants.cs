@@ -64,6 +64,11 @@ internal sealed class GroupInvariants
             if (message is RoleChanged m)
                 _answers.OnRole(life, m.Role);      // the receiver may handle this message only after the replica has answered in its new role
         };
+        simulation.Network.DroppedAtSender += message =>
+        {
+            if (message is Appended m && m.Group == settings.Id && settings.Protocol is Protocol.Chain)
+                _directed?.NoteCommitOfTail(m);
+        };
         _bounds = new MemoryBounds(simulation, settings, nodes, _keys);
         _bounds.Watch(settings.ElectionTimeout);
     }

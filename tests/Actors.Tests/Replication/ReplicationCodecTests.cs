@@ -16,6 +16,7 @@ public sealed class ReplicationCodecTests
 {
     private const int BytesOfNoNodes = 4 + 8 + 8;
     private const int BytesOfNoLosses = 4;
+    private const int BytesOfNoReaders = 4;
 
     private static readonly Epoch Epoch = new(3);
     private static readonly MemberId Self = Member("n1");
@@ -119,7 +120,7 @@ public sealed class ReplicationCodecTests
         foreach (var message in Messages)
         {
             var bytes = ReplicationCodec.Encode(message);
-            var first = bytes.Length - (message is ReplicaMessage ? BytesOfNoLosses : message is StatusReply ? BytesOfNoNodes : 0);       // the first release had neither
+            var first = bytes.Length - (message is ReplicaMessage ? BytesOfNoLosses : message is StatusReply ? BytesOfNoNodes : message is Replies ? BytesOfNoReaders : 0);       // the first release had none of them
             for (var length = 0; length < bytes.Length; length++)
             {
                 if (length == first || (message is Appended && length == first - 1))      // the first release had no level either

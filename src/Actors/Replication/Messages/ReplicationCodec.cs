@@ -237,8 +237,7 @@ internal static class ReplicationCodec
                 w.Bool(m.ReadsHere);
                 w.Bool(m.IsLossy);
                 w.Int64(m.Run);
-                if (m.Readers.Count > 0)
-                    ViewRecord.WriteNodes(w, m.Readers);
+                ViewRecord.WriteNodes(w, m.Readers);
                 break;
             case Redirect m:
                 w.Text(m.From.Value);

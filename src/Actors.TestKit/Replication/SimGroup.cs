@@ -18,6 +18,7 @@ public sealed class SimGroup
     private readonly Simulation _simulation;
     private readonly GroupSettings _settings;
     private readonly GroupInvariants _invariants;
+    private readonly Func<IStateMachine> _machine;
     private readonly List<NodeId> _nodes;
     private readonly GroupSettings? _directory;     // null for a group that decides on its views itself
     private readonly Action<SimGroup, SimNodeContext>? _started;
@@ -52,6 +53,7 @@ public sealed class SimGroup
             simulation.Sometimes(WatchResumed);
         simulation.Sometimes(Rested);
         simulation.Sometimes(Stirred);
+        _machine = options.Machine;
         options.Observer = message =>
         {
             if (message is NodeBeat)
@@ -212,7 +214,7 @@ public sealed class SimGroup
         IsForgotten |= _directory is null && !_settings.IsLossy && !Primary.IsNone && _nodes.TrueForAll(node => new LogOnDisk(_simulation.Node(node), new GroupKeys(_settings.Id)).Genesis is null);
         var machine = _settings with
         {
-            StateMachine = () => _invariants.Watched(context.Id, new HesitantMachine(new KeyValueMachine(), () => Hesitation(context), duration => _invariants.OnQuery(context.Id, duration))),
+            StateMachine = () => _invariants.Watched(context.Id, new HesitantMachine(_machine(), () => Hesitation(context), duration => _invariants.OnQuery(context.Id, duration))),
         };
         var node = Run(_simulation, context, _nodes, _directory is null ? [machine] : [machine, _directory], _levelKnown(context));
         context.ActorOf(Akka.Actor.Props.Create(() => new Stopper(node)), Stopper.Name);
@@ -282,6 +284,9 @@ internal sealed class Stopper(IActorRef replicas) : UntypedActor
 public sealed class SimGroupOptions
 {
     internal Action<ReplicationMessage> Observer { get; set; } = _ => { };
+
+    /// <summary>Creates the key-value machine of a replica.</summary>
+    internal Func<IStateMachine> Machine { get; init; } = () => new KeyValueMachine();
 
     /// <summary>Simulation options with which every message between nodes passes the shipped wire codec. A broken invariant of a replica ends the run.</summary>
     public SimulationOptions Apply(SimulationOptions? options = null) => (options ?? new SimulationOptions()) with

@@ -27,6 +27,16 @@ public sealed class CraqTests
             Assert.Empty(sweep.NeverSeen.Intersect([LinkReads.Clean, LinkReads.Dirty]));
     }
 
+    [Fact]
+    public async Task A_commit_with_a_dropped_acknowledgement_does_not_count_for_the_next_view()
+    {
+        var sweep = new SwarmSweep(755, 755) { Swarm = Swarm.Craq };
+
+        await sweep.RunAsync();
+
+        Assert.Empty(sweep.Violations.Select(run => $"SEED={run.Seed}: {run.Failure!.Message}"));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -39,8 +49,7 @@ public sealed class CraqTests
 
         Assert.Equal("1", story.Value(story.Get(N(link), "begin")));
 
-        Assert.DoesNotContain(sent, m => m is AskVersion or PassReads);
-        Assert.Equal(N(link), sent.OfType<Replies>().Single(m => m.Group == story.Settings.Id).From);
+        Assert.DoesNotContain(sent, m => m.Group == story.Settings.Id && m is Requests or Replies or AskVersion or PassReads);
     }
 
     [Theory]
@@ -104,7 +113,8 @@ public sealed class CraqTests
 
     private static Story Begin(bool namesKeys = true)
     {
-        var story = new Story(3, s => s with { Protocol = Protocol.Chain, Reads = ReadGuard.Any, StateMachine = () => namesKeys ? new KeyValueMachine() : new WithoutKeys() }).Begin();
+        var wiring = new SimGroupOptions { Machine = () => namesKeys ? new KeyValueMachine() : new WithoutKeys() };
+        var story = new Story(3, s => s with { Protocol = Protocol.Chain, Reads = ReadGuard.Any }, wiring: wiring).Begin();
         story.Simulation.RunFor(Ms(500));
         return story;
     }

@@ -24,7 +24,7 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
             Method = request.Method.Method,
             Protocol = HttpProtocol.Http11,
             Scheme = url.Scheme,
-            Path = url.AbsolutePath,
+            Path = PathString.FromUriComponent(url.AbsolutePath).Value!,
             QueryString = url.Query,
             RawTarget = url.PathAndQuery,
         });

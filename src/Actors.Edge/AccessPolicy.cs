@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -5,7 +6,7 @@ using System.Text.Json;
 namespace Actors.Edge;
 
 /// <summary>The URLs that a signature opens, for which time and for which viewers. Its JSON is that of a CloudFront policy.</summary>
-/// <param name="Resource">A URL. <c>*</c> stands for any text, and <c>?</c> for one character.</param>
+/// <param name="Resource">A URL. <c>*</c> stands for any text, and <c>?</c> for one character, within scheme, host, path or query. A <c>*</c> at the end also covers the parts after it.</param>
 /// <param name="Until">The signature is valid before this time.</param>
 public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
 {
@@ -42,6 +43,19 @@ public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
     /// <summary>Reads a network or a single address.</summary>
     /// <exception cref="FormatException">The text is neither.</exception>
     internal static IPNetwork NetworkOf(string text) => IPAddress.TryParse(text, out var one) ? new IPNetwork(one, 8 * one.GetAddressBytes().Length) : IPNetwork.Parse(text);
+
+    /// <summary>Each part of the URL must fit by itself. Otherwise a viewer could make <c>/*.jpg</c> cover <c>/secret?.jpg</c>.</summary>
+    internal bool Covers(string url) => Fits(Resource.Contains("://", StringComparison.Ordinal) ? Resource : "*://" + Resource, url, "://", "/", "?");
+
+    private static bool Fits(string pattern, string text, params ReadOnlySpan<string> separators)
+    {
+        if (separators.IsEmpty || text.Split(separators[0], 2) is not [var part, var rest])
+            return pattern == text || pattern == "*" || FileSystemName.MatchesSimpleExpression(pattern, text, ignoreCase: false);
+
+        // A question mark may also stand for one character, unless a backslash marks it as the separator.
+        var separator = separators[0] == "?" && pattern.Contains("\\?", StringComparison.Ordinal) ? "\\?" : separators[0];
+        return (pattern.Split(separator, 2) is [var first, var later] && Fits(first, part) && Fits(later, rest, separators[1..])) || (pattern.EndsWith('*') && Fits(pattern, part));
+    }
 
     /// <summary>The signed bytes. A URL with <c>Expires</c> does not carry them, so signer and edge must write exactly the same bytes.</summary>
     internal byte[] ToJson()

@@ -84,5 +84,16 @@ public sealed class ControlTests
         Assert.Equal([kept.Revision, next.Revision], state.With(await Control.NewsAsync(state.Revision)).Changes.Select(change => change.Revision));
     }
 
+    [Fact]
+    public async Task An_edge_follows_a_new_control_group_with_lower_revisions_as_soon_as_it_has_a_change()
+    {
+        var ahead = EdgeState.Empty with { History = 1_000, Revision = 1_000 };
+        Assert.False(ahead.Accepts(await Control.NewsAsync(ahead.Revision)));
+
+        await CreateAsync(Control, "");
+
+        Assert.True(ahead.Accepts(await Control.NewsAsync(ahead.Revision)));
+    }
+
     private static Task<Change> CreateAsync(ControlClient control, string settings, string name = "") => control.CreateAsync(SettingsDocument.Parse($"origin = \"http://first\"\n{settings}"), name);
 }

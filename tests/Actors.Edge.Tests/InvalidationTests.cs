@@ -23,6 +23,21 @@ public sealed class InvalidationTests
     }
 
     [Fact]
+    public void A_request_that_waited_during_an_invalidation_does_not_let_the_origin_confirm_the_old_copy()
+    {
+        using var network = new TestNetwork("default-time = 5 s");
+        network.Get("e1");
+        var owner = network.Asked.Single().Edge;
+        network.Wait(6);
+        network.LatencyMs = _ => 2_000;
+        network.Simulation.After(TimeSpan.FromSeconds(1), () => network["c1"].Process.Begin(() => network["c1"].Node.Control.InvalidateAsync(TestNetwork.Host, ["/a"])));
+
+        network.GetAtOnce([owner, owner], "/a");
+
+        Assert.Equal([null, "\"old\"", null], network.Asked.Select(asked => asked.Header("If-None-Match")));
+    }
+
+    [Fact]
     public void A_cut_off_edge_serves_its_copies_and_catches_up_later()
     {
         using var network = new TestNetwork();

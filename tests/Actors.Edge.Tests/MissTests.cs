@@ -1,4 +1,5 @@
 using System.Net;
+using Actors.Edge.Fetching;
 using Actors.Edge.Serving;
 
 namespace Actors.Edge.Tests;
@@ -154,6 +155,21 @@ public sealed class MissTests
         Assert.Equal(network.Asked.Count * 1_000_000L, network.Run("c1", host => host.Node.Control.BudgetsAsync()).Single().Sent);
         Assert.Equal(["old", "503", "old"], [network.Get("e1", "/0"), network.Get("e1", "/more"), network.Get("e1", "/spare/more")]);
         Assert.InRange(network.Send("e1", "GET", "/more").Headers.RetryAfter!.Delta!.Value.TotalHours, 23, 24);
+    }
+
+    [Fact]
+    public void An_edge_gives_back_the_bytes_that_it_paid_in_advance_for_a_burst()
+    {
+        using var network = new TestNetwork("budget = 100 MB per day");
+
+        Assert.All(TestNetwork.Edges[..2], edge => Assert.InRange(network.Run(edge, async host =>
+        {
+            var portion = new Portion("http://first", host.Node);
+            await portion.TakeAsync(60_000_000);
+            portion.Return(61_000_000, await portion.TakeAsync(1_000_000));
+            await portion.RenewAsync();
+            return (await host.Node.Control.BudgetsAsync()).Single().Granted;
+        }), 0, 35_000_000));
     }
 
     [Fact]

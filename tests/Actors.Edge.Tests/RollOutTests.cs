@@ -51,6 +51,15 @@ public sealed class RollOutTests
     }
 
     [Fact]
+    public void A_distribution_without_its_certificate_is_still_served_in_plain_text()
+    {
+        using var network = new TestNetwork("certificate = shop");
+
+        Assert.Equal("old", network.Get("e1"));
+        Assert.Single(network.StatusOf("e1").Warnings);
+    }
+
+    [Fact]
     public void New_times_keep_the_copies()
     {
         using var network = new TestNetwork("""behaviors = [{ path = "/api/*", origin = "http://api" }]""");

@@ -27,6 +27,7 @@ public sealed class SettingsTests
     [InlineData("hosts = [d123456789.edge.localhost]", "only the network gives such names")]
     [InlineData("behaviors = [{ path = images }]", "distribution.behaviors[0].path = images is not a pattern")]
     [InlineData("behaviors = [{ path = \"/a/*\" }, { path = \"/a/b\" }]", "is never used, because /a/* stands before it")]
+    [InlineData("behaviors = [{ path = \"/%7Ealice/*\" }]", "without needless escapes")]
     [InlineData("include \"other.conf\"", "include is not possible here")]
     [InlineData("shield = ${HOME}", "HOME")]
     public void A_wrong_setting_of_a_distribution_gets_one_line_that_names_it(string setting, string error) => AssertRefused(error, () => Read(setting));

@@ -14,7 +14,7 @@ public sealed class SignatureTests : IDisposable
     private static readonly AccessPolicy Folder = new("http*://site.test/private/*", Soon);
 
     private readonly UrlSigner _signer = new(Key, "K1");
-    private readonly TestNetwork _network = new("""behaviors = [{ path = "/private/*", signed-by = readers }, { path = "/staff/*", signed-by = staff }]""");
+    private readonly TestNetwork _network = new("""behaviors = [{ path = "/private/*", signed-by = readers }, { path = "/@staff/*", signed-by = staff }]""");
 
     public SignatureTests() => _network.Change(control => control.AddKeyAsync("K1", "readers", Key));
 
@@ -43,9 +43,9 @@ public sealed class SignatureTests : IDisposable
         Assert.All(
             [
                 Url, signed.Replace("size=1", "size=2"), signed.Replace("=K1", "=K2"), signed.Replace("Expires=", "Expires=9"), signed.Replace("Signature=", "Signature=%"),
-                signed.Replace("Expires=", "Expires=99999999"), signed + "&more", signed + "&Policy=e30_", _signer.Sign(Url, SimClock.Start), _signer.Sign("http://site.test/staff/a", Soon),
+                signed.Replace("Expires=", "Expires=99999999"), signed + "&more", signed + "&Policy=e30_", _signer.Sign(Url, SimClock.Start), _signer.Sign("http://site.test/@staff/a", Soon),
                 _signer.Sign(Url, Folder with { From = Soon }), _signer.Sign(Url, Folder with { Viewers = IPNetwork.Parse("198.51.100.0/24") }),
-                _signer.Sign(Url, Folder with { Resource = "http://other.test/*" }), "//private/a", "/private%2Fa", "/a/..;/private/a",
+                _signer.Sign(Url, Folder with { Resource = "http://other.test/*" }), "/%40staff/a", "//private/a", "/private%2Fa", "/a/..;/private/a",
             ],
             url => Assert.Equal("403", _network.Get("e1", url)));
         Assert.Equal("403", _network.Get("e1", _signer.Sign(Url, SimClock.Start), Cookies(Folder)));
@@ -80,12 +80,21 @@ public sealed class SignatureTests : IDisposable
     [Fact]
     public void A_signed_URL_survives_a_redirect_and_signed_cookies_cause_none()
     {
-        var url = $"http://{_network.Distribution.Id}.edge.localhost/private/a.m3u8";
+        var url = $"http://{_network.Distribution.Id}.edge.localhost/private/%C3%A4.m3u8";
         _network.Set("redirect = on");
         _network.Viewer = IPAddress.Parse("198.51.100.7");
 
-        Assert.Equal("old", _network.Get("e4", _network.Send("e1", "GET", _signer.Sign(url, Soon)).Headers.Location!.ToString()));
+        Assert.Equal("old", _network.Get("e4", _network.Send("e1", "GET", _signer.Sign(url, Soon)).Headers.Location!.OriginalString));
         Assert.Equal("old", _network.Get("e1", url, Cookies(new AccessPolicy(url, Soon))));
+    }
+
+    [Fact]
+    public void A_star_of_a_policy_stays_within_its_part_of_the_URL()
+    {
+        const string Asked = "http://h/a/b?y=://g/c/.jpg";
+
+        Assert.All(["*", "http://*", "http*://h/a/*", "*/a/b*", "http://h/?/*", "http://h/a/b?y=*", "http://h/?/b\\?*", Asked], resource => Assert.True(new AccessPolicy(resource, Soon).Covers(Asked)));
+        Assert.All(["http://h/a/*.jpg", "http*://g/c/*", "http://*/b*", "*/c/*", "http://h/a/b", "https://*", "http://h/a/b?x=*"], resource => Assert.False(new AccessPolicy(resource, Soon).Covers(Asked)));
     }
 
     [Fact]

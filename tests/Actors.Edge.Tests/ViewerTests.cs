@@ -16,7 +16,7 @@ public sealed class ViewerTests
 
         network.Get("e1", "/a?size=1", "Cookie: theme=light", "Accept-Language: de");
         network.Get("e1", "/a?size=1", "Cookie: theme=dark", "Accept-Language: fr");
-        Assert.Equal(3, network.Asked.Count);
+        Assert.Equal([null, null, null], network.Asked.Select(asked => asked.Header("If-None-Match")));
     }
 
     [Fact]

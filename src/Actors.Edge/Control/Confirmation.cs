@@ -19,7 +19,7 @@ internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyLi
         var (began, bound) = (time.GetTimestamp(), time.GetUtcNow() + network.Bound);
         var answers = await Task.WhenAll(edges.All.Select(async edge =>
             (Edge: edge, Report: await edges.AskAsync(edge, change.Revision), Took: time.GetElapsedTime(began))));
-        var confirmed = answers.Where(answer => answer.Report?.Revision >= change.Revision).ToList();
+        var confirmed = answers.Where(answer => answer.Report?.Revision >= change.Revision && answer.Report.History <= change.Revision).ToList();
         var distribution = confirmed.Count < answers.Length ? await invalidated() : null;
         var id = change.Distribution?.Id ?? "";
         return new Confirmation(

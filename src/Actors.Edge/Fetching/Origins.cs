@@ -13,6 +13,9 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
     /// <summary>A latency counts for this long. An edge on a detour then tries the direct path again.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
+    /// <summary>When a viewer leaves after this time without an answer, the origin has failed, whatever <c>origin-timeout</c> says.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
     private readonly Chooser<string> _chooser = new(random);
     private readonly Dictionary<string, (TimeSpan Latency, TimeSpan At)> _fastest = [];
@@ -76,24 +79,25 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
         copy.Headers.TryAddWithoutValidation("X-Forwarded-Host", visit.Route.Site.Host);
         using var limit = new CancellationTokenSource(request.Content is null ? timeout : Timeout.InfiniteTimeSpan, node.Time);      // an upload takes its time
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-        string? failure = null;
         try
         {
             var response = await node.Links.SendToOriginAsync(copy, follower.Sites.Budgeted.Contains(origin) ? PortionOf(origin) : null, end.Token);
-            failure = (int)response.StatusCode is >= 502 and <= 504 ? $"status {(int)response.StatusCode}" : null;
+            if ((int)response.StatusCode is >= 502 and <= 504)
+                Failed(origin, timeout, $"status {(int)response.StatusCode}");
+            else
+                Answered(origin, Now - began);
             return response;
         }
-        catch (Exception e) when (!cancellation.IsCancellationRequested)
+        catch (Exception) when (cancellation.IsCancellationRequested && (request.Content is not null || Now - began < Patience))
         {
-            failure = limit.IsCancellationRequested ? "no answer within origin-timeout" : e.GetBaseException().Message;
+            lock (_gate)
+                _chooser.Cancelled(origin);
             throw;
         }
-        finally
+        catch (Exception e)
         {
-            if (failure is null)
-                Answered(origin, Now - began);
-            else
-                Failed(origin, timeout, failure);
+            Failed(origin, timeout, end.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
+            throw;
         }
     }
 

@@ -20,6 +20,7 @@ internal sealed class Portion(string origin, NetworkNode node)
     private const double ShareOfDayLeft = 0.8;
 
     private static readonly TimeSpan Horizon = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(30);      // an idle edge learns so often that its share has shrunk
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -28,6 +29,7 @@ internal sealed class Portion(string origin, NetworkNode node)
     private TimeSpan _validUntil;
     private TimeSpan _drawnAt;
     private long _left;
+    private long _share;
     private long _unreported;
     private double _usual;      // the bytes of about the last ten minutes
     private (TimeSpan Until, string Reason, TimeSpan RetryAfter) _refusal;
@@ -65,8 +67,8 @@ internal sealed class Portion(string origin, NetworkNode node)
 
     public void Received(long bytes) => Interlocked.Add(ref _unreported, bytes);
 
-    /// <summary>Reports the use, and draws before the portion runs out or expires.</summary>
-    public Task RenewAsync() => DrawAsync(0, () => _unreported > 0 || Now >= (_drawnAt + _validUntil) / 2);
+    /// <summary>Reports the use, gives a surplus back, and draws before the portion runs out or expires.</summary>
+    public Task RenewAsync() => DrawAsync(0, () => _unreported > 0 || _left > 2 * _share || Now >= _drawnAt + Quiet || Now >= (_drawnAt + _validUntil) / 2);
 
     private bool Has(long bytes) => Now < _validUntil && _left >= bytes;
 
@@ -80,12 +82,24 @@ internal sealed class Portion(string origin, NetworkNode node)
             var (asked, received) = (Now, Interlocked.Exchange(ref _unreported, 0));
             _usual = (_usual * Math.Exp((_drawnAt - asked) / Horizon)) + received;
             _drawnAt = asked;
-            var draw = new Draw(_left, bytes, Math.Max(LeastWanted, (long)_usual), node.Settings.Edges.Count, _day, received);
+            var returned = bytes == 0 ? TakeSurplus() : 0;
+            var draw = new Draw(_left, bytes, Math.Max(LeastWanted, (long)_usual), node.Settings.Edges.Count, _day, received, returned);
             Add(await DrawOrRefuseAsync(draw), draw, asked);
         }
         finally
         {
             _drawing.Release();
+        }
+    }
+
+    /// <summary>If the control group does not answer, the surplus is lost. It is never given back twice.</summary>
+    private long TakeSurplus()
+    {
+        lock (_gate)
+        {
+            var surplus = _left > 2 * _share ? _left - _share : 0;
+            _left -= surplus;
+            return surplus;
         }
     }
 
@@ -113,6 +127,7 @@ internal sealed class Portion(string origin, NetworkNode node)
             }
 
             (_left, _day, _validUntil) = ((grant.Day == _day ? _left : 0) + grant.Bytes, grant.Day, asked + (ShareOfDayLeft * grant.DayLeft));
+            _share = grant.Share;
             if (grant.Bytes == 0 && _left < draw.Needed && draw.Needed > draw.HeldOn(grant.Day))
                 _refusal = (Now + Pause, "The origin has sent its budget for today.", grant.DayLeft);
         }

@@ -13,8 +13,9 @@ internal sealed record EdgeState(long History, long Revision, long Floor, IReadO
 
     public static EdgeState Empty { get; } = new(0, 0, 0, [], new Dictionary<string, Edition>());
 
-    /// <summary>The news lead further, and leave no gap.</summary>
-    public bool Accepts(News news) => news.Through > Revision && (news.After == 0 || (news.History == History && news.After <= Revision));
+    /// <summary>The news lead further, and leave no gap. Or the control group itself has another history, even one with lower revisions.</summary>
+    public bool Accepts(News news) =>
+        (news.Through > Revision && (news.After == 0 || (news.History == History && news.After <= Revision))) || (news is { IsLatest: true, After: 0, Through: > 0 } && news.History != History);
 
     public EdgeState With(News news)
     {

@@ -117,6 +117,7 @@ internal sealed class Follower
         var before = _sites.State;
         if (!before.Accepts(news))
             return;
+        await Task.Yield();     // leaves the thread that serves the sockets
         var next = new Sites(before.With(news), _sites, Settings, _disk);
 
         // The fence rises first. A fetch that begins after the purge is stored, so it must not take its response from an edge that is behind.

@@ -8,6 +8,7 @@ internal readonly record struct Trial(long Requests, long Errors);
 internal readonly record struct Traffic(long Requests, long Hits, long BytesToViewers, long BytesFromOrigins);
 
 /// <summary>The state of one edge. Each node asks each edge for it once a second.</summary>
+/// <param name="History">See <see cref="Control.News.History"/>.</param>
 /// <param name="Revision">The latest change that the edge has confirmed.</param>
 /// <param name="Clock">The edge's wall clock, without a correction.</param>
 /// <param name="Load">The requests that the edge works on now.</param>
@@ -17,6 +18,6 @@ internal readonly record struct Traffic(long Requests, long Hits, long BytesToVi
 /// <param name="Trials">For the distributions with staged settings.</param>
 /// <param name="LastWithdrawal">The revision at which the latest key was withdrawn.</param>
 internal sealed record EdgeReport(
-    string Name, long Revision, DateTimeOffset ConfirmedAt, bool HasControl, bool HasLease, DateTimeOffset Clock, int Load, Traffic Traffic,
+    string Name, long History, long Revision, DateTimeOffset ConfirmedAt, bool HasControl, bool HasLease, DateTimeOffset Clock, int Load, Traffic Traffic,
     IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyDictionary<string, double> OriginLatencies,
     IReadOnlyDictionary<string, string> Refusals, IReadOnlyDictionary<string, Trial> Trials, long LastWithdrawal);

@@ -25,7 +25,8 @@ internal sealed class WatchedEdge(EdgeAddress address, DateTimeOffset now)
 
     public void Heard(EdgeReport report, DateTimeOffset at)
     {
-        (Report, HeardAt) = (report, at);
+        // Answers may overtake each other. After a silence, the edge may have lost its disk.
+        (Report, HeardAt) = (IsLive && Report!.ConfirmedAt > report.ConfirmedAt && Report.Revision > report.Revision ? Report : report, at);
         if (_lost is null)
             Interlocked.CompareExchange(ref _lost, new CancellationTokenSource(), null);
     }

@@ -89,7 +89,7 @@ internal sealed class EdgeNode
         var (confirmed, sites) = (Follower.Confirmed, Follower.Sites);
         var paths = sites.Log.Summaries;
         return new EdgeReport(
-            _node.Settings.Node, confirmed.Revision, confirmed.At, Follower.HasControl, Follower.HasLease, _node.Time.OwnClock, _load,
+            _node.Settings.Node, sites.State.History, confirmed.Revision, confirmed.At, Follower.HasControl, Follower.HasLease, _node.Time.OwnClock, _load,
             new Traffic(paths.Sum(path => path.Requests), paths.Sum(path => path.Hits), _statistics.BytesSent, _node.Links.OriginBytes),
             _node.Edges.Live.Where(edge => edge.Name != _node.Settings.Node).ToDictionary(edge => edge.Name, edge => Math.Round(edge.RoundTrip.TotalMilliseconds, 1)),
             _origins.Latencies(), sites.Refusals, sites.Trials, sites.State.Changes.LastOrDefault(change => change.Key is { PublicKey: null })?.Revision ?? 0);

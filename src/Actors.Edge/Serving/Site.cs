@@ -57,12 +57,13 @@ internal sealed class Site
 /// <summary>The paths of a site that have the same behavior.</summary>
 internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRoute
 {
-    private readonly string _beginning = Behavior.Cache.Path.Split('*', '?')[0];
+    /// <summary>The text around the stars of the pattern. Empty for a pattern with a question mark.</summary>
+    private readonly string[] _texts = Behavior.Cache.Path.Contains('?', StringComparison.Ordinal) ? [] : Behavior.Cache.Path.Split('*');
 
     public string KeyPrefix => Site.KeyPrefix;
 
     public void CountHit() => Log.Answered(isHit: true, isError: false);
 
-    /// <summary>Most patterns are a beginning and a star. They need no search.</summary>
-    public bool Fits(ReadOnlySpan<char> path) => path.StartsWith(_beginning) && (Behavior.Cache.Path.AsSpan(_beginning.Length) is "*" || Behavior.Cache.Matches(path));
+    /// <summary>Most patterns have one star. They need no search.</summary>
+    public bool Fits(ReadOnlySpan<char> path) => _texts is [var first, var last] ? path.StartsWith(first) && path[first.Length..].EndsWith(last) : Behavior.Cache.Matches(path);
 }

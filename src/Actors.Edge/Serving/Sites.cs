@@ -41,21 +41,21 @@ internal sealed class Sites
         State = state with { LastGood = _refusals.Keys.Where(_byId.ContainsKey).ToDictionary(id => id, id => _byId[id].Edition) };
         Budgeted = _records.Values.SelectMany(record => record.Editions()).SelectMany(edition => edition.Budgets.Keys).ToHashSet();
 
-        // An edge that cannot load staged settings may not have seen the current ones yet.
+        // An edge that cannot load staged settings may not have seen the current ones yet. With nothing else, it serves them without TLS.
         Site? LastGood(string id, Edition current)
         {
             var used = before?.Find(id) ?? Load(id, state.LastGood.GetValueOrDefault(id));
-            return used?.Edition.Revision >= current.Revision ? used : Load(id, current) ?? used;
+            return used?.Edition.Revision >= current.Revision ? used : Load(id, current) ?? used ?? Load(id, current, withCertificate: false);
         }
 
-        Site? Load(string id, Edition? edition)
+        Site? Load(string id, Edition? edition, bool withCertificate = true)
         {
             if (edition is null)
                 return null;
             try
             {
                 var site = before?.Find(id) is { } same && same.Edition.Revision == edition.Revision ? same : new Site(id, edition, network, Log);
-                site.Certificate = site.Settings.Certificate is { } name ? disk.Certificate(name) : null;
+                site.Certificate = withCertificate && site.Settings.Certificate is { } name ? disk.Certificate(name) : null;
                 return site;
             }
             catch (ConfigurationException e)

@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
@@ -30,8 +31,8 @@ internal sealed class ViewerGate(NetworkNode node)
     public OwnAnswer? Admit(HttpRequest request, Route route, Sites sites, bool hasLease)
     {
         var behavior = route.Behavior;
-        if (Array.Exists(route.Site.Routes, other => other.Behavior.SignedBy is not null) && !HasPlainPath(request))
-            return new(403, "This distribution has private paths, so a path may not contain .., //, %2F, %5C or a semicolon.");
+        if (Array.Exists(route.Site.Routes, other => other.Behavior.SignedBy is not null) && !HasPlainPath(request, route))
+            return new(403, "This distribution has private paths, so a path may not contain .., //, %2F, %5C, a semicolon or needless escapes.");
         var signature = behavior.SignedBy is null ? null : new Signature(request);
         if (signature?.Refusal(SignedUrls(request, route.Site, signature), request.HttpContext.Connection.RemoteIpAddress, node.Time.GetUtcNow(), id => sites.Key(id, behavior.SignedBy!)) is { } refusal)
             return new(403, refusal);
@@ -63,8 +64,10 @@ internal sealed class ViewerGate(NetworkNode node)
 
     private static string RawPath(HttpRequest request) => request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
 
-    private static bool HasPlainPath(HttpRequest request) =>
-        Uri.UnescapeDataString(RawPath(request)) == request.Path.Value && !Ambiguous.Any(UrlText.Of(request).Split('?')[0].Contains);
+    /// <summary>The origin decodes the path. The decoded path must need the same keys as the path that chose the route.</summary>
+    private static bool HasPlainPath(HttpRequest request, Route route) =>
+        Uri.UnescapeDataString(RawPath(request)) == request.Path.Value && !Ambiguous.Any(UrlText.Of(request).Split('?')[0].Contains)
+        && route.Site.Settings.Behaviors.First(other => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(other.Cache.Path), request.Path.Value, ignoreCase: false)).SignedBy == route.Behavior.SignedBy;
 
     /// <summary>The request came by <c>ID.EDGE.DOMAIN</c>. This name also marks a request that was redirected.</summary>
     private static bool IsByEdgeName(HttpRequest request, Site site) => request.Host.Host.ToLowerInvariant() is var host && host != site.Host && !site.Settings.Hosts.Contains(host);
@@ -91,7 +94,7 @@ internal sealed class ViewerGate(NetworkNode node)
             return null;
         var near = node.Edges.Live.Where(edge => edge.Address.Region == region && PortOf(edge.Address, request) is not null);
         return Owners.InOrder(near, $"{request.HttpContext.Connection.RemoteIpAddress}").FirstOrDefault() is { } best
-            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value) + UrlText.Of(request)
+            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value) + (RawPath(request) is ['/', ..] raw ? raw + request.QueryString : UrlText.Of(request))
             : null;
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         {
             var path = special.Text("path", "the paths that the other settings are for, such as \"/images/*\"");
             if (!Pattern().IsMatch(path))
-                throw special.Fault("path", $"= {path} is not a pattern: begin with / or *, and write the rest as in a URL, such as \"/images/*.jpg\" or \"/a%20b\"");
+                throw special.Fault("path", $"= {path} is not a pattern: begin with / or *, and write the rest as in a URL without needless escapes, such as \"/images/*.jpg\" or \"/a%20b\"");
             if (behaviors.Find(earlier => Covers(earlier.Cache.Path, path)) is { } first)
                 throw special.Fault("path", $"= {path} is never used, because {first.Cache.Path} stands before it: put the narrower pattern first");
             behaviors.Add(Behavior.Read(path, special, block, network));
@@ -61,7 +61,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     /// <summary>Every path that fits the second pattern fits the first one.</summary>
     private static bool Covers(string first, string second) => first == second || (first.EndsWith('*') && second.StartsWith(first[..^1], StringComparison.Ordinal));
 
-    [GeneratedRegex(@"^[/*]([A-Za-z0-9\-._~!$&'()*+,;=:@/?]|%[0-9A-F]{2}){0,255}\z")]
+    /// <summary>A key has no escapes for letters, digits and <c>-._~</c>, so a pattern with them would fit nothing.</summary>
+    [GeneratedRegex(@"^[/*]([A-Za-z0-9\-._~!$&'()*+,;=:@/?]|%(?!2[DE]|3[0-9]|[46][1-9A-F]|[57][0-9A]|5F|7E)[0-9A-F]{2}){0,255}\z")]
     private static partial Regex Pattern();
 
     [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}\z")]

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO.Enumeration;
 using System.Net;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
@@ -64,7 +63,7 @@ internal sealed class Signature
     private AccessPolicy? SignedPolicy(IEnumerable<string> urls, Func<byte[], bool> isSigned)
     {
         if (Decode(Policy) is { } json)
-            return isSigned(json) && AccessPolicy.TryRead(json) is { } policy && urls.Any(url => FileSystemName.MatchesSimpleExpression(policy.Resource, url, ignoreCase: false)) ? policy : null;
+            return isSigned(json) && AccessPolicy.TryRead(json) is { } policy && urls.Any(policy.Covers) ? policy : null;
         return long.TryParse(_parts.GetValueOrDefault(Expires), NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && seconds <= DateTimeOffset.MaxValue.ToUnixTimeSeconds()
             ? urls.Select(url => new AccessPolicy(url, DateTimeOffset.FromUnixTimeSeconds(seconds))).FirstOrDefault(policy => isSigned(policy.ToJson()))
             : null;

@@ -15,6 +15,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     private readonly Lock _gate = new();
     private readonly Dictionary<CacheKey, List<Fetch>> _running = [];
     private readonly Dictionary<CacheKey, DateTimeOffset> _unstorable = [];
+    private readonly List<PurgeTarget> _purging = [];
 
     /// <summary>Of the URLs that are fetched or stored at the moment.</summary>
     public int Count
@@ -60,6 +61,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
             if (mayWait && store.Find(key, client.Request.Headers) is { } newer && !ReferenceEquals(newer, stored))
                 return null;
+            if (stored is not null && !IsStillStored(key, stored))
+                stored = null;
             fetch = new Fetch(key, vary.With(client.Request.Headers), store, mayWait) { AskedAt = options.TimeProvider.GetTimestamp(), Tier = tier, TrustedFrom = trustedFrom };
             fetch.Body.TryHold();
             running.Add(fetch);
@@ -92,20 +95,38 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
             foreach (var fetch in _running.Values.SelectMany(running => running))
             {
                 var headers = fetch.Answer.IsCompletedSuccessfully ? fetch.Answer.Result.Headers : null;
-                if (headers is null && target.Kind == PurgeKind.Tag || target.Matches(fetch.Key, headers ?? []))
+                if (target.Matches(fetch.Key, headers))
                     fetch.Outdate();
             }
 
+            _purging.Add(target);
+        }
+
+        // Without the lock, so that misses do not wait while the store is searched.
+        try
+        {
             return store.Purge(target, staleFrom);
         }
+        finally
+        {
+            lock (_gate)
+                _purging.Remove(target);
+        }
+    }
+
+    /// <summary>A purged response must not come back because the origin confirms it or fails.</summary>
+    private bool IsStillStored(CacheKey key, StoredResponse stored)
+    {
+        lock (_gate)
+            return !_purging.Exists(target => target.Matches(key, stored.Headers)) && store.Variants(key).Any(variant => variant.Body == stored.Body);
     }
 
     private void Start(Fetch fetch, HttpContext client, StoredResponse? stored, Part? part, RequestDelegate origin)
     {
-        // A variant that was stored for other requests may be the answer to this one too, unless its coding was chosen here.
+        // A variant that was stored for other requests may be the answer to this one too, unless an edge or the coding made it a variant.
         StoredResponse[] known = stored is not null ? [stored]
-            : options.Compress ? []
-            : [.. store.Variants(fetch.Key).Where(variant => variant.Headers["ETag"].Count > 0 && !variant.Body.IsGone)];
+            : options.Compress || options.Edge is not null ? []
+            : [.. store.Variants(fetch.Key).Where(variant => variant.Headers["ETag"].Count > 0 && !variant.Body.IsGone && IsStillStored(fetch.Key, variant))];
         FetchContext? request = null;
         HttpContext? context = null;
         var response = new FetchResponse(fetch.Body, (status, headers) => OnHeaders(fetch, request!, context!, status, headers));
@@ -195,7 +216,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
         var coding = options.Compress && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
         var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
-        var isWanted = part is not null || request.Stored is not null || !context.Features.Get<FetchResponse>()!.IsKeptElsewhere;
+        var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes || !context.Features.Get<FetchResponse>()!.IsKeptElsewhere;
         fetch.Reply(answer, status, isStorable && fits && isWanted, mayJoin: isOwnError || (isStorable && (freshness.MayBeShared || part is not null)));
         return coding;
     }
@@ -228,8 +249,6 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         var left = stored?.Freshness.StandInLeftAt(now, unlessStated) ?? TimeSpan.Zero;
         if (left <= TimeSpan.Zero || stored!.AskedAt < fetch.TrustedFrom)
             return false;
-        if (store.Variants(fetch.Key).All(variant => variant.Body != stored.Body))
-            fetch.Outdate(); // a purge may have removed the response just before this fetch began
         var answer = stored with { StandsInUntil = now + (left < Decisions.Pause ? left : Decisions.Pause) };
         Store(fetch, answer);
         fetch.Reply(answer, status, isStored: false, mayJoin: true);

@@ -68,7 +68,7 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
         if ((store.Find(partKey, context.Request.Headers) ?? await store.LoadAsync(partKey, context.Request.Headers)) is { } stored)
             return new OpenPart(stored.Body, null);
         var part = new Part(new ByteRange(index * Size, Math.Min(Size, size - (index * Size))), tag, size);
-        if (fetches.JoinOrStart(context, partKey, VaryKey.Empty, null, mayWait: true, origin, out _, part) is not { } fetch)
+        if (fetches.JoinOrStart(context, partKey, whole.Vary, null, mayWait: true, origin, out _, part) is not { } fetch)
             return await OpenAsync(context, key, whole, index, origin);
         try
         {

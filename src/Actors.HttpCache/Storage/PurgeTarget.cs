@@ -45,12 +45,12 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     public bool Covers(PurgeTarget other) =>
         this == other || (Kind == PurgeKind.Prefix && other.Kind != PurgeKind.Tag && other.Text.StartsWith(Text, StringComparison.Ordinal));
 
-    /// <param name="response">The response's headers.</param>
-    public bool Matches(CacheKey key, IHeaderDictionary response) => Kind switch
+    /// <param name="response">The response's headers. Null if they are not known yet, so that it may have any tag.</param>
+    public bool Matches(CacheKey key, IHeaderDictionary? response) => Kind switch
     {
         PurgeKind.Url => key.Url == Text,
         PurgeKind.Prefix => key.Url.StartsWith(Text, StringComparison.Ordinal),
-        _ => key.Url.AsSpan().StartsWith(Text.AsSpan(0, Math.Max(0, TagStart - 1))) && (HasTag(response["Cache-Tag"], ',') || HasTag(response["Surrogate-Key"], ' ')),
+        _ => key.Url.AsSpan().StartsWith(Text.AsSpan(0, Math.Max(0, TagStart - 1))) && (response is null || HasTag(response["Cache-Tag"], ',') || HasTag(response["Surrogate-Key"], ' ')),
     };
 
     private int TagStart => Text.IndexOf(Within, StringComparison.Ordinal) + 1;

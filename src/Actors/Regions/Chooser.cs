@@ -50,6 +50,9 @@ internal sealed class Chooser<TServer>(Random random)
     /// <summary>A server has refused a request, or has not answered for <paramref name="waited"/>.</summary>
     public void Failed(TServer name, TimeSpan waited, TimeSpan now) => Known(name).Note(waited, isFailure: true, now);
 
+    /// <summary>The client no longer wants the answer, which says nothing about the server.</summary>
+    public void Cancelled(TServer name) => Known(name).Open--;
+
     /// <summary>A server has failed so often that it is left out now.</summary>
     public bool IsOut(TServer name, TimeSpan now) => Known(name).IsOut(now);
 

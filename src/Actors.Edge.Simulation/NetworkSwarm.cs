@@ -8,6 +8,8 @@ namespace Actors.Edge.Simulation;
 /// <summary>Runs a delivery network under all faults at once, while viewers read and an operator invalidates, changes settings and withdraws keys.</summary>
 public sealed class NetworkSwarm
 {
+    private const string Remote = "e1";
+
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(10);
     private static readonly string[] Targets = ["/*", "/news/*", "/news/a", "/a", "tag:a", "tag:b"];
 
@@ -23,6 +25,7 @@ public sealed class NetworkSwarm
     private readonly ControlHistory _history;
     private readonly SwarmSite _site;
     private readonly SwarmViewers _viewers;
+    private readonly bool _isRemote;        // one edge gets all news late, and is cut off for a while
     private bool _isCalm;
     private int _keys;
 
@@ -38,6 +41,7 @@ public sealed class NetworkSwarm
         _history = new ControlHistory(simulation, TimeSpan.FromDays(1) - _random.Between(TimeSpan.Zero, 2 * Duration));
         _site = new SwarmSite(simulation, _history);
         _viewers = new SwarmViewers(simulation, _history, _site);
+        _isRemote = _random.Chance(0.25);
         Array.ForEach([SwarmViewers.Bounded, SwarmViewers.CutOff, SwarmViewers.Refused, SwarmViewers.Spent], simulation.Sometimes);
     }
 
@@ -58,14 +62,20 @@ public sealed class NetworkSwarm
 
     private SwarmRun Run(SwarmOptions options, FaultPlan? plan)
     {
-        using var edges = new SimEdges(_simulation, _settings, _site.AnswerAsync) { Started = host => host.Process.Begin(() => host.Edge is null ? OperateAsync(host) : ViewAsync(host)) };
+        using var edges = new SimEdges(_simulation, _settings, _site.AnswerAsync)
+        {
+            Started = host => host.Process.Begin(() => host.Edge is null ? OperateAsync(host) : ViewAsync(host)),
+            Deaf = _isRemote ? Remote : null,
+        };
         edges.Start(members: _random.Chance(0.75) ? 1 : 3, _history.Watched);
-        plan ??= options.Change(new FaultMix { Nodes = [.. _simulation.Nodes.Select(node => node.Id)], Duration = Duration, Kinds = Kinds }.Draw(_simulation.RandomFor("plan")));
+        plan ??= options.Change(DrawPlan(_simulation.RandomFor("plan")));
         SimulationFailedException? failure = null;
         try
         {
             _simulation.RunUntil(() => _history.Last > 0, Duration);
             _simulation.Execute(plan);
+            foreach (var member in _simulation.Nodes.Where(node => _isRemote && edges[node.Id.Value].Edge is null))
+                _simulation.Network.SetFaults(member.Id, new(Remote), new LinkFaults { MaxDelay = 0.7 * _settings.PeerTimeout, MinDelay = 0.6 * _settings.PeerTimeout });
             _simulation.RunFor(Duration);
             _simulation.Heal();
             _isCalm = true;
@@ -78,6 +88,10 @@ public sealed class NetworkSwarm
 
         return new SwarmRun(_simulation.Seed, _simulation.Steps, _simulation.Now, _viewers.Answers, _simulation.FaultCounts, _simulation.SometimesCounts, _simulation.TraceHash, failure, plan);
     }
+
+    private FaultPlan DrawPlan(SeededRandom random) => _isRemote
+        ? new FaultPlan { Events = [new FaultEvent(random.Between(0.3 * Duration, 0.7 * Duration), FaultKind.Isolate, [new(Remote)], Duration / 2)] }
+        : new FaultMix { Nodes = [.. _simulation.Nodes.Select(node => node.Id)], Duration = Duration, Kinds = Kinds }.Draw(random);
 
     /// <summary>Without faults, all edges catch up. Then a crowd for a new object causes one request to the origin, or one for each region without a shield.</summary>
     private void End(List<SimHost> hosts)

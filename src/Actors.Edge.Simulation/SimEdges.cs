@@ -40,6 +40,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     /// <summary>Called at each start of a node.</summary>
     public Action<SimHost>? Started { get; set; }
 
+    /// <summary>This edge gets no broadcasts, so it learns of changes only when it asks.</summary>
+    public string? Deaf { get; init; }
+
     public SimHost this[string name] => _hosts[name];
 
     /// <summary>Settings with the edges e1, e2 and so on, in these regions.</summary>
@@ -113,7 +116,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     {
         await foreach (var change in host.Node.Control.Group.WatchWithPositionsAsync(default, null, default))
         {
-            foreach (var edge in change.IsPosition ? [] : settings.Edges)
+            foreach (var edge in change.IsPosition ? [] : settings.Edges.Where(edge => edge.Name != Deaf))
                 host.Process.Send(edge.Name, "change", _ => this[edge.Name].Edge!.Follower.ApplyAsync(Json.Read<News>(change.Payload.Span)));
         }
     }

@@ -11,7 +11,7 @@ internal sealed class SwarmSite
     public const string Host = "site.test";
 
     private const long Budget = 10_000_000;
-    private const long ResponseBytes = 400_000;
+    private const long ResponseBytes = 600_000;
 
     private readonly TestKit.Simulation _simulation;
     private readonly ControlHistory _history;

@@ -41,6 +41,7 @@ internal static class Program
             Laws(args),
             BroadcastCommand(args),
             EdgeCommand(args),
+            NetworkCommand(args),
             Hidden<DriveOrder, DriveResult>(Driver.Command, Driver.RunAsync),
             Hidden<FaultOrder, FaultResult>(FaultInjector.Command, FaultInjector.RunAsync),
             Hidden<JournalOrder, JournalResult>(JournalApplication.Command, JournalApplication.RunAsync),
@@ -253,7 +254,7 @@ internal static class Program
 
     private static Command EdgeCommand(string[] args)
     {
-        var against = Names("--against", "The peers that ours is measured beside: nginx, varnish, trafficserver", "nginx");
+        var against = Names("--against", "The peers that ours is measured beside: nginx, varnish, trafficserver, or distribution for ours in a delivery network", "nginx");
         var parts = List("--parts", "speed (hits and misses), mix (share of hits) and objects (cost of many small ones)", "speed,mix,objects",
             text => Enum.TryParse<EdgePart>(text, ignoreCase: true, out var part) ? part : (EdgePart?)null);
         var rounds = Number("--rounds", "How often everything is measured", 5);
@@ -264,6 +265,13 @@ internal static class Program
                 new EdgeRun.Options(
                     parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
                 report, cancellation));
+    }
+
+    private static Command NetworkCommand(string[] args)
+    {
+        var times = Number("--times", "The number of invalidations", 100);
+        return Run(new Command("network", "Requests to the origin, killed edges and invalidations in a delivery network, compared with Varnish") { times }, args,
+            (parsed, report, cancellation) => NetworkRun.RunAsync(parsed.GetRequiredValue(times), report, cancellation));
     }
 
     private static Command BroadcastMemberCommand()

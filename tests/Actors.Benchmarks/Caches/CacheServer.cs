@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Actors.Benchmarks.Systems;
 
@@ -29,7 +30,7 @@ internal sealed class CacheServer : IDisposable
     /// <summary>Resident memory with that of its child processes, in bytes.</summary>
     public long ResidentBytes => ProcessCpu.TreeOf(_process.Pid).Sum(ProcessCpu.ResidentBytes);
 
-    /// <param name="name">actors, nginx, varnish or trafficserver.</param>
+    /// <param name="name">actors, distribution, nginx, varnish or trafficserver.</param>
     /// <param name="folder">For its files; exists.</param>
     /// <param name="memory">For responses, in bytes.</param>
     public static CacheServer Create(string name, string folder, int originPort, long memory)
@@ -38,10 +39,11 @@ internal sealed class CacheServer : IDisposable
         return name switch
         {
             Ours => Actors(folder, port, originPort, memory),
+            "distribution" => Distribution(folder, port, originPort, memory),
             "nginx" => Nginx(folder, port, originPort, memory),
             "varnish" => Varnish(folder, port, originPort, memory),
             "trafficserver" => TrafficServer(folder, port, originPort, memory),
-            _ => throw new BenchmarkException($"'{name}' is no cache that can be measured: actors, nginx, varnish and trafficserver are"),
+            _ => throw new BenchmarkException($"'{name}' is no cache that can be measured: actors, distribution, nginx, varnish and trafficserver are"),
         };
     }
 
@@ -54,6 +56,16 @@ internal sealed class CacheServer : IDisposable
             using var answer = await client.GetAsync(new Uri($"{Url}/1000/ready"), cancellation);
             return answer.EnsureSuccessStatusCode();
         }, cancellation);
+    }
+
+    /// <summary>kill -9, also of its child processes.</summary>
+    public void Kill()
+    {
+        foreach (var pid in ProcessCpu.TreeOf(_process.Pid).ToList())
+        {
+            using var process = Process.GetProcessById(pid);
+            process.Kill();
+        }
     }
 
     public void Dispose()
@@ -76,6 +88,14 @@ internal sealed class CacheServer : IDisposable
         return new CacheServer(
             Ours, $"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}", port,
             ["dotnet", Path.Combine(AppContext.BaseDirectory, "Actors.Node.dll"), "edge", "serve", "--config", config]);
+    }
+
+    /// <summary>Our cache as the only node of a delivery network, with the rules of a distribution.</summary>
+    private static CacheServer Distribution(string folder, int port, int originPort, long memory)
+    {
+        var ports = Site.FreePorts(3);
+        return new CacheServer("distribution", "Actors with a distribution", port, EdgeNetwork.Node(
+            folder, "n1", ports[0], originPort, $"actors.nodes.n1 = \"127.0.0.1:{ports[1]}\", actors.edges.memory = {memory}", EdgeNetwork.Listeners("n1", port, ports[2])));
     }
 
     /// <summary>With <c>sendfile off</c>, open files kept and connections to the origin kept, which is its fastest setting for these measurements.</summary>

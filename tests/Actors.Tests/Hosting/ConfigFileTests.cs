@@ -14,6 +14,14 @@ public sealed class ConfigFileTests : IDisposable
     public static TheoryData<string> Examples => [.. Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "config"), "*.conf").Select(file => Path.GetFileName(file))];
 
     [Fact]
+    public void A_text_inside_a_block_removes_the_earlier_content_of_a_field_as_in_the_first_release()
+    {
+        const string Text = "a.nodes { n1 = 1, n2 = 2 }\na {\nnodes = replaced\nnodes { n1 = 3 }\n}";
+
+        Assert.All([ConfigurationFactory.ParseString(Text), ConfigFile.Load(Write("node.conf", Text))], config => Assert.Equal(["n1"], config.GetValue("a.nodes").GetObject().Items.Keys));
+    }
+
+    [Fact]
     public void An_included_file_is_found_next_to_the_including_one_and_later_settings_override_it()
     {
         Write("shared/base.conf", "include \"more.conf\"\na { b = 1, c = 1 }");

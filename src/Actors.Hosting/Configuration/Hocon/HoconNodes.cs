@@ -90,6 +90,8 @@ internal sealed class BlockNode(Origin origin) : HoconNode(origin)
     {
         foreach (var (name, field) in later._fields)
         {
+            if (field.Replaces)
+                _fields[name] = new HoconField { Replaces = true };
             foreach (var value in field.Values)
                 Set([name], value);
         }
@@ -103,6 +105,9 @@ internal sealed class HoconField
 
     public IReadOnlyList<HoconNode> Values => _values;
 
+    /// <summary>The field has had a text or a list. So it does not merge with the field of an earlier block, even if it is a block now.</summary>
+    public bool Replaces { get; set; }
+
     public void Add(HoconNode value)
     {
         if (value is BlockNode block && _values is [.., BlockNode last])
@@ -113,6 +118,7 @@ internal sealed class HoconField
 
         if (value is TextNode or ListNode || _values is [TextNode or ListNode] && value is BlockNode)
             _values.Clear();        // the earlier values cannot be part of the result
+        Replaces |= value is TextNode or ListNode;
         _values.Add(value);
     }
 }

@@ -17,7 +17,7 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    /// <summary>An open page would go on drawing during the next tests.</summary>
+    /// <summary>An open page would keep drawing during the next tests.</summary>
     public Task DisposeAsync() => _page?.CloseAsync() ?? Task.CompletedTask;
 
     [SkippableFact]

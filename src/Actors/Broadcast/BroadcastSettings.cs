@@ -104,7 +104,7 @@ public sealed record BroadcastSettings
 
         if (Spec.IsPlumtree)
         {
-            Require(MayJoin is null, "views", "= agreed is refused with plumtree, whose views are partial: name all nodes in members, and start each one when it is needed");
+            Require(MayJoin is null, "views", "= agreed is refused with plumtree, because its views are partial: name all nodes in members, and start each one when it is needed");
             Require(State is null, "state", "is not available with plumtree");
         }
 

@@ -172,7 +172,7 @@ internal sealed partial class BrachaParticipant : ParticipantBase
             Advance(stream, stream.Delivered);
     }
 
-    /// <summary>Delivers the messages that are decided, and goes on with the next ones.</summary>
+    /// <summary>Delivers the messages that are decided, and continues with the next ones.</summary>
     /// <param name="before">The last delivered number before the present event.</param>
     private void Advance(BrachaStream stream, long before)
     {

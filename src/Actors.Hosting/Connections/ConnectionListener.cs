@@ -94,9 +94,10 @@ internal sealed class ConnectionListener : IDisposable
 
     private void Serve(Socket socket)
     {
-        var from = socket.RemoteEndPoint?.ToString() ?? "";
+        var from = "";
         try
         {
+            from = socket.RemoteEndPoint?.ToString() ?? "";     // throws when the listener has just closed the socket
             socket.NoDelay = true;
             Stream stream = new NetworkStream(socket);
             Greeting? greeting;

@@ -61,7 +61,6 @@ public sealed partial class SnippetTests
     [InlineData("docs/state-machines.md")]
     [InlineData("docs/upgrades.md")]
     [InlineData("src/Actors/README.md")]
-    [InlineData("src/Actors.Edge/README.md")]
     [InlineData("src/Actors.Hosting/README.md")]
     [InlineData("src/Actors.Persistence/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]

@@ -58,7 +58,9 @@ public class LossTests(ITestOutputHelper output)
 
         // The directory cannot know whether n4 was in a later view. But if n5 led the directory, it may have written its own next view there before it noticed that n4 is gone. The group then continues.
         var status = await RealCluster.UntilAsync("the directory to wait for n4, or the group to continue", async () =>
-            (await up.CommandAsync("status")).Output is var text && (text.Contains("waits for n4", StringComparison.Ordinal) || text.Contains(" head ", StringComparison.Ordinal)) ? text : null);
+            (await up.CommandAsync("status")).Output is var text && (text.Contains(" head ", StringComparison.Ordinal)
+                ? (await up.StatusAsync())?.Groups.All(group => group.IsWhole(1)) == true       // n5 may also be the head of the old view
+                : text.Contains("waits for n4", StringComparison.Ordinal)) ? text : null);
         var isLost = !status.Contains(" head ", StringComparison.Ordinal);
         if (isLost)
             await RequireAsync(0, "continues from n5", up.CommandAsync("accept-loss", "--yes"));

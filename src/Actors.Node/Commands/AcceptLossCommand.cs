@@ -35,14 +35,11 @@ internal static class AcceptLossCommand
     /// <summary>The replica whose log ends last. Epochs are compared before indexes, as in an election.</summary>
     private static MemberEntry Choose(GroupEntry group, string? from)
     {
+        var hint = $", because the group continues when its directory does; if most nodes of the directory are lost for good: actors accept-loss --group {GroupSettings.Directory}";
         if (group.Members.FirstOrDefault(member => Roles.Leads(member.Role)) is { } leader)
-            throw new CommandException(ExitCode.Negative, $"group '{group.Name}' has a {leader.Role}, {leader.Node}: there is no loss to accept");
+            throw new CommandException(ExitCode.Negative, $"group '{group.Name}' has a {leader.Role}, {leader.Node}: there is no loss to accept{(group.Authority == "directory" ? hint : "")}");
         if (group.Members.FirstOrDefault(member => member.Role is "middle" or "tail") is { } link)
-        {
-            throw new CommandException(
-                ExitCode.Negative,
-                $"{link.Node} is still {link.Role} of group '{group.Name}': there is no loss to accept, because the group continues when its directory does; if most nodes of the directory are lost for good: actors accept-loss --group {GroupSettings.Directory}");
-        }
+            throw new CommandException(ExitCode.Negative, $"{link.Node} is still {link.Role} of group '{group.Name}': there is no loss to accept{hint}");
 
         // A replica that is not a member can be chosen too, because only its log matters.
         var candidates = group.Members.Where(member => member.LastIndex > 0 && member.Role is "backup" or "candidate" or "learner" or "sealed" or "joining")

@@ -22,6 +22,7 @@ internal sealed class NetworkRun(Report report, OriginServer origin, HttpClient 
     {
         using var origin = new OriginServer(Directory.CreateDirectory(Path.Combine(report.DataFolder, "origin")).FullName);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Host = "127.0.0.1";      // the same at each edge, so that a shield sees one site
         await origin.RequestsAsync(cancellation);
         var run = new NetworkRun(report, origin, http, cancellation);
         Row[] rows = [await run.CachesAsync(CacheServer.Ours, hasShield: false), await run.CachesAsync("varnish", hasShield: true), await run.OursAsync()];

@@ -28,6 +28,9 @@ internal interface ILogFile : IDisposable
 
     long Length { get; }
 
+    /// <summary>The unit in which the operating system caches the file.</summary>
+    int PageBytes { get; }
+
     /// <summary>Replaces the bytes from <paramref name="offset"/> on. The file grows when it is too short. A crash may leave any part of the new bytes.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 

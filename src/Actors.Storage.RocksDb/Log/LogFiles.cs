@@ -59,6 +59,8 @@ internal sealed class LogFile(string path) : ILogFile
 
     public long Length { get; private set; } = new FileInfo(path).Length;
 
+    public int PageBytes => Environment.SystemPageSize;
+
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         // A write that changes the length of a file must also wait for the file system's own log. So small records are written over zeros.

@@ -85,7 +85,7 @@ internal sealed class LogIndex
         LogPlace? oldest = null;
         foreach (var series in _series)
         {
-            for (var i = 0; i < series.Count; i++)
+            for (var i = 0; i < (series.IsAppendedOnly ? 1 : series.Count); i++)
             {
                 if (oldest is null || series.PlaceAt(i).Value < oldest.Value.Value)
                     oldest = series.PlaceAt(i);
@@ -126,6 +126,9 @@ internal sealed class LogIndex
 
         public int Count { get; private set; }
 
+        /// <summary>True while the places ascend with the numbers, as in a replicated log. The first key is then the oldest.</summary>
+        public bool IsAppendedOnly { get; private set; } = true;
+
         private Span<(ulong Number, LogPlace Place)> Entries => _entries.AsSpan(_start, Count);
 
         public LogPlace PlaceAt(int index) => _entries[_start + index].Place;
@@ -147,6 +150,7 @@ internal sealed class LogIndex
         public void Put(ulong number, LogPlace place)
         {
             var at = IndexOf(number);
+            IsAppendedOnly &= at == Count && (at == 0 || PlaceAt(at - 1).Value <= place.Value);
             if (at < Count && Entries[at].Number == number)
             {
                 Entries[at].Place = place;
@@ -171,7 +175,7 @@ internal sealed class LogIndex
             Count -= to - from;
         }
 
-        public Series Copy(int from, int to) => new(head) { _entries = Entries[from..to].ToArray(), Count = to - from };
+        public Series Copy(int from, int to) => new(head) { _entries = Entries[from..to].ToArray(), Count = to - from, IsAppendedOnly = IsAppendedOnly };
 
         /// <summary>The index of the first key that is not below <paramref name="bound"/>.</summary>
         public int At(ReadOnlySpan<byte> bound)

@@ -24,7 +24,7 @@ internal static class LogRecord
 
     public static int SizeOf(in Operation operation) => OperationHeaderBytes + operation.Key.Length + operation.Value.Length;
 
-    /// <summary>Fills <paramref name="record"/>, which has the right size. Returns its checksum.</summary>
+    /// <summary>Fills <paramref name="record"/> with the record and zeros after it. Returns its checksum.</summary>
     public static ulong Write(Span<byte> record, LogPlace place, ulong previous, IReadOnlyList<Operation> operations)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(record[8..], previous);

@@ -69,10 +69,11 @@ internal sealed class WriteAheadLog : IDisposable
 
         First = start.First;
         End = new LogPlace(start.First, 0);
+        ReadOnlyMemory<byte> last = default;
         for (var next = End; files.Remove(next.Segment, out var file) || Corrected(unreadable, next, out file); next = new LogPlace(next.Segment + 1, 0))
         {
             _segments[next.Segment] = file;
-            ReadSegment(file, next.Segment, visit);
+            ReadSegment(file, next.Segment, record => visit(last = record));
         }
 
         if (files.Count > 0)
@@ -85,6 +86,10 @@ internal sealed class WriteAheadLog : IDisposable
 
         if (End.CompareTo(start.From) < 0)
             throw new InvalidDataException($"the write-ahead log ends at {End}, but it was longer than {start.From}");
+
+        // After a failed write, the operating system may show a record that the disk lacks. Later records must not follow such a hole.
+        if (!last.IsEmpty && LogRecord.PlaceOf(last.Span) is var lastPlace)
+            _segments[lastPlace.Segment].Write(lastPlace.Offset, last.Span);
     }
 
     /// <summary>Writes a record, which is durable when this method returns. Returns the place of its first operation.</summary>
@@ -96,9 +101,12 @@ internal sealed class WriteAheadLog : IDisposable
             End = new LogPlace(End.Segment + 1, 0);
         if (!_segments.TryGetValue(End.Segment, out var file))
             _segments[End.Segment] = file = UnusedFile();
-        if (_buffer.Length < size)
-            _buffer = new byte[Math.Max(size, Math.Min(2 * _buffer.Length, _segmentBytes))];
-        var record = _buffer.AsSpan(0, size);
+
+        // Zeros fill the last page. Otherwise the operating system would first read the rest of that page from the disk, unless it is cached.
+        var padded = size + (int)(-(End.Offset + size) & (file.PageBytes - 1));
+        if (_buffer.Length < padded)
+            _buffer = new byte[Math.Max(padded, Math.Min(2 * _buffer.Length, _segmentBytes))];
+        var record = _buffer.AsSpan(0, padded);
         _last = LogRecord.Write(record, End, _last, writes.Operations);
         file.Write(End.Offset, record);
         var place = End;

@@ -3,7 +3,7 @@ using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.StorageTests;
 
-/// <summary>A store on a simulated disk whose power fails during any write, again and again.</summary>
+/// <summary>A store on a simulated disk. Any write may fail, also during the conversion of old data and during recovery. At the end a bit flips.</summary>
 public class LoggedStoreCrashTests
 {
     private const int Lives = 4;
@@ -13,7 +13,7 @@ public class LoggedStoreCrashTests
     private static readonly LogLimits Limits = new(SegmentBytes: 600, FlushBytes: 1_500, LogBytes: 2_400);
 
     [Fact]
-    public void Every_write_that_has_returned_is_there_after_a_power_failure_and_no_other_is_there_in_part()
+    public void Every_write_that_has_returned_is_there_after_a_failure_and_no_other_is_there_in_part()
     {
         foreach (var seed in SeedsAttribute.Swept(3_000))
         {
@@ -31,47 +31,72 @@ public class LoggedStoreCrashTests
     private static void Run(Random random)
     {
         var disk = new SimulatedDisk(random);
-        LoggedStore.Create(disk);
         var expected = new InMemoryStore();
+        var earlier = Draw(random);     // from a version without this log
+        expected.Write(earlier, sync: true);
+        disk.Tables.Write(earlier, sync: true);
+        disk.Tables.Flush();
+        var isConverted = false;
         WriteSet? inDoubt = null;
+        var background = new Queue<Task>();
         for (var life = 0; life < Lives; life++)
         {
-            var background = new Queue<Task>();
-            var age = 0;
-            var store = LoggedStore.Open(disk.Tables, disk, Later, Limits);
-            if (inDoubt is not null && !Content(store).SequenceEqual(Content(expected)))
-                expected.Write(inDoubt, sync: true);
-            Assert.Equal(Content(expected), Content(store));
             disk.FailAfter(random.Next(Writes));
             try
             {
-                for (var i = 0; i < Writes; i++)
+                Write(Open());
+            }
+            catch (DiskFailure)
+            {
+            }
+
+            background.Clear();
+            disk.Restart(lostPower: random.Next(3) > 0);
+        }
+
+        Open();
+        disk.Restart(lostPower: true);
+        if (disk.Files.Where(file => file.Length > 0).MinBy(_ => random.Next()) is not { } rotten)
+            return;
+        rotten.Content[random.NextInt64(rotten.Length)] ^= (byte)(1 << random.Next(8));
+        Assert.True(Record.Exception(Open) is null or InvalidDataException, $"a flipped bit in {rotten.Name} has changed the data");
+
+        LoggedStore Open()
+        {
+            if (!isConverted)
+                LoggedStore.Create(disk);
+            isConverted = true;
+            var store = LoggedStore.Open(disk.Tables, disk, Later, Limits);
+            if (inDoubt is not null && !Content(store).SequenceEqual(Content(expected)))
+                expected.Write(inDoubt, sync: true);
+            inDoubt = null;
+            Assert.Equal(Content(expected), Content(store));
+            return store;
+        }
+
+        void Write(LoggedStore store)
+        {
+            for (int i = 0, age = 0; i < Writes; i++)
+            {
+                inDoubt = Draw(random);
+                store.Write(inDoubt, sync: true);
+                expected.Write(inDoubt, sync: true);
+                inDoubt = null;
+                if (background.Count > 0 && (random.Next(3) == 0 || ++age == 3))
                 {
-                    inDoubt = Draw(random);
-                    store.Write(inDoubt, sync: true);
-                    expected.Write(inDoubt, sync: true);
-                    inDoubt = null;
-                    if (background.Count > 0 && (random.Next(3) == 0 || ++age == 3))
-                    {
-                        background.Dequeue().RunSynchronously();
-                        age = 0;
-                    }
-
-                    if (random.Next(10) == 0)
-                        Assert.Equal(Content(expected), Content(store));
+                    background.Dequeue().RunSynchronously();
+                    age = 0;
                 }
-            }
-            catch (PowerFailure)
-            {
-            }
 
-            disk.Restart();
-
-            Task Later(Action action)
-            {
-                background.Enqueue(new Task(action));
-                return background.Last();
+                if (random.Next(10) == 0)
+                    Assert.Equal(Content(expected), Content(store));
             }
+        }
+
+        Task Later(Action action)
+        {
+            background.Enqueue(new Task(action));
+            return background.Last();
         }
     }
 

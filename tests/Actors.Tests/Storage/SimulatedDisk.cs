@@ -2,10 +2,10 @@ using Actors.Storage;
 
 namespace Actors.Tests.StorageTests;
 
-/// <summary>The power failed. Nothing can be written until the disk is started again.</summary>
-internal sealed class PowerFailure : IOException;
+/// <summary>A write has failed, because the power is off or because the disk is full or broken. Nothing can be written until the next start.</summary>
+internal sealed class DiskFailure : IOException;
 
-/// <summary>A disk in memory with the files of a write-ahead log and the tables beside it. The power may fail during any of its writes.</summary>
+/// <summary>A disk in memory with the files of a write-ahead log and the tables beside it. Any of its writes may fail.</summary>
 internal sealed class SimulatedDisk(Random random) : ILogFiles
 {
     private const int SectorBytes = 64;     // small, so that short records have several
@@ -22,12 +22,15 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
     /// <summary>The files, for tests that damage them.</summary>
     public IReadOnlyList<SimulatedFile> Files => _files;
 
-    /// <summary>Lets the power fail during the write with this number from now on.</summary>
+    /// <summary>Lets the write with this number fail, counted from now.</summary>
     public void FailAfter(int writes) => _left = writes;
 
-    /// <summary>Starts the machine again. The tables have everything that was flushed, and any of the later writes.</summary>
-    public void Restart()
+    /// <summary>Starts the program again. The tables have everything that was flushed, and any of the later writes.</summary>
+    /// <param name="lostPower">False when the machine kept running. Its cache then still shows all bytes of a failed write.</param>
+    public void Restart(bool lostPower)
     {
+        if (lostPower)
+            _files.ForEach(file => file.DropCache());
         _left = int.MaxValue;
         Tables.Crash(random);
     }
@@ -50,20 +53,24 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
         return file;
     }
 
-    /// <summary>Counts a write. False when the power fails during it.</summary>
+    /// <summary>Counts a write. False when it fails.</summary>
     private bool Write() => _left-- > 0;
 
     private void ThrowIfOff()
     {
         if (_left < 0)
-            throw new PowerFailure();
+            throw new DiskFailure();
     }
 
     private bool RandomBit() => random.Next(2) == 0;
 
     internal sealed class SimulatedFile(SimulatedDisk disk, string name) : ILogFile
     {
+        private readonly Dictionary<long, byte> _onDisk = [];       // the bytes in which the disk differs from the cache
+
         public byte[] Content { get; set; } = [];
+
+        public int PageBytes => SectorBytes;
 
         public string Name => name;
 
@@ -76,11 +83,16 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
             var isWhole = disk.Write();
             for (var at = 0; at < bytes.Length;)
             {
-                // A power failure leaves any of the sectors.
+                // A failed write reaches any of the sectors.
                 var end = Math.Min(bytes.Length, at + SectorBytes - (int)((offset + at) % SectorBytes));
-                if (isWhole || disk.RandomBit())
-                    bytes[at..end].CopyTo(Content.AsSpan((int)offset + at));
-                at = end;
+                for (var isWritten = isWhole || disk.RandomBit(); at < end; at++)
+                {
+                    if (isWritten)
+                        _onDisk.Remove(offset + at);
+                    else
+                        _onDisk.TryAdd(offset + at, Content[offset + at]);
+                    Content[offset + at] = bytes[at];
+                }
             }
 
             disk.ThrowIfOff();
@@ -92,6 +104,13 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
             there = there[..Math.Min(there.Length, bytes.Length)];
             there.CopyTo(bytes);
             return there.Length;
+        }
+
+        public void DropCache()
+        {
+            foreach (var (at, value) in _onDisk)
+                Content[at] = value;
+            _onDisk.Clear();
         }
 
         public void Delete() => disk._files.Remove(this);

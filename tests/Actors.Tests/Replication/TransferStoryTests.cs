@@ -32,6 +32,22 @@ public sealed class TransferStoryTests
     }
 
     [Fact]
+    public void The_stored_state_of_a_machine_that_catches_up_is_never_ahead_of_its_stored_log()
+    {
+        using var story = new Story(3, s => s with { StateFlushInterval = TimeSpan.FromHours(1) }).Begin();
+        var away = story.Node(story.Backup);
+        away.Crash();
+        var value = new string('v', 60_000);
+        for (var i = 0; i <= GroupSettings.StateFlushBytes / value.Length + 1; i++)
+            Assert.Equal(Outcome.Ok, story.Ended(story.Put(story.Primary, $"key {i}", value)).Outcome);
+        away.Restart();
+
+        var disk = new LogOnDisk(away, new GroupKeys(story.Settings.Id));
+        story.Simulation.RunUntil(() => disk.DurableState > 0, Seconds(30));
+        Assert.True(disk.HoldsDurably(disk.DurableState));
+    }
+
+    [Fact]
     public void A_wiped_machine_gets_the_state_with_its_sessions_and_tokens()
     {
         using var story = new Story(3, Small).Begin();

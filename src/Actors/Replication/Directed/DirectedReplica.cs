@@ -334,7 +334,7 @@ internal abstract partial class DirectedReplica : Replica
         if (_upstream.Matched >= _floor && !DropRemnant())
             return;
         Remember(m);
-        SaveAndAcknowledge();
+        SaveAndAcknowledge(m);
         AdvanceCommit();
     }
 

@@ -66,7 +66,7 @@ internal sealed partial class PrimaryBackupReplica
         GoIdleWith(m);
         if (_role is ReplicaRole.Learner && IsVoter)
             SetRole(ReplicaRole.Backup, Backup);
-        SaveAndAcknowledge();
+        SaveAndAcknowledge(m);
     }
 
     private void OnTakeOver(TakeOver m)

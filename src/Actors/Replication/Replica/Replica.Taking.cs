@@ -33,6 +33,10 @@ internal abstract partial class Replica
 
         _upstream.Took(m.Number, m.Previous.Index + m.Entries.Count);
         _traces.Taken(m.Traces, _log.Durable);
+
+        // The disk works while this replica applies. Applying may also flush the state, and the stored state must never be ahead of the stored log.
+        if (m.Commit > _commit && m.Entries.Count > 0)
+            Save();
         CommitUpTo(Math.Min(m.Commit, _upstream.Matched));
         return true;
     }
@@ -50,9 +54,9 @@ internal abstract partial class Replica
     }
 
     /// <summary>Saves the entries that were taken, and acknowledges them when they are durable.</summary>
-    protected void SaveAndAcknowledge()
+    protected void SaveAndAcknowledge(Append m)
     {
-        var nothingToSave = !_log.HasWrites && !_records.HasNewPromise;
+        var nothingToSave = !_log.HasWrites && !_records.HasNewPromise && (m.Entries.Count == 0 || _saves.AreDurable);
         Save();
         if (nothingToSave)
             AcknowledgeSoon();

@@ -138,6 +138,29 @@ public sealed class GroupClientTests
         Assert.True(outcomes[^50..].TrueForAll(outcome => outcome is Outcome.Ok), string.Join(' ', outcomes));
     }
 
+    [Fact]
+    public void The_calls_of_a_busy_client_travel_in_two_halves()
+    {
+        using var story = new Story(3).Begin();
+        var (at, sizes) = (story.Backup, new List<int>());
+        story.Messages = message =>
+        {
+            if (message is Requests m)
+                sizes.Add(m.Items.Count);
+        };
+        Enumerable.Range(0, 100).Select(_ => story.Increment(at, "n")).ToList().ForEach(answer => story.Ended(answer));
+
+        story.Node(story.Primary).Disk.Stall(TestActors.Ms(100));
+        sizes.Clear();
+        for (var i = 0; i <= 100; i++)
+        {
+            story.Increment(at, "n");
+            story.Simulation.RunFor(TimeSpan.FromMicroseconds(100));
+        }
+
+        Assert.Equal([1, 50, 50], sizes);
+    }
+
     private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)
     {
         GroupReply? answer = null;

@@ -8,18 +8,20 @@ internal sealed partial class GroupClient
     private void OnReplies(Replies m)
     {
         _isLossy = m.IsLossy;
+        _busiest = Math.Max(_busiest - 1, _commands.Count + _reads.Count + _queue.Count);
         Learn(m.From, m.Run);
         if (m.From == _target)
             _heardUpTo = _number;
         if (m.ReadsHere)
             (_reader, _spread.Links) = (m.From, m.Readers.All(_nodes.Contains) ? m.Readers : []);
+        var now = Now;
         foreach (var reply in m.Items)
         {
             if (Find(reply) is not { } call)
                 continue;
             if (reply.Kind is not (RequestKind.StaleRead or RequestKind.Read))
                 _heardUpTo = _number;     // in a chain, the tail answers requests that were sent to the head
-            OnReply(call, reply, m.Number);
+            OnReply(call, reply, m.Number, now);
         }
 
         if (_queue.Count > 0 || _toSend.Count > 0)
@@ -52,15 +54,15 @@ internal sealed partial class GroupClient
         _ => _reads.GetValueOrDefault(reply.Sequence),
     };
 
-    private void OnReply(Call call, in Reply reply, long number)
+    private void OnReply(Call call, in Reply reply, long number, TimeSpan now)
     {
         if (call.Sends == 1)
-            _roundTrip.Sample(Now - call.SentAt);
+            _roundTrip.Sample(now - call.SentAt);
         if (!call.Near.IsNone)
-            _near.Answered(call.Near, Now - call.SentAt, Now);
+            _near.Answered(call.Near, now - call.SentAt, now);
         call.Near = default;
         if (call.Kind is RequestKind.Read && number == 0)
-            _spread.Delayed(Now - call.SentAt, Now);
+            _spread.Delayed(now - call.SentAt, now);
         var result = reply.Result;
         if (call.Kind is RequestKind.Register)
         {
@@ -69,7 +71,7 @@ internal sealed partial class GroupClient
             if (result.Outcome is Outcome.Ok)
                 (_session, _nextSequence, _registration) = (reply.Session, 1, null);
             else
-                call.RetryAt = Now + _roundTrip.Timeout;
+                call.RetryAt = now + _roundTrip.Timeout;
             return;
         }
 

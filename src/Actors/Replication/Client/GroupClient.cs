@@ -18,11 +18,11 @@ namespace Actors.Replication.Client;
 /// </remarks>
 internal sealed partial class GroupClient : UntypedActor, IWithTimers
 {
-    /// <summary>While a message waits for its answer, new requests gather for the next message, up to <see cref="ManyRequests"/>. When answers take longer than this, new requests do not wait for them.</summary>
+    /// <summary>While a message waits for its answer, new requests gather for the next message, up to <see cref="FullBatch"/>. When answers take longer than this, new requests do not wait for them.</summary>
     private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>With this many requests, a message is sent without waiting for answers.</summary>
-    private const int ManyRequests = 256;
+    private const int MinFullBatch = 16;
+    private const int MaxFullBatch = 256;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
@@ -58,6 +58,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private long _nextSequence = 1;
     private long _nextRead = 1;
     private long _number;                       // of the last message
+    private int _busiest;                       // the most calls that were lately under way at once
     private bool _pumping;
     private bool _isLossy;                      // according to the group's last answer
 
@@ -177,9 +178,16 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     // ---- Sending ----
 
+    /// <summary>With this many requests, a message is sent without waiting for answers.</summary>
+    /// <remarks>So the calls travel in two halves. The processors work on one half while the disks sync the other half.</remarks>
+    private int FullBatch => Math.Clamp(_busiest / 2, MinFullBatch, MaxFullBatch);
+
+    /// <summary>True while new requests wait for the next answer.</summary>
+    private bool IsGathering => _unanswered.Count > 0 && _queue.Count + _toSend.Count < FullBatch && _roundTrip.Smoothed < ShortRoundTrip;
+
     private void PumpSoon()
     {
-        if (_pumping)
+        if (_pumping || IsGathering)
             return;
         _pumping = true;
         Self.Tell(Pump.Instance);
@@ -196,8 +204,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void OnPump()
     {
         _pumping = false;
-        if (_unanswered.Count > 0 && _queue.Count + _toSend.Count < ManyRequests && _roundTrip.Smoothed < ShortRoundTrip)
-            return;     // the next answer makes room
+        if (IsGathering)
+            return;
         if (_queue.Count > 0 && _session == LogPosition.Zero)
             Register();
         else
@@ -244,6 +252,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
             var items = new Request[to - from];
             List<Traced>? traces = null;
+            var (now, timeout) = (Now, _roundTrip.Timeout);
             _number++;
             for (var i = 0; i < items.Length; i++)
             {
@@ -252,7 +261,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
                 if (Tracing.IsRecorded(call.Trace) && (traces ??= []).Count < Tracing.MaxPerMessage)
                     traces.Add(new Traced(i, call.Trace));
                 Answered(call);     // no answer to an earlier copy is expected any more
-                call.Sent(_number, Now, Now + _roundTrip.Timeout);
+                call.Sent(_number, now, now + timeout);
             }
 
             _unanswered[_number] = items.Length;

@@ -72,32 +72,38 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key, including unwritten changes.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> ScanFull(byte[] from, byte[] to)
-    {
-        var changed = new SortedDictionary<byte[], byte[]?>(BytesComparer.Instance);
-        foreach (var (key, value) in Unwritten())
-        {
-            if (BytesComparer.Instance.Compare(key, from) >= 0 && BytesComparer.Instance.Compare(key, to) < 0)
-                changed[key] = value;
-        }
-
-        return Merged(store.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, changed);
-    }
+        => Merged(store.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, Ordered(Unwritten(), from, to));
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
-    public FrozenState Freeze()
+    public FrozenState Freeze() => new(store.Snapshot(), keys, [.. Unwritten()]);
+
+    // The latest change of each key.
+    private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() => _flushing is null ? _changes : _changes.Concat(_flushing.Where(change => !_changes.ContainsKey(change.Key)));
+
+    /// <summary>A copy of the changes between two keys, in the order of the keys.</summary>
+    /// <remarks>Most scans end after one page. So a heap sorts only the changes that are read.</remarks>
+    public static IEnumerable<KeyValuePair<byte[], byte[]?>> Ordered(IEnumerable<KeyValuePair<byte[], byte[]?>> changes, byte[] from, byte[] to)
     {
-        var changed = new SortedDictionary<byte[], byte[]?>(BytesComparer.Instance);
-        foreach (var (key, value) in Unwritten())
-            changed[key] = value;
-        return new FrozenState(store.Snapshot(), keys, changed);
+        var between = new List<(byte[]? Value, byte[] Key)>();
+        foreach (var (key, value) in changes)
+        {
+            if (BytesComparer.Instance.Compare(key, from) >= 0 && BytesComparer.Instance.Compare(key, to) < 0)
+                between.Add((value, key));
+        }
+
+        return InOrder();
+
+        IEnumerable<KeyValuePair<byte[], byte[]?>> InOrder()
+        {
+            var heap = new PriorityQueue<byte[]?, byte[]>(between, BytesComparer.Instance);
+            while (heap.TryDequeue(out var value, out var key))
+                yield return new(key, value);
+        }
     }
 
-    // The later change of a key comes after the earlier one.
-    private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() => _flushing is null ? _changes : _flushing.Concat(_changes);
-
-    /// <summary>Merges the pairs of the store with the changes in <paramref name="changed"/>, in the order of full keys.</summary>
+    /// <summary>Merges the pairs of the store with the ordered changes in <paramref name="changed"/>, in the order of full keys.</summary>
     public static IEnumerable<KeyValuePair<byte[], byte[]>> Merged(
-        IEnumerable<KeyValuePair<byte[], byte[]>> held, StateKeys keys, SortedDictionary<byte[], byte[]?> changed)
+        IEnumerable<KeyValuePair<byte[], byte[]>> held, StateKeys keys, IEnumerable<KeyValuePair<byte[], byte[]?>> changed)
     {
         using var changes = changed.GetEnumerator();
         var hasChange = changes.MoveNext();
@@ -178,20 +184,11 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 }
 
 /// <summary>The state at one applied index, for reads that take long. It may be read on any thread, but on one at a time.</summary>
-internal sealed class FrozenState(IStoreSnapshot snapshot, StateKeys keys, SortedDictionary<byte[], byte[]?> changed) : IDisposable
+internal sealed class FrozenState(IStoreSnapshot snapshot, StateKeys keys, KeyValuePair<byte[], byte[]?>[] changed) : IDisposable
 {
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] to)
-    {
-        var between = new SortedDictionary<byte[], byte[]?>(BytesComparer.Instance);
-        foreach (var (key, value) in changed)
-        {
-            if (BytesComparer.Instance.Compare(key, from) >= 0 && BytesComparer.Instance.Compare(key, to) < 0)
-                between.Add(key, value);
-        }
-
-        return StateSpace.Merged(snapshot.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, between);
-    }
+        => StateSpace.Merged(snapshot.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, StateSpace.Ordered(changed, from, to));
 
     public void Dispose() => snapshot.Dispose();
 }

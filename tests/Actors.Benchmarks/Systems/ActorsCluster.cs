@@ -18,6 +18,7 @@ internal sealed class ActorsCluster : IElectsLeader
     private static readonly Victim DirectorysPrimary = new("directory's primary", whole => whole.Directory);
     private readonly bool _isChain;
     private readonly bool _isDirected;
+    private readonly bool _isMajority;
     private readonly int _groups;
     private readonly int _shards;
     private readonly string _reads;
@@ -31,10 +32,12 @@ internal sealed class ActorsCluster : IElectsLeader
     /// <param name="reads">How linearizable reads are guarded: <c>barrier</c>, <c>lease</c> or <c>any</c>.</param>
     /// <param name="shards">The number of shards of a keyspace that gets the requests. 0: there is no keyspace, and the group gets them.</param>
     /// <param name="isDirected">True when the views come from the directory. Always true for a chain.</param>
-    public ActorsCluster(Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0)
+    /// <param name="isMajority">True when a write is acknowledged as soon as a majority has synced it.</param>
+    public ActorsCluster(Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0, bool isMajority = false)
     {
+        _isMajority = isMajority;
         (_isChain, _groups, _reads, _isDirected, _shards) = (isChain, groups, reads, isChain || isDirected, shards);
-        Name = shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
+        Name = isMajority ? "majority" : shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
         var count = site.Machines.Count;
         Version = $"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}";
         _folder = site.NewFolder(Name);
@@ -71,6 +74,7 @@ internal sealed class ActorsCluster : IElectsLeader
         Name, _shards > 0 ? ActorsLoadClient.KeyspaceKind : ActorsLoadClient.Kind, _endpoints,     // all servers, because a client must know the address of every possible primary
         (operation, _isChain, _reads) switch
         {
+            (Operation.Write, _, _) when _isMajority => "a write is synced by a majority",
             (Operation.Write, false, _) => "a write is synced by all of them",
             (Operation.Write, true, _) => "a write is synced by all of them, one after the other",
             (_, false, "lease") => "a read at the primary, whose lease excludes others (lease)",
@@ -209,6 +213,7 @@ internal sealed class ActorsCluster : IElectsLeader
             }
             akka.loglevel = WARNING
             {{(_isDirected && !_isChain ? "actors.groups.default.authority = directory" : "")}}
+            {{(_isMajority ? "actors.groups.default.commit = majority" : "")}}
             actors.groups.default.reads = {{_reads}}
             {{(_shards == 0 ? "" : $"actors.keyspaces.{ActorsLoadClient.Keyspace}.shards = {_shards}")}}
             {{string.Concat(Enumerable.Range(1, _groups - 1).Select(g => $"actors.groups.more-{g} {{ }}\n"))}}

@@ -7,6 +7,7 @@ internal static class SystemCatalog
     {
         ["actors"] = site => new ActorsCluster(site),
         ["keyspace"] = site => new ActorsCluster(site, shards: 24),
+        ["majority"] = site => new ActorsCluster(site, isMajority: true),
         ["lease"] = site => new ActorsCluster(site, reads: "lease"),
         ["directed"] = site => new ActorsCluster(site, isDirected: true),
         ["chain"] = site => new ActorsCluster(site, isChain: true),

@@ -24,7 +24,9 @@ public sealed class WatchersTests
                 ring.Add(all[^1]);
             }
 
-            Assert.Equal(all.Where(e => e.Index > Math.Max(after, ring.CompleteAfter)), ring.After(Math.Max(after, ring.CompleteAfter), default));
+            Assert.Equal(all.Where(e => e.Index > Math.Max(after, ring.CompleteAfter)).Select(Content), ring.After(Math.Max(after, ring.CompleteAfter), default).Select(Content));
+
+            static (long, string, string) Content(GroupEvent e) => (e.Index, Convert.ToHexString(e.Key.Span), Convert.ToHexString(e.Payload.Span));
             Assert.Equal(all.Count == 0 ? 0 : all[^1].Index, ring.Latest);
             Assert.True(all.Count(e => e.Index > ring.CompleteAfter) <= capacity);
             Assert.True(all.Count > capacity || ring.CompleteAfter == 0, "what fits is not forgotten");

@@ -13,6 +13,8 @@ internal sealed partial class ChainReplica
 
     protected override long Sendable => _log.Durable;
 
+    protected override long HeldByFollowers => _down?.Match ?? long.MaxValue;
+
     protected override void OnPump()
     {
         EndPump();

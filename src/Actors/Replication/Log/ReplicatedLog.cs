@@ -26,7 +26,9 @@ internal enum Offered
 internal sealed class ReplicatedLog
 {
     private const int MarksPerLimit = 8;
-    private const int MaxChunkBytes = 64 << 10;
+
+    /// <summary>The cache keeps this many bytes even when no reader is known. A new primary sends these entries first.</summary>
+    private const int RecentBytes = 32 << 10;
 
     private readonly IStore _store;
     private readonly GroupKeys _keys;
@@ -38,7 +40,7 @@ internal sealed class ReplicatedLog
     // The newest entries, oldest first. Entries that are not durable stay in the cache, because the store cannot return them yet.
     private readonly Deque<LogEntry> _cache = new();
     private long _cacheBytes;
-    private Memory<byte> _room;     // for the next entries that are appended here
+    private readonly Arena _arena = new();
 
     // Places where the log may be cut, oldest first. Each has the number of bytes between the place before it and itself.
     private readonly Deque<(LogBase Base, long Bytes)> _marks = new();
@@ -110,7 +112,7 @@ internal sealed class ReplicatedLog
     /// <summary>Appends a new entry after the last one.</summary>
     public LogEntry Append(Epoch epoch, long timestamp, in EntryDraft draft)
     {
-        var entry = LogEntry.Create(new LogPosition(epoch, Last.Index + 1), LastHash, Math.Max(timestamp, LastTimestamp), draft, Room(LogEntry.SizeOf(draft)));
+        var entry = LogEntry.Create(new LogPosition(epoch, Last.Index + 1), LastHash, Math.Max(timestamp, LastTimestamp), draft, _arena.Take(LogEntry.SizeOf(draft)));
         Push(entry);
         _writes.Put(Table.Log, _keys.Entry(entry.Index), entry.Frame);
         return entry;
@@ -207,6 +209,9 @@ internal sealed class ReplicatedLog
         Trim();
     }
 
+    /// <summary>Drops the entries before <paramref name="needed"/> from the cache, so that they die young. The store still has them.</summary>
+    public void Release(long needed) => Trim(RecentBytes, Math.Min(Durable, needed - 1));
+
     /// <summary>The position and hash at <paramref name="index"/>, from the base to Last.Index.</summary>
     public (LogPosition Position, UInt128 Hash) At(long index)
     {
@@ -290,16 +295,6 @@ internal sealed class ReplicatedLog
             Mark(_bytesSinceMark);
     }
 
-    // Entries of a busy log share arrays, because the garbage collector visits every array in the cache while all threads wait.
-    private Memory<byte> Room(int bytes)
-    {
-        if (_room.Length < bytes)
-            _room = new byte[Math.Max(bytes, Math.Min(_cacheBytes / 16, MaxChunkBytes))];
-        var room = _room[..bytes];
-        _room = _room[bytes..];
-        return room;
-    }
-
     private void Mark(long bytes)
     {
         _marks.PushBack((new LogBase(Last, LastHash, LastTimestamp, 0), bytes));
@@ -336,9 +331,11 @@ internal sealed class ReplicatedLog
         }
     }
 
-    private void Trim()
+    private void Trim() => Trim(_cacheBytesLimit, Durable);
+
+    private void Trim(long bytes, long upTo)
     {
-        while (_cacheBytes > _cacheBytesLimit && _cache.Count > 1 && FirstCached <= Durable)
+        while (_cacheBytes > bytes && _cache.Count > 1 && FirstCached <= upTo)
             _cacheBytes -= _cache.PopFront().Bytes;
     }
 

@@ -67,7 +67,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     private readonly SortedDictionary<GroupId, ReplicaRole> _roles = [];
     private readonly Dictionary<GroupId, IActorRef> _clients = [];
     private readonly Dictionary<GroupId, IActorRef> _servers = [];      // see ServeRequests
-    private readonly SortedDictionary<GroupId, IActorRef> _replicas = [];       // the present replica of each group, or its replacement when it is out of service
+    private readonly Dictionary<GroupId, IActorRef> _replicas = [];             // the present replica of each group, or its replacement when it is out of service
     private readonly SortedDictionary<GroupId, TimeSpan> _pauses = [];
     private readonly Dictionary<string, Exception> _failures = [];      // by the name of the child, until its end is noticed
     private readonly Dictionary<GroupId, Incarnation> _incarnations = [];   // for each lossy group, the incarnation of its data in memory

@@ -111,8 +111,10 @@ internal sealed partial class PrimaryBackupReplica
         // Only an entry of the present epoch may be committed by counting replicas (Raft, section 5.4.2). It commits all entries before it.
         if (index <= _commit || _log.At(index).Position.Epoch != Epoch)
             return;
+        var wasChanging = _views.IsPending;
         CommitAndAnswer(index);
-        _followers.KeepOnly(_views.Everyone.ToHashSet());
+        if (wasChanging)
+            _followers.KeepOnly(_views.Everyone.ToHashSet());
         PursueChanges();
     }
 

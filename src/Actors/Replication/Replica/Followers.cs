@@ -2,25 +2,29 @@ using Actors.Membership;
 
 namespace Actors.Replication;
 
-/// <summary>The replicas that take entries from a primary, by member id.</summary>
+/// <summary>The replicas that take entries from a primary, in the order of their member ids.</summary>
 internal sealed class Followers
 {
-    private readonly SortedDictionary<MemberId, Progress> _all = [];
+    public int Count => All.Length;
 
-    public int Count => _all.Count;
+    /// <summary>A change replaces the array. So a loop over it may add and remove followers.</summary>
+    public Progress[] All { get; private set; } = [];
 
-    public SortedDictionary<MemberId, Progress>.ValueCollection All => _all.Values;
-
-    public Progress? Find(MemberId id) => _all.GetValueOrDefault(id);
-
-    /// <summary>Adds a follower. A follower that is known already begins anew.</summary>
-    public void Put(Progress follower) => _all[follower.Id] = follower;
-
-    public void KeepOnly(IReadOnlySet<MemberId> members)
+    public Progress? Find(MemberId id)
     {
-        foreach (var id in _all.Keys.Where(id => !members.Contains(id)).ToList())
-            _all.Remove(id);
+        foreach (var follower in All)
+        {
+            if (follower.Id == id)
+                return follower;
+        }
+
+        return null;
     }
 
-    public void Clear() => _all.Clear();
+    /// <summary>Adds a follower. A follower that is known already begins anew.</summary>
+    public void Put(Progress follower) => All = [.. All.Where(other => other.Id != follower.Id).Append(follower).OrderBy(other => other.Id)];
+
+    public void KeepOnly(IReadOnlySet<MemberId> members) => All = Array.FindAll(All, follower => members.Contains(follower.Id));
+
+    public void Clear() => All = [];
 }

@@ -111,6 +111,9 @@ internal abstract partial class Replica
     /// <summary>The highest index that may be sent to another replica.</summary>
     protected virtual long Sendable => _log.Last.Index;
 
+    /// <summary>The highest index that every follower holds.</summary>
+    protected virtual long HeldByFollowers => _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.Match);
+
     /// <summary>See <see cref="Append.Floor"/>.</summary>
     protected virtual long Floor => 0;
 

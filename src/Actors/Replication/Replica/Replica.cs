@@ -248,6 +248,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
                 NoteLevel(_applier.Level);
         }
 
+        _log.Release(Math.Min(index, HeldByFollowers));
         _watchers.Push();
         AnswerQuestions();
         AnswerFreezes();

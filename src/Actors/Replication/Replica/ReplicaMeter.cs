@@ -71,8 +71,8 @@ internal sealed class ReplicaMeter
 
     public void Queue(int entries, long bytes)
     {
-        Interlocked.Exchange(ref _pendingEntries, entries);
-        Interlocked.Exchange(ref _pendingBytes, bytes);
+        Volatile.Write(ref _pendingEntries, entries);
+        Volatile.Write(ref _pendingBytes, bytes);
     }
 
     public void Tokens(double usage) => _tokenUsage = usage;

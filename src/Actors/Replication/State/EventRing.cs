@@ -12,6 +12,7 @@ namespace Actors.Replication;
 internal sealed class EventRing(int capacity)
 {
     private readonly Deque<GroupEvent> _events = new();
+    private readonly Arena _arena = new();
     private readonly Queue<long> _records = new();      // the stored records; each is named by the index of its last change
     private long _saved;                                // changes up to this index are in the records
     private bool _isOutdated;                           // the stored records do not belong to the present state
@@ -35,7 +36,7 @@ internal sealed class EventRing(int capacity)
     /// <summary>Adds a change. When there are too many, the oldest are dropped. Changes with the same index are dropped together.</summary>
     public void Add(in GroupEvent change)
     {
-        _events.PushBack(change);
+        _events.PushBack(change with { Key = _arena.Keep(change.Key), Payload = _arena.Keep(change.Payload) });
         while (_events.Count > capacity)
             CompleteAfter = _events.PopFront().Index;
         DropUpTo(CompleteAfter);

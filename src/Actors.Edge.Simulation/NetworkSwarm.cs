@@ -80,6 +80,8 @@ public sealed class NetworkSwarm
             _simulation.Heal();
             _isCalm = true;
             End([.. _settings.Edges.Select(edge => edges[edge.Name])]);
+            if (_site.Pool.IsUsed)
+                CheckPool(edges[_settings.Edges[0].Name]);
         }
         catch (SimulationFailedException e)
         {
@@ -107,6 +109,12 @@ public sealed class NetworkSwarm
         Await("Every Request Ends", () => _viewers.Answers == answers + (2 * hosts.Count));
         if (_site.IsReliable && _history.Last == last && _site.ColdFetches > (_site.HasShield ? 1 : _settings.Edges.DistinctBy(edge => edge.Region).Count()))
             _simulation.Fail("One Fetch", $"the origin got {_site.ColdFetches} requests for one object");
+    }
+
+    private void CheckPool(SimHost host)
+    {
+        host.Process.Begin(() => _site.Pool.CheckAsync(host));
+        Await("Every Request Ends", () => _site.Pool.IsChecked);
     }
 
     private void Await(string property, Func<bool> holds)

@@ -32,8 +32,10 @@ internal sealed class SwarmSite
         _slowestMs = _random.Chance(0.5) ? 20 : 1_500;
         _maxAge = _random.Chance(0.8) ? 3_600 : 3;
         _failures = _random.Chance(0.7) ? 0 : _random.NextDouble();
+        Pool = new SwarmPool(simulation);
     }
 
+    public SwarmPool Pool { get; }
     public bool Asks { get; }
     public bool HasShield { get; }
 
@@ -51,7 +53,7 @@ internal sealed class SwarmSite
         ["budget"] = _hasBudget ? Budget : null,
         ["shield"] = HasShield ? "eu" : null,
         ["when-cut-off"] = Asks ? "ask" : "serve",
-        ["behaviors"] = new JsonArray(new JsonObject { ["path"] = "/private", ["signed-by"] = "readers" }),
+        ["behaviors"] = new JsonArray([new JsonObject { ["path"] = "/private", ["signed-by"] = "readers" }, .. SwarmPool.Behaviors]),
     };
 
     public static bool IsNamedBy(string target, string path) => target == path || target == $"tag:{path[^1]}" || (target[^1] == '*' && path.StartsWith(target[..^1], StringComparison.Ordinal));
@@ -60,6 +62,8 @@ internal sealed class SwarmSite
 
     public async Task<HttpResponseMessage> AnswerAsync(SimProcess from, HttpRequestMessage request, Portion? portion, CancellationToken cancellation)
     {
+        if (SwarmPool.Has(request.RequestUri!))
+            return await Pool.AnswerAsync(from, request.RequestUri!, cancellation);
         var (isFirst, path) = (request.RequestUri!.Host == "first", request.RequestUri.AbsolutePath);
         if (isFirst && path != "/cold" && _random.Chance(_failures))
             throw new HttpRequestException("the origin refuses the connection");

@@ -111,6 +111,18 @@ public sealed class MembersStoryTests
     }
 
     [Fact]
+    public void A_node_outside_the_group_says_so_while_no_member_answers_its_question()
+    {
+        using var story = new Story(3, spares: 1).Begin();
+        var spare = new NodeId("n4");
+
+        story.Simulation.Network.Isolate(spare);
+        story.Simulation.RunFor(Seconds(30));
+
+        Assert.Equal(ReplicaRole.Outside, story.Status(spare).Role);
+    }
+
+    [Fact]
     public void A_node_outside_the_group_does_not_keep_the_group_from_going_idle()
     {
         using var story = new Story(3, spares: 1).Begin();

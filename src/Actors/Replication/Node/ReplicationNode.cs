@@ -159,6 +159,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         switch (message)
         {
             case NodeBeat m: OnNodeBeat(m); break;
+            case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
             case Requests m when _servers.TryGetValue(m.Group, out var server): server.Tell(m, ActorRefs.NoSender); break;
             case ReplicationMessage m: OnMessageWithoutReplica(m); break;

@@ -35,6 +35,9 @@ internal static class Listening
             if (!config.IsEmpty && config.GetString($"{Tcp}.{name}") is { Length: > 0 } host)
                 RequireAllowed($"{Tcp}.{name}", host, host, isAllowed);
         }
+
+        if (!config.IsEmpty && config.GetString($"{Tcp}.hostname") is "" && config.GetString($"{Tcp}.public-hostname") is { Length: > 0 })
+            RequireAllowed($"{Tcp}.hostname", "\"\" (all addresses)", "0.0.0.0", isAllowed);
     }
 
     /// <summary>True when Akka.Remote uses TLS.</summary>

@@ -202,6 +202,18 @@ public sealed class ReplicatedNodeTests : IDisposable
     }
 
     [Fact]
+    public void An_empty_host_name_behind_a_public_loopback_name_needs_protection()
+    {
+        var config = ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp.public-hostname = localhost")
+            .WithFallback(ConfigurationFactory.FromResource<Akka.Remote.RemoteSettings>("Akka.Remote.Configuration.Remote.conf"));
+
+        Listening.RequireHostName(config, isAllowed: true);
+        var e = Assert.Throws<ConfigurationException>(() => Listening.RequireHostName(config, isAllowed: false));
+
+        Assert.StartsWith("akka.remote.dot-netty.tcp.hostname = \"\" (all addresses) is refused", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_application_can_configure_its_own_group_in_code()
     {
         var port = FreePorts.Take(1)[0];

@@ -91,6 +91,27 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await cluster.Up!.WholeAsync();
     }
 
+    [LongFact]
+    public async Task A_keyspace_and_a_broadcast_group_show_the_loss_of_a_node()
+    {
+        await cluster.StartAsync();
+        using var files = new Scratch();
+        await File.WriteAllLinesAsync(files.File("more.conf"), [$"include \"{NodeProgram.ConfigOf("broadcast.conf")}\"", "actors.keyspaces.carts.shards = 4"]);
+        await RealUp.WithAsync(output, async (up, _) =>
+        {
+            var page = _page = await cluster.Browser!.OpenAsync($"{up.Urls[0]}/#broadcast=ledger", output);
+            await Expect(page.Locator("#picture .peer")).ToHaveCountAsync(3);
+            await up.WholeAsync();
+
+            await page.ClickAsync("[aria-label='Kill: n3']");
+
+            await Expect(page.Locator("#picture .peer")).ToHaveCountAsync(1);
+            await Expect(page.Locator("#group-facts")).ToContainTextAsync("without n3");
+            await page.ClickAsync("#groups >> text=carts");
+            await Expect(page.Locator(".squares .missing")).ToHaveTextAsync(["s1", "s2", "s3", "s4"]);
+        }, config: files.File("more.conf"));
+    }
+
     private async Task<IPage> OpenAsync(string group)
     {
         await cluster.StartAsync();

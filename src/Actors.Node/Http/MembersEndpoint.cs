@@ -35,7 +35,7 @@ internal sealed class MembersEndpoint(IReplication replication)
         await context.Response.WriteAsJsonAsync(Describe(group.Settings.Id, await group.MembersAsync().WaitAsync(Patience, context.RequestAborted)), context.RequestAborted);
     }
 
-    public static BroadcastMembers Describe(GroupId group, BroadcastView view) =>
+    private static BroadcastMembers Describe(GroupId group, BroadcastView view) =>
         new(group.Value, view.Number, view.IsWhole, [.. view.Members.Select(member => new BroadcastMember(member.Node.Value, member.Incarnation))]);
 
     private static async Task<string> SoonAsync(Task<string> change)

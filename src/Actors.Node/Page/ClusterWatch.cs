@@ -1,9 +1,13 @@
+using System.Text.Json;
 using Actors.Broadcast;
 using Actors.Node.Http;
 using Actors.Node.Recording;
 using Actors.Node.Trials;
 
 namespace Actors.Node.Page;
+
+/// <summary>A broadcast group, with its guarantees in a few words.</summary>
+internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList<string> Members);
 
 /// <summary>What the page shows at one moment.</summary>
 /// <param name="Status">As <c>GET /v1/status</c>.</param>
@@ -13,7 +17,7 @@ namespace Actors.Node.Page;
 /// <param name="Trials">What a person does to each node. Nodes that do not answer are left out.</param>
 /// <param name="Up">The <c>actors up</c> that runs the nodes; null for none.</param>
 internal sealed record ClusterPicture(
-    StatusDocument Status, IReadOnlyList<BroadcastMembers> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, Trial> Trials, UpState? Up);
+    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, Trial> Trials, UpState? Up);
 
 /// <summary>Looks at the whole cluster for the pages that are open at this node. All of them share what it sees. Without a page it does nothing.</summary>
 internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, NodeLinks links, UpCluster up) : IDisposable
@@ -86,15 +90,26 @@ internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own,
             ? new NodeRecording(SampleFile.Read(SampleFile.PathIn(known.Folder), after, now), [], null) : null;
     }
 
-    private async Task<BroadcastMembers> MembersAsync(Membership.GroupId id)
+    private static string InWords(BroadcastSpec spec)
     {
+        return $"{Word(spec.Reliability)} · {(spec.Ordering is Ordering.None ? "no" : Word(spec.Ordering))} order · {Word(spec.Faults)} faults";
+
+        static string Word(Enum value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()).Replace(',', '+');
+    }
+
+    private async Task<BroadcastPicture> MembersAsync(Membership.GroupId id)
+    {
+        var settings = broadcast.Group(id).Settings;
+        var configured = new BroadcastPicture(id.Value, InWords(settings.Spec), [.. settings.Members.Select(node => node.Value)]);
         try
         {
-            return MembersEndpoint.Describe(id, await broadcast.Group(id).MembersAsync().WaitAsync(BroadcastPatience));
+            return settings.MayJoin is not null && await broadcast.Group(id).MembersAsync().WaitAsync(BroadcastPatience) is { Number: > 0 } view
+                ? configured with { Members = [.. view.Members.Select(member => member.Node.Value)] }
+                : configured;
         }
         catch (TimeoutException)
         {
-            return new BroadcastMembers(id.Value, 0, false, []);
+            return configured;
         }
     }
 

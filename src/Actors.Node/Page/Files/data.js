@@ -41,7 +41,8 @@ export function showData(stores, chosen) {
   showShards();
 }
 
-async function load(path) {
+/** A keyspace may answer with fewer keys than it has, so the page asks until it has the wanted number. */
+async function load(path, wanted = PAGE) {
   const prefix = byId("prefix").value;
   const number = ++loads;
   if (!path)
@@ -53,6 +54,8 @@ async function load(path) {
     const body = byId("keys").tBodies[0];
     body.append(...answer.entries.map(newRow));
     next = answer.next;
+    if (next !== null && answer.entries.length < wanted)
+      return load(next, wanted - answer.entries.length);
     byId("more").hidden = next === null;
     say(byId("data-note"), body.rows.length > 0 ? "" : prefix ? `No key begins with “${prefix}”.` : "There are no keys yet.");
     byId("keys").hidden = body.rows.length === 0;

@@ -1,7 +1,7 @@
 // The overview of all groups: a colour for the condition, and a size for the load. One of them is drawn in full.
 
 import { byId, html, keyed, say, set } from "/page/dom.js";
-import { cluster, healthOf, healthOfEdge } from "/page/model.js";
+import { cluster, healthOf, healthOfBroadcast, healthOfEdge } from "/page/model.js";
 import { count, rate } from "/page/words.js";
 
 const FEW = 12;     // so many groups have their names on them
@@ -41,7 +41,8 @@ export function showGroups(all, chosen) {
       return;                 // of a thousand groups, few change in a second
     Object.assign(button, { state, isChosen });
     const groups = space.kind === "group" ? [state] : space.kind === "keyspace" ? shardsOf(space.name) : [];
-    const [tone, words] = worst(space.kind === "network" ? cluster.network.edges.map(healthOfEdge) : groups.map(healthOf));
+    const [tone, words] = space.kind === "broadcast" ? healthOfBroadcast(cluster.broadcast.get(space.name))
+      : worst(space.kind === "network" ? cluster.network.edges.map(healthOfEdge) : groups.map(healthOf));
     const load = groups.reduce((sum, group) => sum + group.entriesPerSecond, 0);
     set(button, {
       "data-tone": tone, "data-load": Math.min(4, Math.floor(Math.log10(1 + load) * 1.5)), "aria-pressed": String(isChosen), tabindex: isChosen ? 0 : -1,

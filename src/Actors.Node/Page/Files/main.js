@@ -3,8 +3,8 @@
 import { byId, html, keyed, say, set } from "/page/dom.js";
 import { chosenOf, shardsOf, showGroups, spaces } from "/page/groups.js";
 import { live } from "/page/live.js";
-import { cluster, conditionOf, healthOf, healthOfEdge, leads, present, writesOf } from "/page/model.js";
-import { Picture } from "/page/picture.js";
+import { cluster, conditionOf, healthOf, healthOfBroadcast, healthOfEdge, leads, present, writesOf } from "/page/model.js";
+import { COPIES, Picture } from "/page/picture.js";
 import { bytes, count, duration, hitRatio, list, rate, several } from "/page/words.js";
 
 const picture = new Picture(byId("picture"));
@@ -13,7 +13,7 @@ let isDue = false;
 function show() {
   const all = spaces();
   const chosen = chosenOf(all);
-  showHealth();
+  showHealth(all);
   if (chosen) {
     showGroups(all, chosen);
     showChosen(chosen);
@@ -29,8 +29,9 @@ function showChosen(chosen) {
     picture.show(group);
     say(byId("group-facts"), `${group.protocol} · ${rate(group.entriesPerSecond)} writes/s · ${healthOf(group)[1]}`);
   } else if (chosen.kind === "keyspace") {
+    const short = shards.filter(shard => healthOf(shard)[0] !== "good").length;
     picture.showKeyspace(chosen.name, shards);
-    say(byId("group-facts"), `${several(shards.length, "shard")} · ${rate(shards.reduce((sum, shard) => sum + shard.entriesPerSecond, 0))} writes/s`);
+    say(byId("group-facts"), `${several(shards.length, "shard")} · ${rate(shards.reduce((sum, shard) => sum + shard.entriesPerSecond, 0))} writes/s · ${short ? `${count(short)} incomplete` : "complete"}`);
   } else if (chosen.kind === "network") {
     const { edges } = cluster.network;
     const sum = name => edges.reduce((sum, edge) => sum + edge.traffic[name], 0);
@@ -39,9 +40,9 @@ function showChosen(chosen) {
   } else {
     const broadcast = cluster.broadcast.get(chosen.name);
     picture.showBroadcast(broadcast);
-    say(byId("group-facts"), several(broadcast.members.length, "member"));
+    say(byId("group-facts"), `${broadcast.spec} · ${healthOfBroadcast(broadcast)[1]}`);
   }
-  const meanings = chosen.kind === "keyspace" ? [["leads", "leads the shard"], ["holds", "holds a copy"]] : [];
+  const meanings = chosen.kind === "keyspace" ? Object.entries(COPIES) : [];
   keyed(byId("legend"), meanings, ([name]) => name, ([name, text]) => html("li", {}, html("i", { class: name }), text), () => {});
 }
 
@@ -50,7 +51,7 @@ function said(node) {
   return `${node.name} ${tone === "off" ? "is down" : condition === "slow disk" ? "has a slow disk" : `is ${condition}`}`;
 }
 
-function showHealth() {
+function showHealth(all) {
   const without = cluster.all.filter(group => !group.members.some(member => leads(member.role)));
   const broken = cluster.all.find(group => healthOf(group)[0] === "bad");
   const off = cluster.nodes.filter(node => conditionOf(node)[1] !== "good");
@@ -65,7 +66,8 @@ function showHealth() {
   say(byId("health").lastElementChild, text);
   document.title = `${text} · Actors`;
   const row = present();
-  const figures = [["writes/s", row ? rate(writesOf(row)) : "–"], ["99 % within", duration(row?.p99)], [cluster.all.length === 1 ? "group" : "groups", count(cluster.all.length)]];
+  const groups = cluster.all.length + all.filter(space => space.kind === "broadcast").length;
+  const figures = [["writes/s", row ? rate(writesOf(row)) : "–"], ["99 % within", duration(row?.p99)], [groups === 1 ? "group" : "groups", count(groups)]];
   keyed(byId("figures"), figures, (_, i) => i, () => html("div", {}, html("dt", {}), html("dd", {})), (figure, [name, value]) => {
     say(figure.firstChild, name);
     say(figure.lastChild, value);

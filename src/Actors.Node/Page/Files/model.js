@@ -75,6 +75,15 @@ export function healthOf(group) {
   return coming.length === absent.length ? ["info", `${absent.join(", ")} ${coming.length === 1 ? "joins" : "join"}`] : ["warn", `without ${absent.join(", ")}`];
 }
 
+/** True when the node with this name exchanges messages with the others. */
+export const isPresent = name => cluster.nodes.some(node => node.name === name && ["serves", "slow disk"].includes(conditionOf(node)[0]));
+
+/** The condition of a broadcast group, as a tone and a few words. */
+export function healthOfBroadcast(group) {
+  const absent = group.members.filter(name => !isPresent(name));
+  return absent.length === 0 ? ["good", "complete"] : ["warn", `without ${absent.join(", ")}`];
+}
+
 /** The condition of an edge, as a tone and a few words. */
 export const healthOfEdge = edge => edge.state === "serving" ? ["good", "complete"] : ["warn", `${edge.name} is ${edge.state}`];
 

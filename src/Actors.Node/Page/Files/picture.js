@@ -1,6 +1,6 @@
 // Draws one group: its nodes at places that never change, and the way of a write between them.
 
-import { cluster, colour, conditionOf, healthOfEdge, lagOf, leads, serves } from "/page/model.js";
+import { cluster, colour, conditionOf, healthOfEdge, isPresent, lagOf, leads, serves } from "/page/model.js";
 import { html, keyed, say, set, svg } from "/page/dom.js";
 import { bytes, count, hitRatio, several } from "/page/words.js";
 
@@ -12,6 +12,9 @@ const DOT = 3.5;            // the radius of a drawn write
 const ROLES = {
   "left-out": "left out", "out-of-service": "out of service", joining: "joining", learner: "gets the log", candidate: "asks for votes", sealed: "joins a view",
 };
+
+/** The legend of a keyspace, by the classes of its squares. */
+export const COPIES = { leads: "leads the shard", "leads busy": "takes writes", holds: "holds a copy", joins: "catches up", missing: "copy is missing" };
 
 export class Picture {
   #root;
@@ -42,23 +45,26 @@ export class Picture {
     this.redraw();
   }
 
-  /** Draws a broadcast group: each member sends to all others. */
+  /** Draws a broadcast group, with a line between each two members that reach each other. */
   showBroadcast(group) {
-    const members = group.members.map(member => ({ node: member.node, role: "member", text: "sends and delivers" }));
-    this.redraw = () => this.#draw(this.#withOthers(members), members.flatMap((from, i) => members.slice(i + 1).map(to => ({ from: from.node, to: to.node, kind: "peer" }))), 0, `${group.group}: broadcast between ${group.members.map(member => member.node).join(", ")}`);
+    const members = group.members.map(node => ({ node, role: "member", text: "member" }));
+    const present = group.members.filter(isPresent);
+    const links = present.flatMap((from, i) => present.slice(i + 1).map(to => ({ from, to, kind: "peer" })));
+    this.redraw = () => this.#draw(this.#withOthers(members), links, 0, `${group.group}: broadcast between ${present.join(", ")}`);
     this.redraw();
   }
 
-  /** Draws a keyspace: on each node, a square for each shard that it holds. The full ones are those that it leads. */
+  /** Draws a keyspace: on each node, a square for each shard that belongs there. */
   showKeyspace(name, shards) {
-    this.#drawRegions(shards.length <= 60 ? "few shards" : "shards", cluster.nodes, () => [html("div", { class: "squares" })], (holder, node) => {
-      const held = shards.filter(shard => shard.members.some(member => member.node === node.name && (serves(member.role) || member.role === "learner")));
-      const led = held.filter(shard => shard.members.some(member => member.node === node.name && leads(member.role)));
-      keyed(holder.lastChild, held, shard => shard.name, shard => html("i", { title: shard.name.slice(name.length + 1) }), (square, shard) => {
-        const member = shard.members.find(each => each.node === node.name);
-        set(square, { class: leads(member.role) ? "leads" : serves(member.role) ? "holds" : "joins" });
+    const isFew = shards.length <= 60;
+    const short = shard => shard.name.slice(name.length + 1);
+    this.#drawRegions(isFew ? "few shards" : "shards", cluster.nodes, () => [html("div", { class: "squares" })], (holder, node) => {
+      const copies = shards.map(shard => ({ shard, state: copyOf(shard, node.name) })).filter(copy => copy.state);
+      keyed(holder.lastChild, copies, ({ shard }) => shard.name, () => html("i", {}), (square, { shard, state }) => {
+        set(square, { class: state === "leads" && shard.entriesPerSecond >= 1 ? "leads busy" : state, title: `${short(shard)}: ${COPIES[state]}` });
+        say(square, isFew ? short(shard) : "");
       });
-      return [`leads ${led.length} of ${held.length}`, "good"];
+      return [`leads ${copies.filter(copy => copy.state === "leads").length} of ${copies.length}`, "good"];
     });
   }
 
@@ -196,6 +202,14 @@ export class Picture {
     }
     context.fill();
   }
+}
+
+/** The state of a node's copy of a shard. Null when the shard does not belong to the node. */
+function copyOf(shard, node) {
+  const member = shard.members.find(each => each.node === node);
+  if (serves(member?.role))
+    return leads(member.role) ? "leads" : lagOf(shard, member) ? "joins" : "holds";
+  return member?.role === "learner" ? "joins" : shard.nodes?.includes(node) ? "missing" : null;
 }
 
 const newCard = name => svg("g", {}, svg("rect", {}), svg("text", { class: "name" }, name), svg("text", { class: "role" }));

@@ -135,11 +135,11 @@ function frame(lane, name, top, height, width, ticks, share, write) {
 }
 
 function drawAxis(top, x, from, to, span) {
-  const step = span > 300 ? 180 : span > 120 ? 60 : 15;
+  const step = [15, 30, 60, 180].find(seconds => span / seconds <= 8 && x(from + seconds) - x(from) >= 90) ?? 300;
   const ticks = [];
   for (let second = Math.ceil(from / step) * step; second <= to; second += step)
     ticks.push(second);
-  keyed(chart.axis, ticks, second => `${step} ${second}`, second => svg("text", {}, step < 60 ? time(1000 * second) : minute(1000 * second)), (text, second) => set(text, { x: Math.max(LEFT + 16, x(second)), y: top + 14 }));
+  keyed(chart.axis, ticks, second => `${step} ${second}`, second => svg("text", {}, step < 60 ? time(1000 * second) : minute(1000 * second)), (text, second) => set(text, { x: Math.max(LEFT + 26, x(second)), y: top + 14 }));
 }
 
 const part = (lane, name, tag = "g") => lane.querySelector(`.${name}`) ?? lane.appendChild(svg(tag, { class: name }));

@@ -3,7 +3,7 @@ using Actors.Replication;
 
 namespace Actors.TestKit;
 
-/// <summary>Keeps everything that happens in a simulation, for a person who wants to look at it. Give it to <see cref="SimulationOptions.Recording"/>. It changes nothing in the run.</summary>
+/// <summary>Keeps everything that happens in a simulation, for a player or a picture. Give it to <see cref="SimulationOptions.Recording"/>. It changes nothing in the run.</summary>
 /// <remarks>It keeps every message between nodes, so it needs memory: about 10 MB for a run of <see cref="GroupSwarm"/>. A second simulation with the same recording replaces the first.</remarks>
 public sealed class RunRecording
 {

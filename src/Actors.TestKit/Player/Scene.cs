@@ -34,6 +34,7 @@ public sealed record Scene(string Name, string Title, Action<RunRecording> Play)
             crash.AfterSends("n2", 2);
         }),
         .. ByzantineScenes.All,
+        LinkScene.Lossy,
         OfGroup("primary-backup", "A write: the primary sends it to all backups, and answers when all have it on disk.", Protocol.PrimaryBackup, null),
         OfGroup("view-change", "The primary crashes: a backup is elected, and answers the client's next write.", Protocol.PrimaryBackup, 0),
         OfGroup("chain", "A write runs down the chain. The tail answers, and the acknowledgements run back up.", Protocol.Chain, null),

@@ -20,6 +20,14 @@ public sealed class PlayerTests
         Assert.Equal(delivered.Split(' '), recording.Notes.Where(note => note.What.StartsWith("delivers", StringComparison.Ordinal)).Select(note => note.Node).Order());
     }
 
+    [Fact]
+    public void The_scene_of_a_link_repeats_two_messages_and_delivers_each_once()
+    {
+        var recording = Play("reliable-link");
+        Assert.Equal("Data lost, Data, Ack, Data, Ack lost, Data, Ack", string.Join(", ", recording.Messages.Select(sent => sent.Message.GetType().Name + (sent.Lost.Length > 0 ? " lost" : ""))));
+        Assert.Equal(["delivers 'a'", "delivers 'b'"], recording.Notes.Where(note => note.Node == "shop").Select(note => note.What));
+    }
+
     [Theory]
     [InlineData("primary-backup", "")]
     [InlineData("view-change", "primary")]

@@ -4,7 +4,8 @@ using Actors.Edge.Settings;
 namespace Actors.Edge.Control;
 
 /// <param name="HoldsFrom">From then on the change holds at the edge anyway. Null when that is unknown.</param>
-internal sealed record MissingEdge(string Name, DateTimeOffset? HoldsFrom);
+/// <param name="Answers">The edge has answered with an earlier revision.</param>
+internal sealed record MissingEdge(string Name, DateTimeOffset? HoldsFrom, bool Answers = false);
 
 /// <summary>The edges that have confirmed a change, and the others.</summary>
 /// <param name="Milliseconds">From the answer of the control group to the last confirmation.</param>
@@ -24,7 +25,7 @@ internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyLi
         var id = change.Distribution?.Id ?? "";
         return new Confirmation(
             [.. confirmed.Select(answer => answer.Edge.Name)],
-            [.. answers.Except(confirmed).Select(answer => new MissingEdge(answer.Edge.Name, Asks(answer.Edge.Report, distribution) ? bound : null))],
+            [.. answers.Except(confirmed).Select(answer => new MissingEdge(answer.Edge.Name, Asks(answer.Edge.Report, distribution) ? bound : null, answer.Report is not null))],
             confirmed.Select(answer => Math.Round(answer.Took.TotalMilliseconds, 1)).DefaultIfEmpty().Max(),
             confirmed.Where(answer => answer.Report!.Refusals.ContainsKey(id)).ToDictionary(answer => answer.Edge.Name, answer => answer.Report!.Refusals[id]));
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Actors.Edge.Peers;
+using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Node.Up;
 using Akka.Configuration;
@@ -58,9 +59,10 @@ internal static class UpCommand
         cluster.Start();
         try
         {
-            var view = new ClusterView(terminal.Text, PageOf(plan), (of, primary) => Hints(plan, of, primary));
+            var view = new ClusterView(terminal.Text, PageOf(plan), (of, primary) => Hints(plan, of, primary)) { Site = SiteOf(plan) };
             if (terminal.IsInteractive)
-                await AnsiConsole.Live(new Text("starting")).StartAsync(live => FollowAsync(cluster, (rows, missing, edges) => live.UpdateTarget(view.ToTable(rows, missing, edges)), stop.First));
+                await AnsiConsole.Live(new Text("starting")).Cropping(VerticalOverflowCropping.Bottom).StartAsync(live =>
+                    FollowAsync(cluster, (rows, missing, edges) => live.UpdateTarget(view.ToTable(rows, missing, edges, cluster.Origin)), stop.First));
             else
                 await FollowAsync(cluster, view.Print, stop.First);
         }
@@ -120,7 +122,7 @@ internal static class UpCommand
         }
     }
 
-    /// <summary>The file that the user names. If it does not exist, the example with this name that comes with the program, for users who installed the tool.</summary>
+    /// <summary>The file that the user names. If it does not exist, the example with this name that comes with the program, as in the installed tool.</summary>
     private static string ConfigOf(string? given)
     {
         var file = given ?? DefaultConfig;
@@ -129,6 +131,10 @@ internal static class UpCommand
     }
 
     private static string PageOf(ClusterPlan plan) => plan.TlsFolder.Length == 0 ? plan.Nodes[0].Url : $"{plan.Nodes[0].Url} (asks for the token in {Path.Combine(plan.TlsFolder, NodeIdentity.TokenFile)})";
+
+    /// <summary>The address of the first configured distribution with a host name, at the port of the first edge.</summary>
+    private static string? SiteOf(ClusterPlan plan) => plan.Network?.Distributions.Values
+        .SelectMany(settings => Distribution.Read(settings.ToJsonString(), plan.Network).Hosts).Select(host => $"http://{host}:{plan.Network.Edges[0].Viewers.Port}").FirstOrDefault();
 
     private static string[] Hints(ClusterPlan plan, string of, string primary)
     {

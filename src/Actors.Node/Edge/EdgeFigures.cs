@@ -4,6 +4,7 @@ using Actors.HttpCache;
 using Actors.Node.Commands;
 using Spectre.Console;
 using Spectre.Console.Rendering;
+using static Actors.Node.Commands.Sizes;
 
 namespace Actors.Node.Edge;
 
@@ -53,13 +54,6 @@ internal sealed class EdgeFigures
     private static long Answers(HttpCacheStatistics statistics) => Enum.GetValues<HttpCacheResult>().Sum(statistics.Answers);
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
-
-    private static string Size(long bytes) => bytes switch
-    {
-        >= 1L << 30 => Text($"{bytes / (double)(1L << 30):f1} GiB"),
-        >= 1L << 20 => Text($"{bytes / (double)(1L << 20):f1} MiB"),
-        _ => Text($"{bytes / 1024.0:f1} KiB"),
-    };
 
     private void RemoveOld() => _slowest.RemoveAll(response => Stopwatch.GetElapsedTime(response.Time) > Window);
 

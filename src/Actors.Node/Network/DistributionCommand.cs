@@ -31,7 +31,7 @@ internal static class DistributionCommand
             if (changed.Edges is not { } edges)
                 return terminal.Print($"invalidation {changed.Revision} is committed");
             terminal.Print($"{edges.Confirmed.Count} of {edges.Confirmed.Count + edges.Missing.Count} edges confirmed the invalidation in {edges.Milliseconds:F0} ms");
-            terminal.Print(edges.Missing.Select(edge => $"{edge.Name} is cut off or down: " + (edge.HoldsFrom is { } time
+            terminal.Print(edges.Missing.Select(edge => $"{edge.Name} {(edge.Answers ? "gets no changes or cannot write to its disk" : "is cut off or down")}: " + (edge.HoldsFrom is { } time
                 ? $"the invalidation certainly holds there from {time.AddSeconds(1):u} (when-cut-off = ask)"
                 : "it is unknown when the invalidation holds there (when-cut-off = serve)")));
             return edges.Missing.Count == 0 ? ExitCode.Ok : ExitCode.Unavailable;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Actors.Edge.Peers;
 using Actors.Node.Commands;
+using static Actors.Node.Commands.Sizes;
 
 namespace Actors.Node.Network;
 
@@ -61,12 +62,4 @@ internal static class ReportCommands
         select $"a round trip between {trips.Key} takes {trips.Min():F0} ms";
 
     private static string Share(long part, long all) => all == 0 ? "-" : $"{100.0 * part / all:F0} %";
-
-    /// <summary>In powers of 1,000, as traffic is billed.</summary>
-    private static string Size(long bytes) => bytes switch
-    {
-        >= 1_000_000_000 => $"{bytes / 1e9:F1} GB",
-        >= 1_000_000 => $"{bytes / 1e6:F1} MB",
-        _ => $"{bytes / 1e3:F1} kB",
-    };
 }

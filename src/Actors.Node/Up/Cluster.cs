@@ -52,6 +52,9 @@ internal sealed class Cluster : IAsyncDisposable
 
     public IReadOnlyList<NodeProcess> Processes { get; }
 
+    /// <summary>The example origin of a delivery network.</summary>
+    public RunNode? Origin => _origin?.State;
+
     private IEnumerable<NodeProcess> All => _origin is null ? Processes : [.. Processes, _origin];
 
     public void Start()
@@ -137,7 +140,7 @@ internal sealed class Cluster : IAsyncDisposable
             TryPublish(() => Run().Write(_runFile));
     }
 
-    private ClusterRun Run() => new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _certs, _origin?.State);
+    private ClusterRun Run() => new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _certs, Origin);
 
     /// <summary>Writes to the run folder. Returns why that failed, or null. The nodes run without it, but other commands cannot find the cluster.</summary>
     private static string? TryPublish(Action write)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Edge.Hosting;
 using Actors.Edge.Peers;
 using Actors.Node.Commands;
 using Actors.Node.Http;
@@ -17,10 +18,14 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
     private const int Epoch = 4;
     private static readonly TimeSpan TellAfter = TimeSpan.FromSeconds(10);
     private static readonly int[] Columns = [1, 2, Role, Epoch, 5, 7];    // few enough for a terminal with 80 characters
+    private static readonly int[] EdgeColumns = [0, 1, 2, Role, 5, 6, 7];
 
     private readonly Dictionary<(string Group, string Node), string> _shown = [];
     private readonly Stopwatch _waiting = Stopwatch.StartNew();     // time since the last line about what the cluster waits for
     private (string Of, string Primary)? _first;    // null until the cluster is ready
+
+    /// <summary>The address of a site that the edges serve.</summary>
+    public string? Site { get; init; }
 
     /// <summary>The rows of <see cref="StatusTable"/>. What is known from the processes themselves overrides the status.</summary>
     public static IReadOnlyList<string[]> RowsOf(StatusDocument? status, IReadOnlyList<RunNode> processes)
@@ -46,20 +51,14 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
     /// <summary>The live table, and example commands when the cluster is ready.</summary>
     /// <param name="rows">See <see cref="RowsOf"/>.</param>
     /// <param name="missing">What the cluster waits for. Null when it is ready.</param>
-    /// <param name="network">The edges of a delivery network, which have a table of their own.</param>
-    public Rows ToTable(IReadOnlyList<string[]> rows, string? missing, NetworkStatus? network = null)
+    /// <param name="network">The edges of a delivery network. The table then shows them.</param>
+    /// <param name="origin">The example origin of that network.</param>
+    public Rows ToTable(IReadOnlyList<string[]> rows, string? missing, NetworkStatus? network = null, RunNode? origin = null)
     {
         _first ??= missing is null ? First(rows) : null;
-        var table = new Table().Border(TableBorder.Simple);
-        var groups = rows.Select(row => row[0]).Where(group => group != "-").Distinct();
-        int[] columns = groups.Count() > 1 ? [0, .. Columns] : Columns;
-        foreach (var column in columns)
-            table.AddColumn(new TableColumn(StatusTable.Header[column]).NoWrap());
-        foreach (var row in rows.Where(row => !IsOnlyEdge(row, network)))
-            table.AddRow(columns.Select(column => new Text(Terminal.Visible(row[column]), column == Role && Roles.Leads(row[column]) ? new Style(Color.Green) : Style.Plain)));
-        string[] below = _first is not var (of, primary) ? [$"waiting for {missing}"] : [$"In a browser: {page}", "In another terminal:", .. hints(of, primary).Select(hint => "  " + hint), "Ctrl-C stops the cluster."];
-        string[] edges = network is null ? [] : [.. StatusTable.Lines(ReportCommands.Rows(network)).Select(line => "  " + Terminal.Visible(line)), " "];
-        return new Rows([table, .. edges.Concat(below).Select(line => new Text(line))]);
+        string[] site = Site is null ? [] : [$"A site at the edges: {Site}"];
+        string[] below = _first is not var (of, primary) ? [$"waiting for {missing}"] : [.. site, $"In a browser: {page}", "In another terminal:", .. hints(of, primary).Select(hint => "  " + hint), "Ctrl-C stops the cluster."];
+        return new Rows([network is null ? TableOfGroups(rows) : TableOfEdges(rows, network, origin), .. below.Select(line => new Text(line))]);
     }
 
     /// <summary>
@@ -87,8 +86,39 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
 
         var (of, primary) = First(rows);
         _first = (of, primary);
+        if (Site is not null)
+            output.WriteLine($"a site at the edges: {Site}");
         output.WriteLine($"in a browser: {page}");
         output.WriteLine($"ready: {string.Join("; ", hints(of, primary))}");
+    }
+
+    private static Table TableOfGroups(IReadOnlyList<string[]> rows)
+    {
+        var groups = rows.Select(row => row[0]).Where(group => group != "-").Distinct();
+        return TableOf(StatusTable.Header, rows, groups.Count() > 1 ? [0, .. Columns] : Columns, role => Roles.Leads(role) ? Color.Green : Color.Default);
+    }
+
+    /// <summary>Each group has only a line, so that the example fits a terminal with 24 lines.</summary>
+    private static Rows TableOfEdges(IReadOnlyList<string[]> rows, NetworkStatus network, RunNode? origin)
+    {
+        var edges = ReportCommands.Rows(network);
+        foreach (var edge in edges[1..])
+            edge[Role] = rows.FirstOrDefault(row => row[1] == edge[1] && row[2] == "-")?[Role] ?? edge[Role];      // how its process has ended
+        var lines = rows.Where(row => !IsOnlyEdge(row, network)).GroupBy(row => row[0], row => $"{row[1]} {row[Role]}")
+            .Select(group => $"{group.Key switch { NetworkService.Name => "control group", "-" => "other nodes", var name => $"group {name}" }}: {string.Join(", ", group)}")
+            .Concat(origin is null ? [] : [$"origin: {(origin.Pid > 0 ? origin.Http : origin.Ended)}"]).Append("");
+        var table = TableOf(edges[0], edges[1..], EdgeColumns, state => state == NetworkStatus.Serving ? Color.Green : Color.Yellow);
+        return new Rows([table, .. lines.Select(line => new Text("  " + Terminal.Visible(line)))]);
+    }
+
+    private static Table TableOf(string[] header, IEnumerable<string[]> rows, int[] columns, Func<string, Color> colourOfRole)
+    {
+        var table = new Table().Border(TableBorder.Simple);
+        foreach (var column in columns)
+            table.AddColumn(new TableColumn(header[column]).NoWrap());
+        foreach (var row in rows)
+            table.AddRow(columns.Select(column => new Text(Terminal.Visible(row[column]), column == Role ? new Style(colourOfRole(row[column])) : Style.Plain)));
+        return table;
     }
 
     private static bool IsOnlyEdge(string[] row, NetworkStatus? network) => row[0] == "-" && network?.Edges.Any(edge => edge.Name == row[1]) == true;

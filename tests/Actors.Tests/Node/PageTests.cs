@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Actors.Tests.NodeTests;
 
-/// <summary>The files of the page, and who may use what it uses.</summary>
+/// <summary>The files of the page, and the access rules of its requests.</summary>
 public sealed class PageTests : IAsyncLifetime
 {
     private NodeServer _node = null!;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Actors.Edge.Peers;
 using Actors.Hosting;
 using Actors.Node.Commands;
 using Actors.Node.Http;
@@ -283,12 +284,16 @@ public sealed class UpTests : IDisposable
         Assert.Equal(["In a browser: http://1", "In another terminal:", "  kill n1", "Ctrl-C stops the cluster."], ready[^4..]);
         Assert.Contains("group", Shown([primary, ["other", .. primary[1..]]], missing: null)[0]);
 
-        string[] Shown(IReadOnlyList<string[]> rows, string? missing)
+        var edge = new EdgeStatus("e1", "eu", "127.0.0.1:8090", "silent", 1, null, 0, new Traffic(5, 5, 999_900_000, 1_000), new Dictionary<string, double>(), [], []);
+        var edges = Shown([["edges", .. primary[1..]], ["-", "e1", "-", "killed", "0", "0", "0", ""]], null, new NetworkStatus("", [], [edge]), new RunNode("origin", 0, "", "stopped"));
+        Assert.Equal(["  eu       e1     127.0.0.1:8090   killed   100 %   999.9 MB     1.0 kB", "  control group: n1 primary", "  origin: stopped"], edges[2..5]);
+
+        string[] Shown(IReadOnlyList<string[]> rows, string? missing, NetworkStatus? network = null, RunNode? origin = null)
         {
             using var text = new StringWriter { NewLine = "\n" };
             var console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(text) });
             console.Profile.Width = 80;
-            console.Write(view.ToTable(rows, missing));
+            console.Write(view.ToTable(rows, missing, network, origin));
             return [.. text.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.TrimEnd()).Where(line => line.Length > 0)];
         }
     }

@@ -37,6 +37,21 @@ public sealed class InvalidationTests
         Assert.Equal([null, "\"old\"", null], network.Asked.Select(asked => asked.Header("If-None-Match")));
     }
 
+    [Theory]
+    [InlineData(TestNetwork.Host, 2)]
+    [InlineData("other.test", 1)]
+    public void A_tag_outdates_only_the_running_fetches_of_its_own_distribution(string invalidated, int requests)
+    {
+        using var network = new TestNetwork { LatencyMs = _ => 2_000 };
+        network.Change(control => control.CreateAsync(SettingsDocument.Parse("origin = \"http://first\", hosts = other.test")));
+        network.Simulation.After(TimeSpan.FromSeconds(1), () => network["c1"].Process.Begin(() => network["c1"].Node.Control.InvalidateAsync(invalidated, ["tag:a"])));
+
+        network.Get("e1");
+        network.Get("e1");
+
+        Assert.Equal(requests, network.Asked.Count);
+    }
+
     [Fact]
     public void A_cut_off_edge_serves_its_copies_and_catches_up_later()
     {

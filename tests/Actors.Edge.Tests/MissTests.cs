@@ -44,6 +44,19 @@ public sealed class MissTests
     }
 
     [Fact]
+    public void Viewers_are_served_after_the_loss_of_the_control_group_and_the_whole_region_of_the_shield()
+    {
+        using var network = new TestNetwork("shield = eu, budget = 10 GB per day");
+        network.Wait(2);
+
+        Array.ForEach(["c1", "e1", "e2", "e3"], node => network.Node(node).Crash());
+
+        Assert.Equal(["old", "old"], network.GetAtOnce(["e4", "e5"], "/at-once"));
+        network.Wait(60);
+        Assert.Equal(["old", "old"], network.GetAtOnce(["e4", "e5"], "/later"));
+    }
+
+    [Fact]
     public void A_late_request_is_hedged_to_the_copy_of_another_edge()
     {
         using var network = new TestNetwork();
@@ -104,6 +117,20 @@ public sealed class MissTests
         network.Wait(2);
         network.Get("e1");
         Assert.Equal("first", network.Asked[^1].Origin);
+    }
+
+    [Theory]
+    [InlineData(1, "first")]
+    [InlineData(6, "second")]
+    public void Viewers_that_leave_count_against_a_silent_origin_only_after_a_long_wait(int seconds, string sixth)
+    {
+        using var network = new TestNetwork("second-origin = \"http://second\", cache = off") { LatencyMs = _ => 60_000, Patience = TimeSpan.FromSeconds(seconds) };
+
+        for (var i = 0; i < 6; i++)
+            network.Send("e1", "GET", "/a");
+
+        Assert.Equal([.. Enumerable.Repeat("first", 5), sixth], network.Asked.Select(asked => asked.Origin));
+        Assert.Empty(network.Run("e1", host => host.Edge!.ReportAsync(0)).OriginLatencies);
     }
 
     [Fact]

@@ -50,6 +50,9 @@ internal sealed class TestNetwork : IDisposable
 
     public IPAddress Viewer { get; set; } = IPAddress.Parse("192.0.2.1");
 
+    /// <summary>A viewer leaves after this time without an answer.</summary>
+    public TimeSpan? Patience { get; set; }
+
     public DistributionRecord Distribution => Run("c1", host => host.Node.Control.FindAsync(Host)).Distribution!;
 
     public SimHost this[string node] => _edges[node];
@@ -125,6 +128,8 @@ internal sealed class TestNetwork : IDisposable
         return SimLinks.ServeAsync(request, context =>
         {
             context.Connection.RemoteIpAddress = Viewer;
+            if (Patience is { } patience)
+                context.RequestAborted = new CancellationTokenSource(patience, host.Process.Time).Token;
             return host.Edge!.ServeViewerAsync(context);
         });
     }

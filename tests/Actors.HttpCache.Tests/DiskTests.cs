@@ -1,4 +1,6 @@
 using System.Net;
+using Actors.HttpCache.Fetching;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Tests;
@@ -35,6 +37,29 @@ public sealed class DiskTests : IDisposable
         }
 
         Assert.Equal(1, site.Requests);
+    }
+
+    [Theory]
+    [InlineData(1_000, 2)]
+    [InlineData(1_001, 1)]
+    public async Task An_object_that_another_edge_keeps_is_stored_only_if_it_is_too_large_for_the_memory(int bytes, int expected)
+    {
+        var requests = 0;
+        await using var site = await Site.StartCachedApplicationAsync(
+            app => app.Run(context =>
+            {
+                requests++;
+                context.Features.Get<FetchResponse>()!.IsKeptElsewhere = true;
+                (context.Response.Headers.CacheControl, context.Response.ContentLength) = ("max-age=60", bytes);
+                return context.Response.WriteAsync(new string('x', bytes));
+            }),
+            options => (options.DiskPath, options.MaxObjectBytes) = (_folder, 1_000));
+
+        await site.GetAsync("/a");
+        await Site.UntilAsync(() => site.IsIdle);
+
+        Assert.Equal(bytes, (await site.GetAsync("/a")).Text.Length);
+        Assert.Equal(expected, requests);
     }
 
     [Fact]

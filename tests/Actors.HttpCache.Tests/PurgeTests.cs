@@ -1,4 +1,6 @@
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
 
 namespace Actors.HttpCache.Tests;
 
@@ -30,6 +32,27 @@ public sealed class PurgeTests : IDisposable
         foreach (var path in paths)
             await site.GetAsync(path, Host);
         Assert.Equal(6, site.Requests);
+    }
+
+    [Fact]
+    public async Task A_miss_is_answered_while_a_purge_searches_the_store()
+    {
+        await using var site = await Site.StartAsync(Tagged);
+        await site.GetAsync("/Cache-Tag/shop", Host);
+        await Site.UntilAsync(() => site.IsIdle);
+        var key = new CacheKey("http://shop.test/Cache-Tag/shop");
+        var stored = site.Store.Variants(key).Single();
+        Action? onRead = null;
+        var names = EqualityComparer<string>.Create(string.Equals, _ =>
+        {
+            Interlocked.Exchange(ref onRead, null)?.Invoke();
+            return 0;
+        });
+        site.Store.Put(key, stored with { Headers = new HeaderDictionary(new Dictionary<string, StringValues>(stored.Headers, names)) });
+        onRead = () => Task.Run(() => site.GetAsync("/Cache-Tag/news")).Wait();     // when the search reads the tags
+
+        Assert.Equal(1, await site.PurgeAsync("tag:shop"));
+        Assert.Equal(2, site.Requests);
     }
 
     [Fact]

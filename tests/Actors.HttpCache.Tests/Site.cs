@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -47,6 +48,9 @@ internal sealed class Site : IAsyncDisposable
 
     /// <summary>Of the edge.</summary>
     public HttpCacheStatistics Statistics => _servers[^1].Services.GetRequiredService<HttpCacheStatistics>();
+
+    /// <summary>Of the edge.</summary>
+    public ResponseStore Store => _servers[^1].Services.GetRequiredService<ResponseStore>();
 
     /// <summary>Tells the meters of this edge from those of others.</summary>
     public object MeterScope => _servers[^1].Services.GetRequiredService<IMeterFactory>();
@@ -101,11 +105,15 @@ internal sealed class Site : IAsyncDisposable
     }
 
     /// <summary>One application that caches its own endpoints.</summary>
-    public static async Task<Site> StartCachedApplicationAsync(Action<WebApplication> endpoints)
+    public static async Task<Site> StartCachedApplicationAsync(Action<WebApplication> endpoints, Action<HttpCacheOptions>? configure = null)
     {
         var site = new Site();
         site.Client = Create(await site.ServeAsync(
-            builder => builder.Services.AddHttpCache(options => options.TimeProvider = site.Clock),
+            builder => builder.Services.AddHttpCache(options =>
+            {
+                options.TimeProvider = site.Clock;
+                configure?.Invoke(options);
+            }),
             app =>
             {
                 app.UseHttpCache();

@@ -1,4 +1,5 @@
 using Actors.Delivery;
+using Actors.Edge.Settings;
 using Actors.Hosting.Configuration;
 using Akka.Configuration;
 
@@ -11,6 +12,14 @@ public sealed class HoconSettingsTests
     private const string Unknown = "zzzzzzzzzzzz";
     private const string Known = "; known are ";
     private const string AnyName = "NAME";
+
+    /// <summary>The smallest delivery network. The settings inside a block are read only after the required ones.</summary>
+    private const string Network = """
+        actors.nodes { n1 = "127.0.0.1:1", any = "127.0.0.1:2" }
+        actors.groups.default.commit = all
+        actors.edges.nodes.any { viewers = "127.0.0.1:3", peers = "127.0.0.1:4" }
+        actors.edges.distributions.any.origin = "http://origin.test"
+        """;
 
     [Fact]
     public void The_settings_and_their_words_are_the_approved_ones() =>
@@ -38,14 +47,18 @@ public sealed class HoconSettingsTests
 
     private static string Complaint(string setting)
     {
+        var isOfNetwork = setting.StartsWith(NetworkSettings.Path, StringComparison.Ordinal);
         var config = ConfigurationFactory.ParseString($$"""
             actors { cluster = demo, node = n1, data-directory = data }
+            {{(isOfNetwork ? Network : "")}}
             {{setting}}
             """);
         try
         {
-            ActorsBlock.Read(config, new Dictionary<string, Func<Replication.IStateMachine>>());
+            var node = ActorsBlock.Read(config, new Dictionary<string, Func<Replication.IStateMachine>>());
             LinksBlock.Read(config, "any", new DeliverySettings());
+            if (isOfNetwork)
+                NetworkSettings.Read(config, node);
             return "";
         }
         catch (ConfigurationException e)

@@ -65,7 +65,7 @@ public sealed partial class ManualTests
     private static partial Regex Punctuation();
 
     /// <summary>The beginning of a setting's path, which the manual leaves out because the heading says it.</summary>
-    [GeneratedRegex(@"^actors\.(\w+\.NAME\.)?")]
+    [GeneratedRegex(@"^actors\.(edges\.(distributions\.NAME\.)?|\w+\.NAME\.)?")]
     private static partial Regex Block();
 
     [GeneratedRegex("^actors ([a-z][a-z-]*)")]

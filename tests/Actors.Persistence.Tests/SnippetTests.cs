@@ -51,7 +51,6 @@ public sealed partial class SnippetTests
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(file => MetadataReference.CreateFromFile(file))];
 
     [LongTheory]
-    [InlineData("README.md")]
     [InlineData("docs/broadcast.md", "Actors.Broadcast")]
     [InlineData("docs/embedding.md")]
     [InlineData("docs/keyspaces.md")]

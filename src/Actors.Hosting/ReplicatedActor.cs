@@ -6,7 +6,7 @@ using Akka.Event;
 
 namespace Actors.Hosting;
 
-/// <summary>An actor whose state is a replicated <see cref="StateMachine{TCommand, TReply, TEffect}"/>. Start one on each node: together they behave as one actor.</summary>
+/// <summary>An actor that keeps its state in a replicated <see cref="StateMachine{TCommand, TReply, TEffect}"/>. Start one on each node: together they behave as one actor.</summary>
 /// <remarks>
 /// The actor submits each <typeparamref name="TCommand"/> that it receives, one at a time. The sender gets the reply, or a <see cref="Status.Failure"/> with an <see cref="OperationFailedException"/>.
 /// </remarks>

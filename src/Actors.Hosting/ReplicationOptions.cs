@@ -371,7 +371,7 @@ internal sealed record NodeSettings(
     /// <summary>The names of groups by their keys for injection.</summary>
     public IReadOnlyDictionary<Type, string> GroupKeys { get; init; } = ImmutableDictionary<Type, string>.Empty;
 
-    /// <summary>The nodes whose addresses come from the Akka cluster.</summary>
+    /// <summary>The nodes that get their addresses from the Akka cluster.</summary>
     public IReadOnlyList<NodeId> NodesFromCluster => [.. Nodes.Where(n => n.Value == NodeAddress.FromCluster).Select(n => n.Key)];
 
     /// <summary>True when this node may listen on addresses that other machines can reach.</summary>

@@ -24,7 +24,7 @@ public sealed class HttpCacheOptions
     /// <summary>Space for stored responses in <see cref="DiskPath"/>. The default is 10 GiB.</summary>
     public long DiskBytes { get; set; } = 10L << 30;
 
-    /// <summary>Whose responses are in <see cref="DiskPath"/>, such as the URL of the origin. A folder with those of another owner is refused.</summary>
+    /// <summary>The owner of the responses in <see cref="DiskPath"/>, such as the URL of the origin. A folder with those of another owner is refused.</summary>
     public string DiskOwner { get; set; } = "";
 
     /// <summary>

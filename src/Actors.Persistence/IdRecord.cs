@@ -21,7 +21,7 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
         return new IdRecord(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64());
     }
 
-    /// <summary>The record of an id whose next event has the number <paramref name="next"/>. Without earlier events, reads and deletions begin there.</summary>
+    /// <summary>The record of an id that continues with the event <paramref name="next"/>. Without earlier events, reads and deletions begin there.</summary>
     public IdRecord ContinuedAt(long next) => Removed == Highest ? new IdRecord(next - 1, next - 1, next - 1, Snapshot) : this with { Highest = next - 1 };
 
     public void Save(IStateSpace state, ReadOnlySpan<byte> id)

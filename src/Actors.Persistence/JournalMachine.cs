@@ -11,7 +11,7 @@ namespace Actors.Persistence;
 /// </remarks>
 internal sealed class JournalMachine : IStateMachine
 {
-    /// <summary>The key of the change that each stored event publishes. It has no content: it wakes those who wait for events.</summary>
+    /// <summary>The key of the change that each stored event publishes. It has no content: it wakes the queries that wait for events.</summary>
     public static readonly byte[] News = [];
 
     /// <summary>The bytes of events in one page. A larger event is a page of its own.</summary>
@@ -74,7 +74,7 @@ internal sealed class JournalMachine : IStateMachine
         var (state, id, first) = (context.State, reader.Block(), reader.Int64());
         var known = IdRecord.Of(state, id.Span);
         var record = known ?? IdRecord.New;
-        // An actor whose snapshot is ahead of its events continues after the snapshot.
+        // If a snapshot is ahead of the events, the actor continues after the snapshot.
         var follows = first == record.Highest + 1 || (first > record.Highest && state.Get(JournalKeys.Snapshot(id.Span, first - 1)) is not null);
         answer.Bool(follows);
         if (!follows)

@@ -34,13 +34,13 @@ internal sealed class JournalNews(JournalClient journal, CancellationToken end)
             try
             {
                 var seen = await journal.PresentAsync().ConfigureAwait(false);
-                Signal();       // those who wait have perhaps read before this index
+                Signal();       // waiting queries have perhaps read before this index
                 await foreach (var _ in journal.Group.WatchAsync(JournalMachine.News, seen, end).ConfigureAwait(false))
                     Signal();
             }
             catch (Exception e) when (e is CompactedException or OperationFailedException)
             {
-                // The group was away, or changed faster than the watch. Those who wait read again.
+                // The group was away, or changed faster than the watch. Waiting queries read again.
             }
             catch (OperationCanceledException)
             {

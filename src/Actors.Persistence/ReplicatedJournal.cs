@@ -8,7 +8,7 @@ namespace Actors.Persistence;
 
 /// <summary>The journal plugin <c>akka.persistence.journal.replicated</c>, which <see cref="PersistenceHosting.WithReplicatedPersistence"/> sets up.</summary>
 /// <remarks>
-/// It stores all events of a request or none, and never rejects a single one: the actor would continue with the next number. An actor whose events were not stored stops, and its next start finds out what
+/// It stores all events of a request or none, and never rejects a single one: the actor would continue with the next number. If the events were not stored, the actor stops, and its next start finds out what
 /// the journal has.
 /// </remarks>
 public sealed class ReplicatedJournal : AsyncWriteJournal

@@ -1,6 +1,6 @@
 namespace Actors.Museum;
 
-/// <summary>One known mistake: a patch against the shipped source with a head that says what it is, who made it, and what should catch it.</summary>
+/// <summary>One known mistake: a patch against the shipped source. Its head names the mistake, the systems that had it, and the properties that catch it.</summary>
 /// <param name="Name">The file's name without its ending.</param>
 /// <param name="Path">The patch.</param>
 /// <param name="Mistake">One sentence.</param>

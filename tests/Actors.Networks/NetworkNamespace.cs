@@ -14,7 +14,7 @@ internal static partial class NetworkNamespace
     private const nuint SetTunnel = 0x400454CA;
     private const short TunnelWithoutHeader = 0x1001;
 
-    /// <summary>A TCP socket that lives in the network namespace of this name, whoever uses it.</summary>
+    /// <summary>A TCP socket that lives in the network namespace of this name, for every thread that uses it.</summary>
     public static Socket SocketIn(string networkNamespace) =>
         In(networkNamespace, () => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
 

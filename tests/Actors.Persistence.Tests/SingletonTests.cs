@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Persistence.Tests;
 
-/// <summary>A singleton with the lease on three real processes, whose network is cut.</summary>
+/// <summary>A singleton with the lease on three real processes, while their network is cut.</summary>
 public sealed class SingletonTests(ITestOutputHelper output)
 {
     private const string Times = """

@@ -9,7 +9,7 @@ namespace Actors.Persistence;
 
 /// <summary>A lease of Akka.Coordination that a replicated group keeps. Singletons, sharding and the split brain resolver use it by <see cref="ReplicatedLeaseOption"/>.</summary>
 /// <remarks>
-/// <see cref="CheckLease"/> is true on at most one node at a time. It uses only monotonic clocks. A lease whose owner has died is free after <c>heartbeat-timeout</c>, and <see cref="Acquire()"/> waits
+/// <see cref="CheckLease"/> is true on at most one node at a time. It uses only monotonic clocks. The lease of a dead owner is free after <c>heartbeat-timeout</c>, and <see cref="Acquire()"/> waits
 /// for it.
 /// </remarks>
 public sealed class ReplicatedLease : Akka.Coordination.Lease

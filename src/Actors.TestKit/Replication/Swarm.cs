@@ -15,7 +15,7 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     public static readonly Swarm Chain = new(
         "chain", (seed, options, plan, simulation) => GroupSwarm.Run(seed, options with { Protocol = Replication.Protocol.Chain }, plan, simulation));
 
-    /// <summary>A chain whose links all answer reads: <c>reads = any</c>.</summary>
+    /// <summary>A chain in which all links answer reads: <c>reads = any</c>.</summary>
     public static readonly Swarm Craq = new("craq", CraqSwarm.Run) { HasMembers = false };
 
     /// <summary>Reliable links between two actors; see <see cref="DeliverySwarm"/>.</summary>

@@ -9,7 +9,7 @@ namespace Actors.TestKit;
 /// <param name="keyspace">The client of the keyspace on a node without shards.</param>
 /// <param name="table">The map.</param>
 /// <param name="load">The work of the clients.</param>
-/// <param name="reader">The user on the same node who reads copies, scans and watches.</param>
+/// <param name="reader">The client on the same node that reads copies, scans and watches.</param>
 internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, ShardMapTable table, KeyValueLoad load, KeyspaceReader reader)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

@@ -6,7 +6,7 @@ using Actors.Sharding;
 
 namespace Actors.TestKit;
 
-/// <summary>A user who reads near copies, scans and watches, on a node without shards. Every answer is compared with the true changes of the keys.</summary>
+/// <summary>A client that reads near copies, scans and watches, on a node without shards. Every answer is compared with the true changes of the keys.</summary>
 /// <param name="simulation">The run.</param>
 /// <param name="history">The true changes.</param>
 /// <param name="keyspace">The node's client of the keyspace.</param>

@@ -117,7 +117,7 @@ internal abstract partial class Participant : ParticipantBase
     /// <summary>Total order: the last place in this member's order. It does not change while the group may be founded again, because the sequencer has ended by then.</summary>
     protected virtual LogPosition Last => default;
 
-    /// <summary>The group was founded, for the first time or again, or this incarnation has learned who founded it.</summary>
+    /// <summary>The group was founded, for the first time or again, or this incarnation has learned its founders.</summary>
     protected virtual void OnFounded()
     {
     }

@@ -3,7 +3,7 @@ using Actors.Replication;
 
 namespace Actors.Typed;
 
-/// <summary>A state machine with typed commands, whose state is in named collections. <see cref="TypedGroup{TCommand, TReply}"/> is its client.</summary>
+/// <summary>A state machine with typed commands. Its state is in named collections. <see cref="TypedGroup{TCommand, TReply}"/> is its client.</summary>
 /// <remarks>The rules of <see cref="IStateMachine"/> apply. A collection has no data of its own, so a field may keep it. A value that was read is a copy: store it again after a change.</remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) : IStateMachine
@@ -76,7 +76,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     }
 }
 
-/// <summary>A typed state machine whose commands have effects outside the group, such as a mail. A <c>ReplicatedActor</c> carries them out.</summary>
+/// <summary>A typed state machine with effects outside the group, such as a mail. A <c>ReplicatedActor</c> carries them out.</summary>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply, TEffect>(IValueCodec? codec = null) : StateMachine<TCommand, TReply>(codec)
 {

@@ -3,7 +3,7 @@ using Akka.Event;
 
 namespace Actors.Broadcast;
 
-/// <summary>This part sets up the authenticated links. It stores nothing for a message whose sender is not proven.</summary>
+/// <summary>This part sets up the authenticated links. It stores nothing for a message without a proven sender.</summary>
 internal sealed partial class BrachaParticipant
 {
     private readonly AuthenticatedLinks _links;

@@ -29,7 +29,7 @@ internal sealed class BrachaStream(ParticipantId origin, ByzantineQuorums quorum
     /// <summary>When to ask for the next message.</summary>
     public Backoff Repair { get; } = new();
 
-    /// <summary>The highest number whose body this member has asked for.</summary>
+    /// <summary>This member has asked for bodies up to this number.</summary>
     public long Pulled { get; set; }
 
     public int OpenInstances => _open.Count;
@@ -46,7 +46,7 @@ internal sealed class BrachaStream(ParticipantId origin, ByzantineQuorums quorum
     /// <summary>True when a correct member has delivered more.</summary>
     public bool IsBehind => Waits && ReachedBy(_deliveredBy, quorums.OneCorrect) > Delivered;
 
-    /// <summary>The numbers of the decided messages whose bodies are not here.</summary>
+    /// <summary>The numbers of the decided messages that still lack their bodies.</summary>
     public List<long> LackingBodies => [.. _open.Where(open => open.Value.LacksBody).Select(open => open.Key).Order()];
 
     /// <summary>Finds or opens an instance. Null when the message is delivered, or too far ahead.</summary>

@@ -25,7 +25,7 @@ internal sealed partial class ChainReplica
 
     /// <summary>
     /// A member that stays gives up its lease when it joins the view. The lease of any other member must run out. Every link notes that, because a later view
-    /// may make it the tail. A link that has missed a view does not know who was left out, so it waits too.
+    /// may make it the tail. A link that has missed a view does not know which member was left out, so it waits too.
     /// </summary>
     private void LinkReaders(GroupRecord record)
     {

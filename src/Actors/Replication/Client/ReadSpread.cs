@@ -2,7 +2,7 @@ using Actors.Membership;
 
 namespace Actors.Replication.Client;
 
-/// <summary>Chooses the link for the next reads, in a chain whose links all answer reads.</summary>
+/// <summary>Chooses the link for the next reads, when all links of a chain answer reads.</summary>
 /// <remarks>A dirty read costs a second round trip. After one, the client reads at the tail for so long that such delays take at most a hundredth of its time.</remarks>
 internal sealed class ReadSpread
 {

@@ -29,6 +29,7 @@ internal sealed class WriteAheadLog : IDisposable
     private (Task Task, ILogFile File)? _next;              // a file that is being filled with zeros
     private byte[] _buffer = [];
     private ulong _last;        // checksum of the last record
+    private int _records;       // that this run has written to the last segment
     private int _holders = 1;   // this object and all open snapshots
 
     /// <param name="files">The files, which nothing else uses.</param>
@@ -111,7 +112,8 @@ internal sealed class WriteAheadLog : IDisposable
         file.Write(End.Offset, record);
         var place = End;
         End += size;
-        if (place.Offset < _segmentBytes / 2 && End.Offset >= _segmentBytes / 2)
+        _records = place.Offset == 0 ? 1 : _records + 1;
+        if (place.Offset < _segmentBytes / 2 && End.Offset >= _segmentBytes / 2 && End.Offset / _records < Zeros.Length)
             PrepareNext();
         return place + LogRecord.HeaderBytes;
     }
@@ -182,6 +184,7 @@ internal sealed class WriteAheadLog : IDisposable
     }
 
     // A write that makes a file longer takes more time than one over zeros. So the next file gets its full length beside the writes.
+    // For large records, the zeros would cost more time than they save.
     private void PrepareNext()
     {
         TakeReleased();

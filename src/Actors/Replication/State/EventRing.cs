@@ -11,10 +11,14 @@ namespace Actors.Replication;
 /// </remarks>
 internal sealed class EventRing(int capacity)
 {
+    /// <summary>A larger record is not stored, and the stored changes begin after it. It would double the disk's work when the disk is busiest.</summary>
+    public const int MaxRecordBytes = 3 << 20;
+
     private readonly Deque<GroupEvent> _events = new();
     private readonly Arena _arena = new();
     private readonly Queue<long> _records = new();      // the stored records; each is named by the index of its last change
     private long _saved;                                // changes up to this index are in the records
+    private long _skipped;                              // the index of the last record that was too large
     private bool _isOutdated;                           // the stored records do not belong to the present state
 
     /// <summary>The lowest index after which every change is held.</summary>
@@ -62,13 +66,18 @@ internal sealed class EventRing(int capacity)
         if (_isOutdated)
             writes.DeleteRange(Table.State, keys.Of([]), keys.End);
         _isOutdated = false;
-        if (Latest > _saved)
+        var (first, bytes) = Unsaved();
+        if (bytes > MaxRecordBytes)
         {
-            writes.Put(Table.State, keys.Of(Key(index)), Record());
+            _skipped = index;
+        }
+        else if (Latest > _saved)
+        {
+            writes.Put(Table.State, keys.Of(Key(index)), Record(first, (int)bytes));
             _records.Enqueue(index);
         }
 
-        while (_records.TryPeek(out var oldest) && oldest <= CompleteAfter)
+        while (_records.TryPeek(out var oldest) && oldest <= StoredAfter)
             writes.Delete(Table.State, keys.Of(Key(_records.Dequeue())));
         _saved = index;
         writes.Put(Table.State, keys.Of([]), Head());
@@ -94,19 +103,26 @@ internal sealed class EventRing(int capacity)
         }
     }
 
+    private long StoredAfter => Math.Max(CompleteAfter, _skipped);
+
     private byte[] Head()
     {
         var writer = new ByteWriter(16);
         writer.Int64(_saved);
-        writer.Int64(CompleteAfter);
+        writer.Int64(StoredAfter);
         return writer.ToArray();
     }
 
-    private ReadOnlyMemory<byte> Record()
+    private (int First, long Bytes) Unsaved()
     {
-        var (first, bytes) = (_events.Count, 4);
+        var (first, bytes) = (_events.Count, 4L);
         for (; first > 0 && _events[first - 1].Index > _saved; first--)
             bytes += 16 + _events[first - 1].Key.Length + _events[first - 1].Payload.Length;
+        return (first, bytes);
+    }
+
+    private ReadOnlyMemory<byte> Record(int first, int bytes)
+    {
         var writer = new ByteWriter(bytes);
         writer.Int32(_events.Count - first);
         for (var i = first; i < _events.Count; i++)

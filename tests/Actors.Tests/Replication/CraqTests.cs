@@ -105,10 +105,11 @@ public sealed class CraqTests
 
         spread.Delayed(Ms(1), Seconds(1));
 
-        Assert.Equal([N(3), N(3), N(3)], Three(Ms(1099)));
+        Assert.Equal([N(3), N(3), N(3)], Three(Ms(1079)));
         Assert.Equal(spread.Links, Three(Ms(1100)).Order());
+        Assert.Equal(spread.Next(default, Ms(2000)), spread.Next(default, Ms(2009)));
 
-        List<NodeId> Three(TimeSpan now) => [.. spread.Links.Select(_ => spread.Next(default, now))];
+        List<NodeId> Three(TimeSpan now) => [.. spread.Links.Select((_, turn) => spread.Next(default, now + turn * Ms(10)))];
     }
 
     private static Story Begin(bool namesKeys = true)

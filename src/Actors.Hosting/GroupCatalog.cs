@@ -88,12 +88,15 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
         _stateMachines = stateMachines;
         _log = log;
         foreach (var group in options.Validated().Groups.Where(group => !ReservedGroups.Contains(group.Id)))
-            _groups[group.Id] = new CatalogGroup(group.Id, ActorsBlock.NameOf(group.Protocol), false, new Dictionary<string, string>()) { IsLossy = group.IsLossy, Authority = group.Authority };
+            _groups[group.Id] = new CatalogGroup(group.Id, GroupMode.Word(group.Protocol), false, new Dictionary<string, string>()) { IsLossy = group.IsLossy, Authority = group.Authority };
     }
 
-    public IReadOnlyList<CatalogGroup> Groups => [.. _groups.Values.OrderBy(group => group.Id)];
+    public IReadOnlyList<CatalogGroup> Groups => [.. _groups.Values.OrderBy(group => group.Id).Select(WithPresentMode)];
 
-    public CatalogGroup? Find(string name) => Membership.Name.IsValid(name) ? _groups.GetValueOrDefault(new GroupId(name)) : null;
+    public CatalogGroup? Find(string name) => Membership.Name.IsValid(name) && _groups.TryGetValue(new GroupId(name), out var group) ? WithPresentMode(group) : null;
+
+    private CatalogGroup WithPresentMode(CatalogGroup group) =>
+        _replication.IsValueCreated && _replication.Value.Handle.ChangedModes.TryGetValue(group.Id, out var mode) ? group with { Protocol = GroupMode.Word(mode.Protocol), Authority = mode.Authority } : group;
 
     private KeyValueClient Entries => new(_replication.Value.Handle.Group(new GroupId(Name)));
 
@@ -178,7 +181,7 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
 
             // Start the group before listing it, because a caller that finds it in the list may use it at once.
             _replication.Value.Handle.Add(group);
-            _groups[group.Id] = new CatalogGroup(group.Id, ActorsBlock.NameOf(group.Protocol), true, settings) { IsLossy = group.IsLossy, Authority = group.Authority };
+            _groups[group.Id] = new CatalogGroup(group.Id, GroupMode.Word(group.Protocol), true, settings) { IsLossy = group.IsLossy, Authority = group.Authority };
         }
         catch (Exception e) when (e is ConfigurationException or ArgumentException or JsonException)
         {
@@ -222,7 +225,7 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
 
         var group = _options.GroupOf(name, ActorsBlock.ReadGroup(name, ConfigurationFactory.ParseString(block.Append('}').ToString()).GetValue("settings"), _stateMachines));
         if (group.Authority is ViewAuthority.Directory && !_options.Validated().Groups.Any(g => g.Id == GroupSettings.Directory))
-            throw new ArgumentException($"group '{name}': a chain, or a group with authority = directory, needs the directory; it runs only if the configuration also has such a group");
+            throw new ArgumentException($"group '{name}': a chain, or a group with authority = directory, needs the directory; it runs only if the configuration also has such a group, or sets actors.directory.members");
         return group;
     }
 }

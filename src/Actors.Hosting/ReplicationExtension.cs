@@ -162,7 +162,7 @@ internal sealed class ReplicationExtension : IExtension
             throw new ConfigurationException($"actors.groups.{id}: the name is taken by a group of the application itself: choose another name for yours");
         var group = with(new GroupSettings { Id = id, InitialMembers = [.. Settings.Nodes.Keys], MinInView = Math.Min(2, Settings.Nodes.Count), StateMachine = stateMachine });
         if (group.Authority is ViewAuthority.Directory && Settings.Groups.All(other => other.Id != GroupSettings.Directory))
-            throw new ConfigurationException($"group '{id}': a chain, or a group with authority = directory, needs the directory; it runs only if WithReplication also has such a group");
+            throw new ConfigurationException($"group '{id}': a chain, or a group with authority = directory, needs the directory; it runs only if WithReplication also has such a group, or sets DirectoryMembers");
         Handle.Add(group);
         return Handle.Group(id);
     }

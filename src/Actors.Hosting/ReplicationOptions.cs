@@ -208,18 +208,18 @@ public sealed class ReplicationOptions
         return new NodeSettings(Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure) { Keyspaces = keyspaces, ReplaceAfter = ReplaceAfter, DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null, Note = Notes.Count > 0 ? string.Join("; ", Notes) : null };
     }
 
-    /// <summary>The added groups, and the directory's group if one of them needs it.</summary>
+    /// <summary>The added groups, and the directory's group if one of them needs it or its members are set.</summary>
     private List<GroupSettings> Groups()
     {
         var groups = _groups.ConvertAll(g => Group(g.Name, g.Make, g.With));
-        if (!groups.Exists(g => g.Authority is ViewAuthority.Directory))
-            return DirectoryMembers.Count == 0 ? groups : throw new ConfigurationException("actors.directory is set, but no group uses the directory: only groups with protocol = chain or authority = directory do");
+        if (DirectoryMembers.Count == 0 && !groups.Exists(g => g.Authority is ViewAuthority.Directory))
+            return groups;
         List<NodeId> members = DirectoryMembers.Count > 0 ? [.. DirectoryMembers.Select(m => new NodeId(m))] : FewNodes();
         foreach (var member in members)
             RequireKnown("actors.directory.members", member.Value);
         if (members.Count > 5)
             throw new ConfigurationException($"actors.directory.members names {members.Count} nodes; a directory has at most 5");
-        var fastest = groups.Where(g => g.Authority is ViewAuthority.Directory).MinBy(g => g.ElectionTimeout)!;
+        var fastest = groups.Where(g => g.Authority is ViewAuthority.Directory).MinBy(g => g.ElectionTimeout) ?? groups.MinBy(g => g.ElectionTimeout) ?? DirectoryMachine.Group(members);
         groups.Add((DirectoryMachine.Group(members) with
         {
             HeartbeatInterval = fastest.HeartbeatInterval,

@@ -35,6 +35,7 @@ internal static class Program
             PageCommand(args),
             Links(args),
             Transfer(args),
+            Change(args),
             Start(args),
             Journal(args),
             Bytes(args),
@@ -177,6 +178,15 @@ internal static class Program
                     parsed.GetRequiredValue(bursts), parsed.GetRequiredValue(loss), parsed.GetRequiredValue(lossBurst), parsed.GetRequiredValue(tails),
                     parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(messageBytes)),
                 report, cancellation));
+    }
+
+    private static Command Change(string[] args)
+    {
+        var times = Number("--times", "How often each change is made", 10);
+        var outstanding = Number("--outstanding", "Writes in flight", 64);
+        var megabytes = Number("--megabytes", "The size of the state, in MB", 100);
+        return Run(new Command("change", "The pause of writes while a group changes its protocol") { times, outstanding, megabytes }, args,
+            (parsed, report, cancellation) => ChangeRun.RunAsync(parsed.GetRequiredValue(times), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(megabytes), report, cancellation));
     }
 
     private static Command Transfer(string[] args)

@@ -86,13 +86,6 @@ internal static class ActorsBlock
     public static (Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With) ReadGroup(string name, HoconValue block, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines) =>
         ReadGroup(SettingsBlock.Of(block, $"actors.groups.{name}", GroupKeys), stateMachines);
 
-    /// <summary>The name of a protocol in HOCON.</summary>
-    public static string NameOf(Protocol protocol) => protocol switch
-    {
-        Protocol.PrimaryBackup => "primary-backup",
-        _ => protocol.ToString().ToLowerInvariant(),
-    };
-
     /// <summary>The settings of a group are those that are read.</summary>
     internal static readonly string[] GroupKeys = SettingsBlock.KeysReadBy(block => ReadGroup(block, new Dictionary<string, Func<IStateMachine>>()).With(AnyGroup));
 

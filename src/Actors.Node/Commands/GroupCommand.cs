@@ -5,10 +5,10 @@ using Actors.Node.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors group create|list|show</c>.</summary>
+/// <summary><c>actors group create|list|show|change</c>.</summary>
 internal static class GroupCommand
 {
-    public static Command Create(Terminal terminal) => new("group", "The groups of the cluster: create, list, show") { CreateGroup(terminal), List(terminal), Show(terminal) };
+    public static Command Create(Terminal terminal) => new("group", "The groups of the cluster: create, list, show, change") { CreateGroup(terminal), List(terminal), Show(terminal), Change(terminal) };
 
     private static Command CreateGroup(Terminal terminal)
     {
@@ -48,11 +48,34 @@ internal static class GroupCommand
             foreach (var (key, value) in group.Settings)
                 await terminal.Text.WriteLineAsync($"{key} = {value}");
             var status = (await context.ReadAsync("/v1/status")).As<StatusDocument>();
+            if (status.Groups.FirstOrDefault(g => g.Name == wanted) is { Commit: { } commit, Reads: { } reads } now)
+                await terminal.Text.WriteLineAsync($"now: {new ModeEntry(now.Protocol, commit, now.Authority, reads)}");
             if (status.Groups.FirstOrDefault(g => g.Name == wanted) is { } chain && StatusTable.IsChain(chain))
                 await terminal.Text.WriteLineAsync(Drawing(chain));
             foreach (var line in StatusTable.Lines(status with { Groups = [.. status.Groups.Where(g => g.Name == wanted)] }))
                 await terminal.Text.WriteLineAsync(line);
             return ExitCode.Ok;
+        }, hasGroup: false);
+    }
+
+    private static Command Change(Terminal terminal)
+    {
+        var name = NameArgument();
+        Option<string>[] options =
+        [
+            new("--protocol") { Description = "primary-backup or chain", HelpName = "PROTOCOL" },
+            new("--commit") { Description = "all or majority", HelpName = "RULE" },
+            new("--authority") { Description = "self or directory", HelpName = "AUTHORITY" },
+            new("--reads") { Description = "barrier, lease or any", HelpName = "GUARD" },
+        ];
+        return ClientCommand.Create(terminal, "change", "Changes the protocol of a group while clients write. Other settings stay, unless the given ones need other values", [name, .. options], async context =>
+        {
+            var given = string.Join('&', from option in options let value = context.Parsed.GetValue(option) where value is not null select $"{option.Name[2..]}={Uri.EscapeDataString(value)}");
+            if (given.Length == 0)
+                throw new CommandException(ExitCode.Usage, "there is nothing to change: give --protocol, --commit, --authority or --reads");
+            var group = context.Parsed.GetValue(name)!;
+            var answer = await context.Client.SendAsync($"/v1/groups/{Uri.EscapeDataString(group)}/change?{given}", target => new HttpRequestMessage(HttpMethod.Post, target));
+            return answer.IsOk ? terminal.Print($"{group}: {answer.As<ModeEntry>()}") : throw answer.ToException();
         }, hasGroup: false);
     }
 

@@ -115,6 +115,9 @@ internal sealed class NodeClient : IDisposable
     /// <summary>True when a request may be sent more than once, so that writes need a token.</summary>
     public bool MayRepeat => _nodes.Count > 1;
 
+    /// <summary>The base URLs of all nodes that this client may ask.</summary>
+    public IReadOnlyList<Uri> Nodes => _nodes;
+
     /// <summary>Sends the request that <paramref name="request"/> creates for a path such as <c>/v1/status</c>.</summary>
     /// <exception cref="CommandException">No node answered, or it is not known whether the request was applied.</exception>
     public async Task<Answer> SendAsync(string path, Func<Uri, HttpRequestMessage> request)

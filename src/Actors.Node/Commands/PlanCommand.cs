@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Globalization;
+using Actors.Node.Http;
 
 namespace Actors.Node.Commands;
 
@@ -16,13 +18,53 @@ internal static class PlanCommand
                 given.AddError($"--rtt '{given.GetValueOrDefault<string>()}' is not a time: write a number above 0 with the unit ms, such as 10ms.");
         });
         var writes = NumberOption.Create<double>("--write-ratio", "The share of operations that write; the others are linearizable reads", otherwise: 0.5, min: 0.0, max: 1.0, helpName: "RATE");
-        var command = new Command("plan", "Compares the protocols for a number of replicas and a network, and recommends one") { replicas, rtt, writes };
-        command.SetAction(async parsed =>
+        var watch = new Option<bool>("--watch") { Description = "Measures the load and the round trips of a running group, and compares the protocols for it every two seconds" };
+        var count = NumberOption.Create("--count", "With --watch: ends after this many comparisons [default: never]", otherwise: null, min: 1, max: long.MaxValue);
+        var link = NumberOption.Create("--link", "With --watch: how fast a machine sends, in Mbit/s", otherwise: 1000, min: 1, max: 1_000_000, helpName: "MBITS");
+        return ClientCommand.Create(terminal, "plan", "Compares the protocols for a number of replicas and a network, and recommends one", [replicas, rtt, writes, watch, count, link], async context =>
         {
-            await terminal.Text.WriteAsync(Text(parsed.GetValue(replicas)!.Value, Milliseconds(parsed.GetValue(rtt))!.Value / 2, parsed.GetValue(writes)!.Value));
+            var (parsed, watches) = (context.Parsed, context.Parsed.GetValue(watch));
+            Option[] assumed = [replicas, rtt, writes];
+            if (parsed.CommandResult.Command.Options.FirstOrDefault(option => option != watch && assumed.Contains(option) == watches && parsed.GetResult(option) is { Implicit: false }) is { } misplaced)
+                throw new CommandException(ExitCode.Usage, watches ? $"{misplaced.Name} cannot be given with --watch, which measures it" : $"{misplaced.Name} needs --watch");
+            if (watches)
+                await WatchAsync(context, parsed.GetValue(count) ?? long.MaxValue, parsed.GetValue(link)!.Value);
+            else
+                await terminal.Text.WriteAsync(Text(parsed.GetValue(replicas)!.Value, Milliseconds(parsed.GetValue(rtt))!.Value / 2, parsed.GetValue(writes)!.Value));
             return ExitCode.Ok;
         });
-        return command;
+    }
+
+    private static async Task WatchAsync(ClientContext context, long count, int megabits)
+    {
+        var before = (await context.ReadAsync($"{context.Path}/load")).As<LoadDocument>();
+        for (var clock = Stopwatch.StartNew(); count > 0 && !context.Terminal.Unread.IsCancellationRequested; count--)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2));
+            var after = (await Task.WhenAll(context.Client.Nodes.Select(node => LoadAtAsync(context, node)))).OfType<LoadDocument>().ToList();
+            if (after.Count == 0)
+            {
+                context.Terminal.Print($"{context.Group}: no leader answers; measuring again");
+                continue;
+            }
+
+            context.Terminal.Print(new MeasuredPlan(before, after, clock.Elapsed.TotalSeconds, megabits).Lines(context.Group));
+            (before, clock) = (after[0], Stopwatch.StartNew());
+        }
+    }
+
+    /// <summary>The report of one node, with its own round trips. Null when it has none.</summary>
+    private static async Task<LoadDocument?> LoadAtAsync(ClientContext context, Uri node)
+    {
+        using var client = context.Client.At(node);
+        try
+        {
+            return (await (context with { Client = client }).ReadAsync($"{context.Path}/load")).As<LoadDocument>();
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
     }
 
     private static string Text(int replicas, double oneWay, double writes)

@@ -111,6 +111,8 @@ internal static class HttpApi
         MapRead("/v1/keyspaces/{keyspace}/watch", context => watch.GetAsync(context, Keyspace(context)));
         MapRead("/v1/groups/{group}/watch", context => watch.GetAsync(context, Group(context)));
         app.MapPost("/v1/groups/{group}/transfer", context => transfer.PostAsync(context, Id(context)));
+        app.MapPost("/v1/groups/{group}/change", context => ModeEndpoints.ChangeAsync(context, replication, Id(context)));
+        MapRead("/v1/groups/{group}/load", context => ModeEndpoints.LoadAsync(context, replication, Id(context)));
         app.MapPut("/v1/groups/{group}/members/{node}", context => members.PutAsync(context, Id(context)));
         app.MapDelete("/v1/groups/{group}/members/{node}", context => members.DeleteAsync(context, Id(context)));
         MapRead("/v1/groups/{group}/backup", context => operations.BackupAsync(context, Id(context)));

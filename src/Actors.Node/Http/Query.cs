@@ -24,6 +24,8 @@ internal sealed class Query
         }
     }
 
+    public bool Has(string name) => _values.ContainsKey(name);
+
     /// <summary>The bytes of a parameter. Empty when it is missing.</summary>
     public byte[] Bytes(string name) => _values.GetValueOrDefault(name, []);
 

@@ -50,6 +50,14 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
     /// <summary>What decides on the group's views: self or directory.</summary>
     public string Authority { get; init; } = "";
 
+    /// <summary>The commit rule. Left out while no replica reports it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Commit { get; init; }
+
+    /// <summary>The guard of linearizable reads. Left out while no replica reports it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reads { get; init; }
+
     /// <summary>About how many bytes a copy of the group's state takes on disk.</summary>
     public long StateBytes { get; init; }
 
@@ -132,11 +140,12 @@ internal sealed class StatusEndpoint(IReplication replication, IGroupCatalog cat
         var known = catalog.Find(group.Value);
         // The newest view has the highest epoch. If several replicas have it, take the primary's, because the primary made it.
         var newest = replicas.OrderByDescending(replica => replica.Epoch).ThenByDescending(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).FirstOrDefault();
+        var mode = newest?.Mode is { } present ? ModeEntry.Of(present) : null;
         var answered = replicas.ToDictionary(replica => replica.Node);
         var names = (newest?.Members ?? []).Concat(newest?.Learners ?? []).Concat(replicas.Where(r => r.Role is not ReplicaRole.Outside).Select(r => r.Node).Order()).Distinct();
         return new GroupEntry(
             group.Value,
-            known?.Protocol ?? (keyspace is null ? "" : "primary-backup"),
+            mode?.Protocol ?? known?.Protocol ?? (keyspace is null ? "" : "primary-backup"),
             newest?.Epoch.Value ?? 0,
             newest?.Primary.Value ?? "",
             [.. names.Select(name => answered.TryGetValue(name, out var replica) ? Describe(replica, newest) : Unreachable(name))])
@@ -147,7 +156,9 @@ internal sealed class StatusEndpoint(IReplication replication, IGroupCatalog cat
             Keyspace = keyspace,
             StateBytes = newest?.StateBytes ?? 0,
             EntriesPerSecond = Math.Round(newest?.EntriesPerSecond ?? 0, 1),
-            Authority = (known?.Authority ?? ViewAuthority.Self).ToString().ToLowerInvariant(),
+            Authority = mode?.Authority ?? GroupMode.Word(known?.Authority ?? ViewAuthority.Self),
+            Commit = mode?.Commit,
+            Reads = mode?.Reads,
         };
     }
 

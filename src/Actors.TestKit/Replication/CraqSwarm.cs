@@ -66,7 +66,7 @@ internal static class CraqSwarm
         StateMachine = () => new KeyValueMachine(),
     };
 
-    private static void StartClients(SimNodeContext context, SimGroup group, KeyValueLoad load)
+    internal static void StartClients(SimNodeContext context, SimGroup group, KeyValueLoad load)
     {
         context.ActorOf(Props.Create(() => new LeaseProbe(group, context.Peers)), "probe");
         for (var user = 0; user < Users; user++)

@@ -21,6 +21,7 @@ internal sealed class GroupInvariants
     private readonly QuorumInvariants? _quorums;        // only for a group that decides on its views itself
     private readonly ReadConfirmations? _reads;         // only for primary-backup
     private readonly DirectedInvariants? _directed;     // only for a group whose views come from the directory
+    private readonly ChangeInvariants? _changes;        // only for a group that changes its mode
     private readonly AnswerInvariants _answers;
     private readonly MemoryBounds _bounds;
     private readonly bool _hitsReader;
@@ -28,15 +29,17 @@ internal sealed class GroupInvariants
     private bool _areTwo;       // see OnHistoriesPart
     private readonly Dictionary<NodeId, TimeSpan> _blockedUntil = [];       // when each node last stopped in the middle of a query
 
-    public GroupInvariants(Simulation simulation, GroupSettings settings, IReadOnlyList<NodeId> nodes)
+    public GroupInvariants(Simulation simulation, GroupSettings settings, IReadOnlyList<NodeId> nodes, bool changesMode)
     {
         (_simulation, _settings, _nodes, _keys) = (simulation, settings, nodes, new GroupKeys(settings.Id, settings.IsLossy));
         var sent = new SentLogs(simulation, _keys);
         if (settings.IsLossy)
             _lossy = new LossyInvariants(simulation, Promised);
+        else if (changesMode)
+            _changes = new ChangeInvariants(simulation, settings, _keys);
         else
             _sightings = new GroupSightings(simulation, settings, _keys);
-        if (settings.Authority is ViewAuthority.Directory)
+        if (settings.Authority is ViewAuthority.Directory && !changesMode)
             _directed = new DirectedInvariants(simulation, _keys, settings);
         else if (_sightings is not null)
             _quorums = new QuorumInvariants(simulation, _keys, sent, _sightings);
@@ -124,6 +127,7 @@ internal sealed class GroupInvariants
         }
 
         _sightings?.OnMessage(message);
+        _changes?.OnMessage(message);
         switch (message)
         {
             case Append m: OnAppend(m); break;
@@ -179,7 +183,7 @@ internal sealed class GroupInvariants
                 cut++;
         }
 
-        var needed = _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, _settings.InitialMembers.Count) : Quorum.Majority(Math.Min(_settings.InitialMembers.Count, _quorums!.FewestMembers));
+        var needed = _changes is not null ? _changes.Copies(reply.Index) : _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, _settings.InitialMembers.Count) : Quorum.Majority(Math.Min(_settings.InitialMembers.Count, _quorums!.FewestMembers));
         needed -= _nodes.Count(node => _simulation.Node(node).Disk.WasDamaged);
         var held = cut + (holders.Count == 0 ? 0 : holders.Values.Max());
         Require(held >= needed, "Durability", $"entry {reply.Index} was answered while only {held} disks have it; {needed} are needed");
@@ -231,8 +235,16 @@ internal sealed class GroupInvariants
             _simulation.Moment(GroupMoment.Refusal, m.From);
     }
 
-    /// <summary>The directory has recorded the group after this request.</summary>
-    public void OnRecord(AuthorityRequest request, GroupRecord record)
+    /// <summary>The directory has applied a request.</summary>
+    public void OnDirectory(AuthorityRequest request, AuthorityReply reply)
+    {
+        if (!_areTwo)
+            _changes?.OnDirectory(request, reply.Changed);
+        if (reply.Record is { } record)
+            OnRecord(request, record);
+    }
+
+    private void OnRecord(AuthorityRequest request, GroupRecord record)
     {
         _directed?.OnView(request, record);
         _reads?.OnView(record.Epoch, record.View);
@@ -263,6 +275,8 @@ internal sealed class GroupInvariants
             return;
         }
 
+        if (_changes?.ModeOf(m).Protocol is Protocol.Chain)
+            return;     // every link sends entries
         if (_primaries.TryGetValue(m.Epoch, out var primary))
             Require(primary == m.From, "Election Safety", $"epoch {m.Epoch} has two primaries, {primary} and {m.From}");
         else

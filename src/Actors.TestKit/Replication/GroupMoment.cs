@@ -24,6 +24,12 @@ internal static class GroupMoment
     /// <summary>The primary sends a message to a backup, or the target of faults in a chain sends one to its neighbour.</summary>
     public const string Message = "message";
 
+    /// <summary>A replica sends a change entry.</summary>
+    public const string Closing = "change entry";
+
+    /// <summary>The directory activates a change of mode. The node is the leader, which does not know that yet.</summary>
+    public const string Activation = "change of mode";
+
     /// <summary>A primary answers a command.</summary>
     public const string Answer = "answer";
 }

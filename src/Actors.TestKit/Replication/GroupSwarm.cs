@@ -265,7 +265,7 @@ public static class GroupSwarm
     /// After all faults have ended, every pending operation ends, every node is a member again, and all states are the same. Does not include the nodes that
     /// stay <paramref name="down"/>.
     /// </summary>
-    private static void Converge(Simulation simulation, SimGroup group, KeyValueLoad load, IActorRef observer, SwarmOperator operators, IReadOnlyCollection<NodeId> down)
+    internal static void Converge(Simulation simulation, SimGroup group, KeyValueLoad load, IActorRef observer, SwarmOperator operators, IReadOnlyCollection<NodeId> down)
     {
         var up = group.Nodes.Except(down).ToList();
         IReadOnlyList<ReplicaStatus> statuses = [];
@@ -303,15 +303,15 @@ public static class GroupSwarm
         bool Healthy() => load.IsDone
             && statuses.Count == up.Count
             && statuses.Where(s => s.Role is ReplicaRole.Primary or ReplicaRole.Head).ToList() is [var leader]
-            && statuses.All(s => up.All(s.Members.Contains) && s.CommitIndex == leader.LastIndex && EndsWith(leader, s) && s.Epoch == leader.Epoch);
+            && statuses.All(s => up.All(s.Members.Contains) && s.CommitIndex == leader.LastIndex && EndsWith(leader, s) && s.Epoch == leader.Epoch && s.Mode == leader.Mode);
 
         // When the views come from the directory, no view entry is written. A backup may then have entries of an earlier primary behind the log's end until the next command.
-        bool EndsWith(ReplicaStatus leader, ReplicaStatus other) =>
-            other.LastIndex == leader.LastIndex || (group.Settings.Authority is ViewAuthority.Directory && other.LastIndex > leader.LastIndex);
+        static bool EndsWith(ReplicaStatus leader, ReplicaStatus other) =>
+            other.LastIndex == leader.LastIndex || (leader.Mode!.Authority is ViewAuthority.Directory && other.LastIndex > leader.LastIndex);
     }
 
     /// <summary>Checks that the remaining members answer a write after some time.</summary>
-    private static void AnswerWrite(Simulation simulation, IActorRef client)
+    internal static void AnswerWrite(Simulation simulation, IActorRef client)
     {
         var write = KeyValueCodec.WriteCommand(new KeyValueCommand { Op = KeyValueOp.Put, Key = "last"u8.ToArray(), Value = "1"u8.ToArray() });
         var isDone = false;

@@ -48,7 +48,7 @@ public sealed class SimGroup
         IsMixed = levelKnown is not null;
         _levelKnown = levelKnown ?? (_ => GroupLevel.Newest);
         _nodes = [.. settings.InitialMembers, .. Enumerable.Range(settings.InitialMembers.Count + 1, spares).Select(i => new NodeId($"n{i}"))];
-        _invariants = new GroupInvariants(simulation, _settings, _nodes);
+        _invariants = new GroupInvariants(simulation, _settings, _nodes, options.ChangesMode);
         if (!_settings.IsLossy)
             simulation.Sometimes(WatchResumed);
         simulation.Sometimes(Rested);
@@ -64,11 +64,11 @@ public sealed class SimGroup
                 _invariants.OnMessage(message);
         };
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;     // this actor passes messages on, as between processes
-        if (settings.Authority is ViewAuthority.Directory)
+        if (settings.Authority is ViewAuthority.Directory || options.ChangesMode)
         {
             _directory = DirectoryMachine.Group([.. Enumerable.Range(1, directoryNodes).Select(i => new NodeId($"d{i}"))]) with
             {
-                StateMachine = () => new WatchedDirectory(_invariants.OnRecord),
+                StateMachine = () => new WatchedDirectory(_invariants.OnDirectory),
             };
         }
 
@@ -284,6 +284,9 @@ internal sealed class Stopper(IActorRef replicas) : UntypedActor
 public sealed class SimGroupOptions
 {
     internal Action<ReplicationMessage> Observer { get; set; } = _ => { };
+
+    /// <summary>True when the group may change its mode. It then has a directory, and the checks of single protocols give way to <see cref="ChangeInvariants"/>.</summary>
+    internal bool ChangesMode { get; init; }
 
     /// <summary>Creates the key-value machine of a replica.</summary>
     internal Func<IStateMachine> Machine { get; init; } = () => new KeyValueMachine();

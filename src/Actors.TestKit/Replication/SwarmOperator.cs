@@ -24,10 +24,10 @@ internal sealed class SwarmOperator
     private readonly Dictionary<NodeId, int> _repairs = [];
     private bool _isOff;
 
-    public SwarmOperator(Simulation simulation, SimGroup group, IActorRef client)
+    public SwarmOperator(Simulation simulation, SimGroup group, IActorRef client, bool doesAll = true)
     {
         (_simulation, _group, _client) = (simulation, group, client);
-        string[] all = group.Settings.IsLossy ? [AllRestarted] : [AllRestarted, BackedUp, WentOnAlone];
+        string[] all = !doesAll ? [] : group.Settings.IsLossy ? [AllRestarted] : [AllRestarted, BackedUp, WentOnAlone];
         foreach (var name in all)
             simulation.Sometimes(name);
     }

@@ -5,19 +5,20 @@ using Actors.Replication;
 namespace Actors.TestKit;
 
 /// <summary>
-/// The shipped directory with an observer. The observer gets every new record and the request that led to it. After a crash it gets records again that are applied again.
+/// The shipped directory with an observer. The observer gets every answer and the request that led to it. After a crash it gets the requests again that are applied again.
 /// </summary>
-internal sealed class WatchedDirectory(Action<AuthorityRequest, GroupRecord> observer) : IStateMachine, ILossAware
+internal sealed class WatchedDirectory(Action<AuthorityRequest, AuthorityReply> observer) : IStateMachine, ILossAware
 {
     private readonly DirectoryMachine _machine = new();
+
+    public byte HighestLevel => _machine.HighestLevel;
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         var answer = new ArrayBufferWriter<byte>(512);
         _machine.Apply(command, context, answer);
         reply.Write(answer.WrittenSpan);
-        if (DirectoryCodec.Record(answer.WrittenMemory) is { } record)
-            observer(DirectoryCodec.ReadRequest(command.ToArray()), record);
+        observer(DirectoryCodec.ReadRequest(command.ToArray()), DirectoryCodec.Reply(answer.WrittenMemory));
     }
 
     public void OnAcceptedLoss(ApplyContext context) => _machine.OnAcceptedLoss(context);

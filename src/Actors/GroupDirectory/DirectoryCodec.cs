@@ -19,6 +19,8 @@ internal static class DirectoryCodec
             ChangeNodes => 'N',
             GoOnFrom => 'L',
             TellRecord => 'S',
+            ActivateChange => 'A',
+            GiveUpChange => 'G',
             ReadRecord => 'R',
             ReadEpochs => 'E',
             _ => throw new ArgumentException($"no codec for {request.GetType().Name}"),
@@ -64,6 +66,15 @@ internal static class DirectoryCodec
                 w.UInt128(m.Incarnation.Value);
                 m.Record.Write(w);
                 break;
+            case ActivateChange m:
+                w.Bool(m.From is ViewAuthority.Directory);
+                m.Change.Write(w);
+                break;
+            case GiveUpChange m:
+                w.UInt128(m.Genesis);
+                w.Int64(m.At.Epoch.Value);
+                w.Int64(m.At.Index);
+                break;
             case ReadEpochs m:
                 w.Int32(m.Groups.Count);
                 foreach (var group in m.Groups)
@@ -75,7 +86,7 @@ internal static class DirectoryCodec
     }
 
     /// <exception cref="MalformedException">The bytes are not a request.</exception>
-    public static AuthorityRequest ReadRequest(ReadOnlyMemory<byte> bytes)
+    public static AuthorityRequest ReadRequest(ReadOnlyMemory<byte> bytes, int level = ModeDecisions.Level)
     {
         var r = new ByteReader(bytes);
         var letter = (char)r.Byte();
@@ -89,6 +100,8 @@ internal static class DirectoryCodec
             'N' => new ChangeNodes(group, Node(ref r), r.Bool()),
             'L' => new GoOnFrom(group, new Epoch(r.Int64()), Node(ref r), new Incarnation(r.UInt128()), new LogPosition(new Epoch(r.Int64()), r.Int64())),
             'S' => new TellRecord(group, Node(ref r), new Incarnation(r.UInt128()), GroupRecord.Read(ref r)),
+            'A' when level >= ModeDecisions.Level => new ActivateChange(group, r.Bool() ? ViewAuthority.Directory : ViewAuthority.Self, ModeRecord.Read(ref r)),
+            'G' when level >= ModeDecisions.Level => new GiveUpChange(group, r.UInt128(), new LogPosition(new Epoch(r.Int64()), r.Int64())),
             'R' => new ReadRecord(group),
             'E' => new ReadEpochs(Groups(ref r)),
             _ => throw new MalformedException($"the directory knows no request '{letter}'"),
@@ -100,14 +113,16 @@ internal static class DirectoryCodec
 
     public static GroupRecord? Record(ReadOnlyMemory<byte> bytes) => bytes.Length == 0 ? null : GroupRecord.Decode(bytes);
 
-    /// <summary>The answer to every request except <see cref="ReadEpochs"/>: the record, then the members that the directory waits for, if there are any.</summary>
-    public static byte[] Write(GroupRecord? record, IReadOnlyList<MemberId> awaited)
+    /// <summary>The answer to every request except <see cref="ReadEpochs"/>: the record, then the members that the directory waits for and the last change of mode, if there are any.</summary>
+    public static byte[] Write(GroupRecord? record, IReadOnlyList<MemberId> awaited, ModeRecord? changed = null)
     {
-        if (record is null || awaited.Count == 0)
+        record ??= changed?.First;
+        if (record is null || (awaited.Count == 0 && changed is null))
             return Write(record);
         var w = new ByteWriter();
         record.Write(w);
         ViewRecord.WriteIds(w, awaited);
+        changed?.Write(w);
         return w.ToArray();
     }
 
@@ -116,7 +131,7 @@ internal static class DirectoryCodec
         if (bytes.Length == 0)
             return new AuthorityReply(null, "");
         var r = new ByteReader(bytes);
-        return new AuthorityReply(GroupRecord.Read(ref r), "") { Awaited = r.Remaining > 0 ? ViewRecord.ReadIds(ref r) : [] };
+        return new AuthorityReply(GroupRecord.Read(ref r), "") { Awaited = r.Remaining > 0 ? ViewRecord.ReadIds(ref r) : [], Changed = r.Remaining > 0 ? ModeRecord.Read(ref r) : null };
     }
 
     /// <summary>The answer to <see cref="ReadEpochs"/>.</summary>

@@ -28,12 +28,21 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
     }
 
     /// <inheritdoc/>
+    public byte HighestLevel => ModeDecisions.Level;
+
+    /// <inheritdoc/>
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(reply);
-        var request = Read(command);
+        var request = Read(command, context.State.Level);
         var before = Record(context.State, request.Group);
+        if (AppliesToMode(request, before, context.State))
+        {
+            reply.Write(Known(context.State, request.Group));
+            return;
+        }
+
         var refusal = "";
         var after = Recollection.IsNeeded(context.State, request.Group, before) ? Recollection.Apply(context.State, request, before, context.Index, out refusal) : null;
         after ??= request switch
@@ -51,7 +60,7 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
             throw new CommandRejectedException(refusal);
         if (after is not null && !ReferenceEquals(after, before))
             context.State.Put(Key('g', request.Group), after.Encode());
-        reply.Write(DirectoryCodec.Write(after, Recollection.Awaited(context.State, request.Group, after)));
+        reply.Write(DirectoryCodec.Write(after, Recollection.Awaited(context.State, request.Group, after), ModeDecisions.Latest(context.State, request.Group)));
     }
 
     /// <inheritdoc/>
@@ -66,11 +75,39 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(reply);
-        reply.Write(Read(query) switch
+        reply.Write(Read(query, state.Level) switch
         {
             ReadEpochs m => DirectoryCodec.Write([.. m.Groups.Select(group => EpochOf(state, group))]),
             var m => Known(state, m.Group),
         });
+    }
+
+    /// <summary>Decides on a change of mode, or ignores a request that would bring an earlier mode back. False for all other requests.</summary>
+    private static bool AppliesToMode(AuthorityRequest request, GroupRecord? record, IStateSpace state)
+    {
+        switch (request)
+        {
+            case GiveUpChange m:
+                ModeDecisions.Decide(state, m.Group, m.Genesis, m.At);
+                return true;
+            case ActivateChange m:
+                if (ModeDecisions.Activate(state, m, Recollection.IsNeeded(state, m.Group, record) ? null : record) is { } change)
+                    OpenOrClose(state, m.Group, change);
+                return true;
+            case TellRecord m:
+                return m.Record.Epoch < ModeDecisions.Latest(state, m.Group)?.Since;
+            default:
+                return request is FoundGroup && ModeDecisions.Latest(state, request.Group) is not null;
+        }
+    }
+
+    private static void OpenOrClose(IStateSpace state, GroupId group, ModeRecord change)
+    {
+        Recollection.End(state, group);
+        if (change.Mode.Authority is ViewAuthority.Directory)
+            state.Put(Key('g', group), change.First.Encode());
+        else
+            state.Delete(Key('g', group));
     }
 
     private static Epoch EpochOf(IStateReader state, GroupId group)
@@ -82,7 +119,7 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
     private static byte[] Known(IStateReader state, GroupId group)
     {
         var record = Record(state, group);
-        return DirectoryCodec.Write(record, Recollection.Awaited(state, group, record));
+        return DirectoryCodec.Write(record, Recollection.Awaited(state, group, record), ModeDecisions.Latest(state, group));
     }
 
     // The directory remembers a group that was founded. So machines whose disks were wiped cannot found it a second time.
@@ -136,11 +173,11 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
 
     private static GroupRecord? Record(IStateReader state, GroupId group) => DirectoryCodec.Record(state.Get(Key('g', group)));
 
-    private static AuthorityRequest Read(ReadOnlySpan<byte> bytes)
+    private static AuthorityRequest Read(ReadOnlySpan<byte> bytes, int level)
     {
         try
         {
-            return DirectoryCodec.ReadRequest(bytes.ToArray());
+            return DirectoryCodec.ReadRequest(bytes.ToArray(), level);
         }
         catch (MalformedException e)
         {

@@ -25,6 +25,9 @@ internal static class Recollection
             state.Put(Key(Encoding.ASCII.GetString(key.AsSpan(1))), Encode([]));
     }
 
+    /// <summary>Ends the doubt about a group's record.</summary>
+    public static void End(IStateSpace state, GroupId group) => state.Delete(Key(group.Value));
+
     /// <summary>True when the group's record, or its absence, is in doubt.</summary>
     public static bool IsNeeded(IStateReader state, GroupId group, GroupRecord? record)
         => record is null ? state.Get(LossKey) is not null : state.Get(Key(group.Value)) is not null;

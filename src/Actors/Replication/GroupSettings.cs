@@ -383,4 +383,16 @@ public sealed record ReplicationEnvironment
 
     /// <summary>Makes the view authority for groups that do not decide on views themselves. The argument passes a message to this node's client of the group <see cref="GroupSettings.Directory"/>.</summary>
     internal Func<Action<object>, IViewAuthority>? ViewAuthority { get; init; }
+
+    /// <summary>Called when a replica starts with a stored mode.</summary>
+    internal Action<GroupId, GroupMode>? ModeFound { get; init; }
+
+    /// <summary>For one replica: the directory; null when the cluster has none.</summary>
+    internal IViewAuthority? Directory { get; init; }
+
+    /// <summary>For one replica: the stored change of its group's mode; null when there is none.</summary>
+    internal ModeRecord? Changed { get; init; }
+
+    /// <summary>For one replica: true when the run before it has just stored <see cref="Changed"/>, so that no run has acted in this mode.</summary>
+    internal bool IsFirstRunOfMode { get; init; }
 }

@@ -90,7 +90,18 @@ public sealed record ReplicaStatus(
 
     /// <summary>The nodes that belong to the group. Those that are not in <see cref="Members"/> come back by themselves. Empty from a version that does not report them.</summary>
     public IReadOnlyList<NodeId> Nodes { get; init; } = [];
+
+    /// <summary>The mode in which the replica runs. Null from a node without a working replica, and from a version that does not report it.</summary>
+    public GroupMode? Mode { get; init; }
+
+    internal ReplicaLoad Load { get; init; }
+
+    /// <summary>The time from the question to this answer, at the node that asked.</summary>
+    internal TimeSpan RoundTrip { get; init; }
 }
+
+/// <summary>The work of one run of a replica so far: answered reads, bytes of applied entries, and its syncs with their whole time.</summary>
+internal readonly record struct ReplicaLoad(long Reads, long EntryBytes, long Syncs, TimeSpan SyncTime);
 
 /// <summary>A group went on without entries that were in its log, because an operator accepted the loss. A lossy group also does so after a failover or a start of all its nodes.</summary>
 /// <param name="At">The entry with which the group went on.</param>
@@ -135,6 +146,10 @@ public interface IReplication
 
     /// <summary>Removes a node from the group until an operator takes it in again. Returns an empty text when the removal is certain, or the reason why it was refused.</summary>
     Task<string> RemoveAsync(GroupId id, NodeId node, TimeSpan timeout);
+
+    /// <summary>Changes the protocol, commit rule, authority or reads of a group while it serves. The cluster needs a directory, and every member must be up.</summary>
+    /// <returns>An empty text when the group has the new mode, or else the reason.</returns>
+    Task<string> ChangeAsync(GroupId id, ModeChange change, TimeSpan timeout) => Task.FromResult($"{GetType().Name} cannot change a group");
 
     /// <summary>Writes a backup: the state of the group at one index, with every write that was answered before the call. The group serves clients meanwhile.</summary>
     /// <param name="id">The group.</param>

@@ -27,6 +27,12 @@ internal sealed record GoOnFrom(GroupId Group, Epoch Expected, NodeId Node, Inca
 /// <summary>A replica reports the record of its group, because the authority is not sure of its own.</summary>
 internal sealed record TellRecord(GroupId Group, NodeId Node, Incarnation Incarnation, GroupRecord Record) : AuthorityRequest(Group);
 
+/// <summary>Every member holds the change entry: begin the new mode, unless the entry is decided already. <paramref name="From"/> is the authority of the old mode.</summary>
+internal sealed record ActivateChange(GroupId Group, ViewAuthority From, ModeRecord Change) : AuthorityRequest(Group);
+
+/// <summary>Give up the change entry at <paramref name="At"/>, unless it is decided already. <paramref name="Genesis"/> is the hash of the group's first entry.</summary>
+internal sealed record GiveUpChange(GroupId Group, UInt128 Genesis, LogPosition At) : AuthorityRequest(Group);
+
 /// <summary>Asks for the group's record.</summary>
 internal sealed record ReadRecord(GroupId Group) : AuthorityRequest(Group);
 
@@ -47,6 +53,9 @@ internal sealed record AuthorityReply(GroupRecord? Record, string Error)
 {
     /// <summary>The members that must report what they know before the authority changes a view of the group. Empty unless the authority is not sure of its record.</summary>
     public IReadOnlyList<MemberId> Awaited { get; init; } = [];
+
+    /// <summary>The group's last change of mode; null when there was none.</summary>
+    public ModeRecord? Changed { get; init; }
 }
 
 /// <summary>Decides on a group's views when the group's own log does not.</summary>

@@ -22,6 +22,7 @@ internal sealed class ActorsCluster : IElectsLeader
     private readonly int _groups;
     private readonly int _shards;
     private readonly string _reads;
+    private readonly string _example;
     private readonly string _folder;
     private readonly string[] _urls;
     private readonly string[] _endpoints;
@@ -33,9 +34,11 @@ internal sealed class ActorsCluster : IElectsLeader
     /// <param name="shards">The number of shards of a keyspace that gets the requests. 0: there is no keyspace, and the group gets them.</param>
     /// <param name="isDirected">True when the views come from the directory. Always true for a chain.</param>
     /// <param name="isMajority">True when a write is acknowledged as soon as a majority has synced it.</param>
-    public ActorsCluster(Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0, bool isMajority = false)
+    /// <param name="canChange">True for a cluster with a directory, in which the group can change its protocol.</param>
+    public ActorsCluster(Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0, bool isMajority = false, bool canChange = false)
     {
         _isMajority = isMajority;
+        _example = canChange ? "change.conf" : isChain ? "chain.conf" : "primary-backup.conf";
         (_isChain, _groups, _reads, _isDirected, _shards) = (isChain, groups, reads, isChain || isDirected, shards);
         Name = isMajority ? "majority" : shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
         var count = site.Machines.Count;
@@ -200,7 +203,7 @@ internal sealed class ActorsCluster : IElectsLeader
     {
         var file = Path.Combine(_folder, $"n{server + 1}.conf");
         File.WriteAllText(file, $$"""
-            include "{{Path.Combine(AppContext.BaseDirectory, "config", _isChain ? "chain.conf" : "primary-backup.conf")}}"
+            include "{{Path.Combine(AppContext.BaseDirectory, "config", _example)}}"
             actors {
               node = n{{server + 1}}
               data-directory = "{{DataOf(server)}}"

@@ -32,6 +32,8 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 await work.ProgressAsync();
                 if (links == 0)
                     await LeadAsync(node);      // the new program orders what the old one must understand
+                else if (node == cluster.Nodes[^2])
+                    Assert.Equal(409, (await node.Http.SendAsync(HttpMethod.Post, "/v1/groups/default/change?protocol=primary-backup")).Status);
                 await BroadcastAsync($"{node} is new");
                 var verified = await NodeProgram.RunAsync(Path.GetDirectoryName(node.DataFolder)!, "verify", "--at", node.Http.Url);
                 Assert.True(verified.ExitCode == 0, $"{verified}");
@@ -42,6 +44,9 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 await RealCluster.UntilAsync($"a write to the new keyspace at {node}", async () =>
                     await node.Http.SendAsync(HttpMethod.Put, $"/v1/keyspaces/orders/keys/{node}", "x") is { Status: 200 or 204 } answer ? answer : null);
             }
+
+            if (links > 0)
+                await ChangeTests.ChangeAsync(cluster, "protocol=primary-backup");
 
             // The new program reads back what both have written.
             Parallel.ForEach(cluster.Nodes, node => node.Kill());

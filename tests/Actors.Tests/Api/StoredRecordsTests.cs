@@ -54,6 +54,8 @@ public sealed class StoredRecordsTests
         yield return Line("what a replica was told of losses", new LossRecord([new Loss(At(2, 9), 0)], [new Loss(At(3, 9), 0)], 4).Encode());
         yield return Line("base of a log", new LogBase(At(3, 17), 5, Time, 1).Encode());
         yield return Line("record of a group that a directory holds", record.Encode());
+        yield return Line("key of a group's last change of mode", Keys.Mode);
+        yield return Line("change of mode", new ModeRecord(new GroupMode(Protocol.Chain, CommitRule.All, ViewAuthority.Directory, ReadGuard.Any), At(2, 17), record).Encode());
     }
 
     private static IEnumerable<string> Log()
@@ -65,6 +67,7 @@ public sealed class StoredRecordsTests
             new(EntryKind.Command, At(1, 2), 3, 2, "token"u8.ToArray(), "command"u8.ToArray()),
             new(EntryKind.Operation, At(1, 2), 4, 2, default, new Operation(OperationKind.RestoreChunk, 5, 6, "chunk"u8.ToArray()).Encode()),
             new(EntryKind.Terms, default, 0, 0, default, Terms.Encode()),
+            new(EntryKind.Change, default, 0, 0, default, default),
         ];
         Assert.Equal(Enum.GetValues<EntryKind>(), drafts.Select(draft => draft.Kind).Order());
         return drafts.Select(draft => Line($"log entry, {draft.Kind}", LogEntry.Create(At(1, 258), 5, Time, draft).Frame.Span));

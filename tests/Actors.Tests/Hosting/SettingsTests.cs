@@ -65,7 +65,6 @@ public class SettingsTests
     [InlineData("commit = all", "protocol = paxos", "actors.groups.default.protocol = paxos is not known; known are primary-backup, chain")]
     [InlineData("commit = all", "protocol = primary-bakup", "actors.groups.default.protocol = primary-bakup is not known; did you mean primary-backup?")]
     [InlineData("commit = all", "protocol = chain, min-in-view = 4", "actors: group 'default': min-in-view must be from 1 to the number of members (3), is 4")]
-    [InlineData("node = n1", "node = n1, directory { members = [n1] }", "actors.directory is set, but no group uses the directory: only groups with protocol = chain or authority = directory do")]
     [InlineData("commit = all", "authority = board", "actors.groups.default.authority = board is not known; known are self, directory")]
     [InlineData("commit = all", "commit = majority, authority = directory", "actors.groups.default.commit must be all with authority = directory: the directory may begin a view without the nodes that hold a write committed by fewer than all")]
     [InlineData("commit = all", "protocol = chain, authority = self", "actors.groups.default.authority must be directory with protocol = chain: the members of a chain hold no elections")]

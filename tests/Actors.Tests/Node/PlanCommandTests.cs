@@ -37,6 +37,11 @@ public sealed class PlanCommandTests
     public async Task An_error_is_one_line_with_the_option_and_its_range(string options, string line) =>
         Assert.Equal((2, "", $"{line} See: actors plan --help\n"), await RunAsync($"plan {options}"));
 
+    [Theory]
+    [InlineData("plan --watch --rtt 1ms", "--rtt cannot be given with --watch, which measures it")]
+    [InlineData("plan --group orders", "--group needs --watch")]
+    public async Task Assumed_and_measured_values_do_not_mix(string command, string line) => Assert.Equal((2, "", $"{line}\n"), await RunAsync(command));
+
     private static async Task<(int ExitCode, string Output, string Error)> RunAsync(string line)
     {
         using var output = new MemoryStream();

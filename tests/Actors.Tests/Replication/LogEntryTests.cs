@@ -81,7 +81,7 @@ public sealed class LogEntryTests
     [Theory]
     [InlineData(0, 0, "shorter")]           // cut off
     [InlineData(72, 0, "unknown kind 0")]
-    [InlineData(72, 6, "unknown kind 6")]
+    [InlineData(72, 7, "unknown kind 7")]
     [InlineData(73, LogEntry.MaxTokenBytes + 1, "token of 129")]
     [InlineData(73, 200, "token of 200")]
     [InlineData(73, 20, "token of 20")]     // longer than the rest of the frame

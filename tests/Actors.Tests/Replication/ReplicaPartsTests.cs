@@ -21,9 +21,9 @@ public sealed class ReplicaPartsTests
         Assert.False(saves.AreDurable);
         saves.Hold(new Epoch(3), N2, Message(1));
 
-        saves.End(second - 1);
+        saves.End(second - 1, TimeSpan.Zero);
         Assert.False(saves.TryTakeMessage(new Epoch(3), out _, out _));
-        saves.End(second);
+        saves.End(second, TimeSpan.Zero);
         Assert.True(saves.AreDurable);
         Assert.True(saves.TryTakeMessage(new Epoch(3), out var to, out var message));
         Assert.Equal((N2, Message(1)), (to, message));
@@ -37,7 +37,7 @@ public sealed class ReplicaPartsTests
         var save = saves.Begin(Ms(1));
         saves.Hold(new Epoch(3), N2, Message(1));
         saves.Hold(new Epoch(4), N2, Message(2));
-        saves.End(save);
+        saves.End(save, TimeSpan.Zero);
         Assert.True(saves.TryTakeMessage(new Epoch(4), out _, out var message));
         Assert.Equal(Message(2), message);
     }
@@ -50,9 +50,9 @@ public sealed class ReplicaPartsTests
         var first = saves.Begin(Ms(1));
         var second = saves.Begin(Ms(5));
         Assert.Equal(Ms(8), saves.OwedFor(Ms(9)));
-        saves.End(first);
+        saves.End(first, TimeSpan.Zero);
         Assert.Equal(Ms(4), saves.OwedFor(Ms(9)));
-        saves.End(second);
+        saves.End(second, TimeSpan.Zero);
         Assert.Equal(Ms(0), saves.OwedFor(Ms(9)));
     }
 

@@ -14,7 +14,7 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class ReplicationCodecTests
 {
-    private const int BytesOfNoNodes = 4 + 8 + 8;
+    private const int BytesOfNoNodes = 4 + 8 + 8 + 1;
     private const int BytesOfNoLosses = 4;
     private const int BytesOfNoReaders = 4;
 
@@ -92,6 +92,8 @@ public sealed class ReplicationCodecTests
             new Dictionary<string, string> { ["pid"] = "17", ["http"] = "http://127.0.0.1:8081" })),
         new HandOverRequest(Group, "akka://there/client", 5, new NodeId("n2")),
         new OperatorReply(Group, 5, "no"),
+        new ModeRequest(Group, "akka://there/client", 5, new ModeChange(Protocol.Chain, Reads: ReadGuard.Any)),
+        new ModeChanged(Group, new ModeRecord(TestKit.ChangeSwarm.Modes[^1], At(2, 9), new GroupRecord(Epoch, new View([Self], []), [Self], [Self], 1, Chain(1, default, "a")[0].Frame))),
         new MembersRequest(Group, "akka://there/client", 5, new NodeId("n2"), true),
         new AskChanges(Group, "akka://there/client", 5, "orders/"u8.ToArray(), new EventCursor(41, 2)),
         new AskChanges(Group, "akka://there/client", 5, default, EventCursor.Present),
@@ -144,6 +146,11 @@ public sealed class ReplicationCodecTests
 
         static ReplicaMessage Decoded(ReplicaMessage message, ReadOnlyMemory<byte> bytes) => (ReplicaMessage)ReplicationCodec.Decode(ReplicationCodec.Manifest(message), bytes);
     }
+
+    [Fact]
+    public void After_a_change_of_mode_a_message_between_replicas_names_the_mode_of_its_sender() => Assert.All(
+        Messages.Where(message => message.NamesItsMode),
+        message => Assert.Equal(Epoch, ReplicationCodec.Decode(ReplicationCodec.Manifest(message), ReplicationCodec.Encode(message with { ModeSince = Epoch })).ModeSince));
 
     [Fact]
     public void A_message_of_version_0_1_0_lacks_later_fields()
@@ -280,7 +287,7 @@ public sealed class ReplicationCodecTests
         LogEntry entry => Convert.ToHexString(entry.Frame.Span),
         IDictionary pairs => string.Join(',', pairs.Keys.Cast<object>().Select(k => $"{k}={pairs[k]}").Order()),
         IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(Text))}]",
-        ReplicationMessage or ReplicaStatus or Request or Reply or Applied or GroupRecord or Actors.Membership.View or CallerRead => $"{value.GetType().Name} {{ {string.Join(", ", Fields(value))} }}",
+        ReplicationMessage or ReplicaStatus or Request or Reply or Applied or ModeRecord or GroupRecord or Actors.Membership.View or CallerRead => $"{value.GetType().Name} {{ {string.Join(", ", Fields(value))} }}",
         _ => value.ToString()!,
     };
 

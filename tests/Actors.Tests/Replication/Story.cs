@@ -162,6 +162,22 @@ internal sealed class Story : IDisposable
         return refusal!;
     }
 
+    /// <summary>Asks the leader to change the group's mode. Returns an empty text, or the refusal.</summary>
+    public string Change(ModeChange change, NodeId? leader = null)
+    {
+        var answer = BeginChange(change, leader);
+        Simulation.RunUntil(() => answer() is not null, Patience);
+        return answer()!;
+    }
+
+    /// <summary>The result gives the leader's answer, or null until it has come.</summary>
+    public Func<string?> BeginChange(ModeChange change, NodeId? leader = null)
+    {
+        string? refusal = null;
+        _group.ClientOn(leader ?? Primary)(new ChangeMode(leader ?? Primary, change, r => refusal = r));
+        return () => refusal;
+    }
+
     /// <summary>Lets the group go on from one replica alone. Returns an empty text, or the refusal.</summary>
     public string AcceptLoss(NodeId node, LogPosition last)
     {

@@ -30,7 +30,8 @@ internal sealed partial class ChainReplica
 
     protected override bool HasLatest => _serving && IsTail && _commit >= Math.Max(_entered, _floor);
 
-    private bool MustBeSilent => Now < _silentUntil;
+    // No lease is older than the first view of a mode.
+    private bool MustBeSilent => Now < _silentUntil && Epoch != ModeSince;
 
     private void OnLeaseRenewed(LeaseRenewed m)
     {

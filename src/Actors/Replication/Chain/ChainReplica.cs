@@ -16,12 +16,12 @@ internal sealed partial class ChainReplica : DirectedReplica
     private Progress? _down;            // the progress of the successor; null while there is none
     private bool _greeted;              // true when this replica has sent a message to the successor in this view
 
-    public ChainReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer, IViewAuthority authority) : base(environment, settings, writer, authority)
+    public ChainReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
     {
     }
 
-    public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer, IViewAuthority authority)
-        => Akka.Actor.Props.Create(() => new ChainReplica(environment, settings, writer, authority));
+    public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
+        => Akka.Actor.Props.Create(() => new ChainReplica(environment, settings, writer));
 
     protected override TimeSpan Age => _serving && IsHead && IsTail ? TimeSpan.Zero : Now - _freshAt;
 

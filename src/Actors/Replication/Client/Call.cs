@@ -24,6 +24,9 @@ internal sealed record Transfer(NodeId Primary, NodeId Target, Action<string> Co
 /// <summary>Local → client: ask <paramref name="Primary"/> to take <paramref name="Node"/> into the group, or to remove it. Completes with an empty text when the change is committed, or with the refusal.</summary>
 internal sealed record ChangeMembers(NodeId Primary, NodeId Node, bool Join, Action<string> Complete) : INoSerializationVerificationNeeded;
 
+/// <summary>Local → client: ask <paramref name="Leader"/> to change the group's mode. Completes with an empty text when the directory has activated the change, or with the refusal.</summary>
+internal sealed record ChangeMode(NodeId Leader, ModeChange Change, Action<string> Complete) : INoSerializationVerificationNeeded;
+
 /// <summary>Node → client: the client's node has a replica of the group from now on, or none any more.</summary>
 internal sealed record HomeChanged(NodeId Home) : INoSerializationVerificationNeeded;
 

@@ -22,7 +22,7 @@ internal sealed partial class GroupClient
     {
         if (!_statusCalls.TryGetValue(m.Number, out var call))
             return;
-        call.Replies[m.Status.Node] = m.Status;
+        call.Replies[m.Status.Node] = m.Status with { RoundTrip = Now - (call.Deadline - call.Request.Timeout) };
         if (call.Replies.Count == _nodes.Count)
             CompleteStatus(m.Number, call);
     }

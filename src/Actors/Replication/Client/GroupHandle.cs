@@ -110,14 +110,25 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     }
 
     /// <summary>Takes a node into the group, or removes it. Returns an empty text when the change is certain, or the reason why not.</summary>
-    public async Task<string> ChangeMembersAsync(NodeId node, bool join, TimeSpan timeout)
+    public Task<string> ChangeMembersAsync(NodeId node, bool join, TimeSpan timeout) => ChangeAsync((leader, complete) => new ChangeMembers(leader, node, join, complete), timeout);
+
+    /// <summary>Changes the group's mode. Returns an empty text when the change is certain, or the reason why not.</summary>
+    public async Task<string> ChangeModeAsync(ModeChange change, TimeSpan timeout)
+    {
+        var statuses = await StatusAsync(TimeSpan.FromMilliseconds(300)).ConfigureAwait(false);
+        return statuses.FirstOrDefault(s => s is { Mode: null, Role: not (ReplicaRole.Outside or ReplicaRole.OutOfService) }) is { } old
+            ? $"{old.Node} runs a version that cannot change group '{id}': upgrade all nodes first"
+            : await ChangeAsync((leader, complete) => new ChangeMode(leader, change, complete), timeout).ConfigureAwait(false);
+    }
+
+    private async Task<string> ChangeAsync(Func<NodeId, Action<string>, object> request, TimeSpan timeout)
     {
         for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < timeout; await Task.Delay(20).ConfigureAwait(false))
         {
             var leader = await LeaderAsync().ConfigureAwait(false);
             if (!leader.IsNone)
             {
-                return await AskLeaderAsync(complete => new ChangeMembers(leader, node, join, complete), timeout).ConfigureAwait(false)
+                return await AskLeaderAsync(complete => request(leader, complete), timeout).ConfigureAwait(false)
                     ?? $"{leader}, which leads group '{id}', has not answered within {timeout.TotalSeconds} s; the status shows whether the change was made";
             }
         }

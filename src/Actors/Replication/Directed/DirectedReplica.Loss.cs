@@ -22,9 +22,8 @@ internal abstract partial class DirectedReplica
         }
 
         _logger.Warning("[{0}] an operator accepts the loss of all entries that {1} does not hold; asking the directory to let the group go on from {1} alone at {2}", _settings.Id, _environment.Node, _log.Last);
-        var self = Self;
         var request = new GoOnFrom(_settings.Id, _record!.Epoch, _environment.Node, _environment.Incarnation, _log.Last);
-        _authority.Ask(request, 2 * _settings.KickAfter, reply => self.Tell(new LossAnswered(m, reply), ActorRefs.NoSender));
+        AskDirectory(request, reply => new LossAnswered(m, reply));
     }
 
     private string? WhyNot(AcceptLoss m)

@@ -17,8 +17,7 @@ internal abstract partial class DirectedReplica
         if (_talk.IsAsking)
             return;
         _talk.Asked(Now);
-        var self = Self;
-        _authority.Ask(request, 2 * _settings.KickAfter, reply => self.Tell(new AuthorityAnswered(reply), ActorRefs.NoSender));
+        AskDirectory(request, reply => new AuthorityAnswered(reply));
     }
 
     private void OnAuthorityAnswered(AuthorityAnswered m)
@@ -166,8 +165,7 @@ internal abstract partial class DirectedReplica
             return;
         }
 
-        var self = Self;
-        _authority.Ask(new ChangeNodes(_settings.Id, m.Node, m.Join), 2 * _settings.KickAfter, reply => self.Tell(new ChangeAnswered(m, reply), ActorRefs.NoSender));
+        AskDirectory(new ChangeNodes(_settings.Id, m.Node, m.Join), reply => new ChangeAnswered(m, reply));
     }
 
     private void OnChangeAnswered(ChangeAnswered m)

@@ -29,14 +29,14 @@ internal abstract partial class DirectedReplica : Replica
     protected TimeSpan _freshAt;        // when the log was last known to be up to date with the neighbour that is ahead
     protected long _entered;            // the end of the log when this replica entered the view; entries that earlier views have committed are not after it
     protected long _floor = -1;         // the same index of the predecessor; -1 until the predecessor has sent it
-    private readonly IViewAuthority _authority;
     private Epoch _found;               // the epoch that was promised when this run began; an earlier run may have been active in epochs up to it
     private bool _recordDirty;
     private TimeSpan _enteredAt;
     private TimeSpan _stalledAt;        // when the disk was last found to stall; soon after that, silence of the others may be this replica's own fault
 
-    protected DirectedReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer, IViewAuthority authority) : base(environment, settings, writer)
-        => _authority = authority;
+    protected DirectedReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
+    {
+    }
 
     protected override NodeId Source => _predecessor.Node;
 
@@ -63,10 +63,12 @@ internal abstract partial class DirectedReplica : Replica
 
     protected override long Floor => _entered;
 
+    protected override bool IsSettled => _serving && SilentNeighbour.IsNone;
+
     protected override void PreStart()
     {
         Recover();
-        _found = Epoch;
+        _found = _environment.IsFirstRunOfMode ? Epoch.Zero : Epoch;
         _probes.Begin(NewRound());
         Timers.StartPeriodicTimer(HeartbeatTick.Instance, HeartbeatTick.Instance, _settings.HeartbeatInterval);
         var stored = _environment.Store.Get(Table.Meta, _keys.Record) is { } bytes ? GroupRecord.Decode(bytes) : null;

@@ -27,6 +27,7 @@ internal sealed class GroupKeys
         Genesis = Key("genesis"u8);
         Record = Key("record"u8);
         Losses = Key("losses"u8);
+        Mode = Key("mode"u8);
     }
 
     /// <summary>Meta: epoch and vote.</summary>
@@ -64,6 +65,9 @@ internal sealed class GroupKeys
 
     /// <summary>Meta: the accepted losses that other replicas have reported.</summary>
     public byte[] Losses { get; }
+
+    /// <summary>Meta: the group's last change of mode.</summary>
+    public byte[] Mode { get; }
 
     /// <summary>Log: an entry that this replica has put aside, because the group went on without it. Such entries come after all others, ordered by the epoch of the loss.</summary>
     public byte[] Aside(Epoch loss, long index)

@@ -22,6 +22,9 @@ internal enum EntryKind : byte
 
     /// <summary>Changes the terms for the entries after it, see <see cref="GroupTerms"/>.</summary>
     Terms = 5,
+
+    /// <summary>With a <see cref="GroupMode"/>: closes the log until the directory has decided on that mode. Without a payload: opens the log after a change that was given up.</summary>
+    Change = 6,
 }
 
 /// <summary>The content of a new entry, without its position and hash.</summary>
@@ -94,6 +97,8 @@ internal readonly struct LogEntry
 
     public ReadOnlyMemory<byte> Payload => _frame[(HeaderBytes + TokenLength)..];
 
+    public bool ClosesLog => Kind is EntryKind.Change && !Payload.IsEmpty;
+
     private int TokenLength => _frame.Span[73];
 
     /// <summary>The bytes of an entry with this content.</summary>
@@ -131,7 +136,7 @@ internal readonly struct LogEntry
         var entry = new LogEntry(frame);
         if (entry.TokenLength > MaxTokenBytes || frame.Length < HeaderBytes + entry.TokenLength)
             throw new MalformedException($"a log entry has a token of {entry.TokenLength} bytes; at most {MaxTokenBytes} within its frame are allowed");
-        if (entry.Kind is < EntryKind.Command or > EntryKind.Terms)
+        if (entry.Kind is < EntryKind.Command or > EntryKind.Change)
             throw new MalformedException($"a log entry is of the unknown kind {(byte)entry.Kind}");
         if (entry.Index < 1 || entry.Epoch.Value < 1)
             throw new MalformedException($"a log entry claims position {entry.Position}");

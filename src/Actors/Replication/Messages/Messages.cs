@@ -4,7 +4,14 @@ using Actors.Replication.StateTransfer;
 namespace Actors.Replication;
 
 /// <summary>A message of the replication protocols between nodes. Every message names its group.</summary>
-internal abstract record ReplicationMessage(GroupId Group);
+internal abstract record ReplicationMessage(GroupId Group)
+{
+    /// <summary>The first epoch of the sender's mode; zero while the group has its configured mode.</summary>
+    internal Epoch ModeSince { get; init; }
+
+    /// <summary>True for the messages that carry <see cref="ModeSince"/>. The messages of a state transfer name an offer instead.</summary>
+    internal bool NamesItsMode => this is (ReplicaMessage and not (FetchState or StateChunk)) or Probe or Probed or Join;
+}
 
 /// <summary>A message between replicas, which carries the sender's epoch. A receiver with a higher epoch answers with <see cref="Stale"/>. A receiver with a lower one first adopts the epoch durably.</summary>
 internal abstract record ReplicaMessage(GroupId Group, Epoch Epoch, MemberId From) : ReplicationMessage(Group)
@@ -284,5 +291,11 @@ internal sealed record HandOverRequest(GroupId Group, string ReplyTo, long Numbe
 /// <summary>Client → primary or a member of a chain: take <paramref name="Node"/> into the group (<paramref name="Join"/>), or remove it.</summary>
 internal sealed record MembersRequest(GroupId Group, string ReplyTo, long Number, NodeId Node, bool Join) : ReplicationMessage(Group);
 
-/// <summary>The answer to <see cref="HandOverRequest"/> and <see cref="MembersRequest"/>. <paramref name="Refusal"/> is empty when the hand-over has begun or the change is committed.</summary>
+/// <summary>Client → primary or head: change the group's mode.</summary>
+internal sealed record ModeRequest(GroupId Group, string ReplyTo, long Number, ModeChange Change) : ReplicationMessage(Group);
+
+/// <summary>Replica → replica: the directory has activated this change.</summary>
+internal sealed record ModeChanged(GroupId Group, ModeRecord Change) : ReplicationMessage(Group);
+
+/// <summary>The answer to <see cref="HandOverRequest"/>, <see cref="ModeRequest"/> and <see cref="MembersRequest"/>. <paramref name="Refusal"/> is empty when the hand-over has begun or the change is committed.</summary>
 internal sealed record OperatorReply(GroupId Group, long Number, string Refusal) : ReplicationMessage(Group);

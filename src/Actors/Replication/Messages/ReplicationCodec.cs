@@ -51,6 +51,8 @@ internal static class ReplicationCodec
         HandOverRequest => "T",
         OperatorReply => "u",
         MembersRequest => "M",
+        ModeRequest => "Y",
+        ModeChanged => "y",
         AskChanges => "G",
         Changes => "g",
         _ => throw new ArgumentException($"no codec for {message.GetType().Name}"),
@@ -265,6 +267,14 @@ internal static class ReplicationCodec
                 w.Text(m.Node.Value);
                 w.Bool(m.Join);
                 break;
+            case ModeRequest m:
+                w.Text(m.ReplyTo);
+                w.Int64(m.Number);
+                m.Change.Write(w);
+                break;
+            case ModeChanged m:
+                m.Change.Write(w);
+                break;
             case OperatorReply m:
                 w.Int64(m.Number);
                 w.Text(m.Refusal);
@@ -297,14 +307,22 @@ internal static class ReplicationCodec
 
         if (message is ReplicaMessage { Losses: { } losses })
             ViewRecord.WriteLosses(w, losses);
-        if (message is Appended { Losses: not null, LevelKnown.Machine: > GroupLevel.First and var level })
+        if (message is Appended { Losses: not null, LevelKnown.Machine: var level } && (level > GroupLevel.First || message.ModeSince > Epoch.Zero))
             w.Byte((byte)level);
+        if (message.ModeSince > Epoch.Zero)
+            w.Int64(message.ModeSince.Value);
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
     public static ReplicationMessage Decode(string manifest, ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);
+        var message = Read(manifest, ref r);
+        return r.Remaining >= sizeof(long) && message.NamesItsMode ? message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) } : message;
+    }
+
+    private static ReplicationMessage Read(string manifest, ref ByteReader r)
+    {
         var group = Group(ref r);
         if (manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W")
         {
@@ -353,6 +371,8 @@ internal static class ReplicationCodec
             "q" => new StatusReply(group, r.Int64(), ReadStatus(ref r, group)),
             "T" => new HandOverRequest(group, r.Text(), r.Int64(), ViewRecord.ReadNode(ref r)),
             "M" => new MembersRequest(group, r.Text(), r.Int64(), ViewRecord.ReadNode(ref r), r.Bool()),
+            "Y" => new ModeRequest(group, r.Text(), r.Int64(), ModeChange.Read(ref r)),
+            "y" => new ModeChanged(group, ModeRecord.Read(ref r)),
             "u" => new OperatorReply(group, r.Int64(), r.Text()),
             "G" => new AskChanges(group, r.Text(), r.Int64(), r.Block(), EventCursor(ref r)),
             "g" => new Changes(group, r.Int64(), r.Int64(), EventCursor(ref r), ByteReader.Array(ref r, SmallestChange, (ref ByteReader r) => new GroupEvent(r.Int64(), r.Block(), r.Block()))) { IsElsewhere = r.Bool(), From = EventCursor(ref r), IsLast = r.Bool() },
@@ -511,6 +531,14 @@ internal static class ReplicationCodec
         Nodes(w, status.Nodes);
         w.Int64(status.StateBytes);
         w.Int64(BitConverter.DoubleToInt64Bits(status.EntriesPerSecond));
+        w.Bool(status.Mode is not null);
+        if (status.Mode is null)
+            return;
+        status.Mode.Write(w);
+        w.Int64(status.Load.Reads);
+        w.Int64(status.Load.EntryBytes);
+        w.Int64(status.Load.Syncs);
+        w.Int64(status.Load.SyncTime.Ticks);
     }
 
     private static ReplicaStatus ReadStatus(ref ByteReader r, GroupId group)
@@ -534,8 +562,10 @@ internal static class ReplicationCodec
             Losses = ViewRecord.ReadLosses(ref r),
             IsLossy = r.Bool(),
         };
-        return r.Remaining == 0 ? status        // from the first release
-            : status with { Nodes = Nodes(ref r), StateBytes = r.Int64(), EntriesPerSecond = BitConverter.Int64BitsToDouble(r.Int64()) };
+        if (r.Remaining == 0)
+            return status;      // from the first release
+        status = status with { Nodes = Nodes(ref r), StateBytes = r.Int64(), EntriesPerSecond = BitConverter.Int64BitsToDouble(r.Int64()) };
+        return !r.Bool() ? status : status with { Mode = GroupMode.Read(ref r), Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
     }
 
     private static void Nodes(ByteWriter w, IReadOnlyList<NodeId> nodes)

@@ -46,6 +46,9 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment)
             case HandOverRequest m:
                 Reply(m.ReplyTo, Refusal(m.Group, m.Number));
                 break;
+            case ModeRequest m:
+                Reply(m.ReplyTo, Refusal(m.Group, m.Number));
+                break;
             case MembersRequest m:
                 Reply(m.ReplyTo, Refusal(m.Group, m.Number));
                 break;

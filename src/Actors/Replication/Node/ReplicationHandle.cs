@@ -22,14 +22,18 @@ internal sealed class ReplicationHandle : IReplication
 
     public NodeId Node { get; }
 
+    /// <summary>The present modes of the groups that were changed, as far as this node knows.</summary>
+    public required IReadOnlyDictionary<GroupId, GroupMode> ChangedModes { get; init; }
+
     public IReadOnlyCollection<GroupId> Groups => [.. _groups.Keys.Where(id => !ReservedGroups.Contains(id)).Order()];
 
     /// <summary>Starts the node's actor in <paramref name="system"/>, and returns its handle and reference.</summary>
     public static (ReplicationHandle Handle, IActorRef Node) Start(
         ActorSystem system, ReplicationEnvironment environment, IReadOnlyList<GroupSettings> groups, ClientSettings settings)
     {
-        var node = system.ActorOf(ReplicationNode.Props(environment, groups, settings), ReplicationNode.Name);
-        var handle = new ReplicationHandle(environment.Node, node);
+        var modes = new ConcurrentDictionary<GroupId, GroupMode>();
+        var node = system.ActorOf(ReplicationNode.Props(environment with { ModeFound = (group, mode) => modes[group] = mode }, groups, settings), ReplicationNode.Name);
+        var handle = new ReplicationHandle(environment.Node, node) { ChangedModes = modes };
         foreach (var group in groups)
             handle._groups[group.Id] = GroupOf(node, group.Id);
         return (handle, node);
@@ -75,6 +79,10 @@ internal sealed class ReplicationHandle : IReplication
     public Task<string> JoinAsync(GroupId id, NodeId node, TimeSpan timeout) => Find(id).ChangeMembersAsync(node, join: true, timeout);
 
     public Task<string> RemoveAsync(GroupId id, NodeId node, TimeSpan timeout) => Find(id).ChangeMembersAsync(node, join: false, timeout);
+
+    public Task<string> ChangeAsync(GroupId id, ModeChange change, TimeSpan timeout) => ReservedGroups.Contains(id) || _shards.ContainsKey(id)
+        ? Task.FromResult($"group '{id}' belongs to a keyspace or to the cluster itself, and keeps its protocol")
+        : Find(id).ChangeModeAsync(change ?? throw new ArgumentNullException(nameof(change)), timeout);
 
     public Task<BackupInfo> BackupAsync(GroupId id, Stream to, CancellationToken cancellation) => Find(id).Operations.BackupAsync(to, cancellation);
 

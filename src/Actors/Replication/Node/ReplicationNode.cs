@@ -27,6 +27,9 @@ internal sealed record ForClient(GroupId Group, object Message) : INoSerializati
 /// <summary>Local → node: pass <paramref name="Message"/> to the present replica of the group.</summary>
 internal sealed record ForReplica(GroupId Group, object Message) : INoSerializationVerificationNeeded;
 
+/// <summary>Replica → its supervisor: this run ends with a change of mode. Keep these messages and all later ones for the next run.</summary>
+internal sealed record ForNextRun(GroupId Group, IReadOnlyList<object> Messages) : INoSerializationVerificationNeeded;
+
 /// <summary>Local → node: start another group. Nothing happens if the node has it already.</summary>
 internal sealed record StartGroup(GroupSettings Settings) : INoSerializationVerificationNeeded;
 
@@ -56,6 +59,8 @@ public sealed class ReadyToStop : INoSerializationVerificationNeeded
 /// </remarks>
 public sealed class ReplicationNode : UntypedActor, IWithTimers
 {
+    private const int MaxKeptMessages = 2048;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(3);
@@ -71,6 +76,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     private readonly SortedDictionary<GroupId, TimeSpan> _pauses = [];
     private readonly Dictionary<string, Exception> _failures = [];      // by the name of the child, until its end is noticed
     private readonly Dictionary<GroupId, Incarnation> _incarnations = [];   // for each lossy group, the incarnation of its data in memory
+    private readonly Dictionary<GroupId, List<object>> _kept = [];      // see ForNextRun
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly NodeBeats _beats = new();
     private readonly GroupsElsewhere _elsewhere;
@@ -115,10 +121,10 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _writer = Context.ActorOf(StoreWriter.Props(_environment.Store, _environment.Clock).WithDispatcher(ActorsConfig.StoreDispatcher), "store");
-        foreach (var (id, _) in _groups)
+        foreach (var id in _groups.Keys.ToList())
             Begin(id);
 
-        if (_groups.Values.Any(group => group.Authority is ViewAuthority.Directory))
+        if (HasDirectory && _groups.Count > 1)
             Timers.StartPeriodicTimer(DoubtTick.Instance, DoubtTick.Instance, DoubtInterval);
     }
 
@@ -160,12 +166,15 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         {
             case NodeBeat m: OnNodeBeat(m); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
+            case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
             case Requests m when _servers.TryGetValue(m.Group, out var server): server.Tell(m, ActorRefs.NoSender); break;
             case ReplicationMessage m: OnMessageWithoutReplica(m); break;
             case ServeRequests m: _servers[m.Name] = m.Server; break;
             case StartGroup m: OnStartGroup(m.Settings); break;
             case ForClient m: _clients[m.Group].Tell(m.Message); break;
+            case ForNextRun m: (_kept.GetValueOrDefault(m.Group) ?? (_kept[m.Group] = [])).AddRange(m.Messages); break;
+            case ForReplica m when _kept.TryGetValue(m.Group, out var kept): kept.Add(m.Message); break;
             case ForReplica m: _replicas.GetValueOrDefault(m.Group, _clients[m.Group]).Tell(m.Message); break;      // without a replica, the client finds one on another node
             case GoesIdle m: OnGoesIdle(m); break;
             case EndsIdleness m: _beats.End(m.Group); break;
@@ -195,13 +204,50 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     // Only the members in the settings have a replica of the directory. Any other group decides on the nodes that belong to it.
     private bool Holds(GroupId group) => group != GroupSettings.Directory || _groups[group].InitialMembers.Contains(_environment.Node);
 
+    private bool HasDirectory => _groups.ContainsKey(GroupSettings.Directory) && _environment.ViewAuthority is not null;
+
+    /// <summary>True while the group's replica changes its mode. The message then waits, or is lost when too many do.</summary>
+    private bool Keep(GroupId group, ReplicationMessage message)
+    {
+        if (_kept.TryGetValue(group, out var kept) && kept.Count < MaxKeptMessages)
+            kept.Add(message);
+        return kept is not null;
+    }
+
+    /// <summary>Reads the group's last change of mode. The stored mode replaces the configured one.</summary>
+    private ModeRecord? LoadMode(GroupId group)
+    {
+        if (ModeRecord.Decode(_environment.Store.Get(Table.Meta, new GroupKeys(group, _groups[group].IsLossy).Mode)) is not { } changed)
+            return null;
+        if (!HasDirectory && changed.Mode.Authority is ViewAuthority.Directory)
+            throw new InvariantViolation($"the group was changed to {changed.Mode}, and needs the directory: set actors.directory.members as on the other nodes");
+        if (changed.Mode != GroupMode.Of(_groups[group]) && !_kept.ContainsKey(group))
+            _logger.Warning("[{0}] the stored settings ({1}) win over the configured ones ({2})", group, changed.Mode, GroupMode.Of(_groups[group]));
+        _groups[group] = changed.Mode.ApplyTo(_groups[group]);
+        _environment.ModeFound?.Invoke(group, changed.Mode);
+        return changed;
+    }
+
     private void StartReplica(GroupId group)
+    {
+        try
+        {
+            StartReplica(group, LoadMode(group));
+        }
+        catch (Exception e) when (e is StoreFailedException or InvariantViolation or Wire.MalformedException)
+        {
+            Retire(group, e.Message);
+        }
+    }
+
+    private void StartReplica(GroupId group, ModeRecord? changed)
     {
         var settings = _groups[group];
         var environment = _environment with { Run = ++_replicaRun, Incarnation = settings.IsLossy ? IncarnationOf(group) : _environment.Incarnation };
+        environment = environment with { Directory = HasDirectory ? Authority() : null, Changed = changed, IsFirstRunOfMode = _kept.ContainsKey(group) };
         var props = settings.Authority is ViewAuthority.Self ? PrimaryBackupReplica.Props(environment, settings, _writer)
-            : settings.Protocol is Protocol.Chain ? ChainReplica.Props(environment, settings, _writer, Authority())
-            : DirectedPrimaryBackupReplica.Props(environment, settings, _writer, Authority());
+            : settings.Protocol is Protocol.Chain ? ChainReplica.Props(environment, settings, _writer)
+            : DirectedPrimaryBackupReplica.Props(environment, settings, _writer);
         Context.Watch(_replicas[group] = Context.ActorOf(props.WithDispatcher(ActorsConfig.ReplicaDispatcher), ReplicaName(group)));
     }
 
@@ -397,14 +443,16 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
             return;
         }
 
-        OnReplicaTerminated(child);
+        var group = _replicas.First(r => r.Value.Equals(child)).Key;
+        OnReplicaTerminated(group, child);
+        if (_kept.Remove(group, out var kept))
+            kept.ForEach(message => OnReceive(message is ReplicationMessage ? message : new ForReplica(group, message)));
     }
 
-    private void OnReplicaTerminated(IActorRef replica)
+    private void OnReplicaTerminated(GroupId group, IActorRef replica)
     {
-        var group = _replicas.First(r => r.Value.Equals(replica)).Key;
         _failures.Remove(replica.Path.Name, out var failure);
-        if (failure is null && _elsewhere.Contains(group))
+        if (failure is null && _elsewhere.Contains(group) && !_kept.ContainsKey(group))
         {
             if (_groups[group].IsLossy)
                 Forget(group, new Forgotten(group));     // it may have to say that it is empty, when the group is founded again
@@ -418,10 +466,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         OnReadsByLease(new ReadsByLease(group, false));
         if (failure is StoreFailedException or InvariantViolation)
         {
-            _logger.Error("[{0}] replica out of service: {1}", group, failure.Message);
-            _roles[group] = ReplicaRole.OutOfService;
-            _replicas[group] = Context.ActorOf(RetiredReplica.Props(_environment, group, failure.Message), ReplicaName(group));
-            StopWhenNothingIsLed();
+            Retire(group, failure.Message);
             return;
         }
 
@@ -440,6 +485,14 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         else
             _logger.Error(failure, "[{0}] replica failed; a new run starts in {1} ms", group, pause.TotalMilliseconds);
         Timers.StartSingleTimer(group, new EndOfPause(group), pause);
+    }
+
+    private void Retire(GroupId group, string fault)
+    {
+        _logger.Error("[{0}] replica out of service: {1}", group, fault);
+        _roles[group] = ReplicaRole.OutOfService;
+        _replicas[group] = Context.ActorOf(RetiredReplica.Props(_environment, group, fault), ReplicaName(group));
+        StopWhenNothingIsLed();
     }
 
     private void ForwardToReplicas(object message)

@@ -12,12 +12,12 @@ namespace Actors.Replication.PrimaryBackup;
 /// </remarks>
 internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
 {
-    public DirectedPrimaryBackupReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer, IViewAuthority authority) : base(environment, settings, writer, authority)
+    public DirectedPrimaryBackupReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
     {
     }
 
-    public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer, IViewAuthority authority)
-        => Akka.Actor.Props.Create(() => new DirectedPrimaryBackupReplica(environment, settings, writer, authority));
+    public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
+        => Akka.Actor.Props.Create(() => new DirectedPrimaryBackupReplica(environment, settings, writer));
 
     private IEnumerable<Progress> Backups => _followers.All.Where(f => _record!.View.IsMember(f.Id));
 

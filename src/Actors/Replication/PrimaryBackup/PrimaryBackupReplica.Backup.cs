@@ -71,7 +71,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private void OnTakeOver(TakeOver m)
     {
-        if (m.To != Id || !IsVoter || DiskStalls)
+        if (m.To != Id || !IsVoter || DiskStalls || !MayElect)
             return;
         _logger.Info("[{0}] {1} hands over to {2}", _settings.Id, m.From.Node, _environment.Node);
         _primary.HandedOver();

@@ -7,6 +7,9 @@ internal sealed partial class PrimaryBackupReplica
 {
     private readonly Candidacy _candidacy = new();
 
+    /// <summary>False while the log is closed, because the directory may have begun another mode.</summary>
+    private bool MayElect => !IsClosed;
+
     private void Candidate(object message)
     {
         switch (message)
@@ -29,7 +32,7 @@ internal sealed partial class PrimaryBackupReplica
         }
 
         EndIfMisnamed();
-        if (DiskStalls || _isStopping)
+        if (DiskStalls || _isStopping || !MayElect)
         {
             TickAfter(RandomElectionTimeout());
             return;     // with a stalled disk, this replica's own vote would not become durable

@@ -50,7 +50,7 @@ internal sealed partial class PrimaryBackupReplica
     }
 
     private bool HasNothingToDo()
-        => _pending.Count == 0 && _reads.Count == 0 && _successor.IsNone && !_reads.IsDue && _commit == _log.Last.Index && _log.Durable == _log.Last.Index
+        => !IsClosed && _pending.Count == 0 && _reads.Count == 0 && _successor.IsNone && !_reads.IsDue && _commit == _log.Last.Index && _log.Durable == _log.Last.Index
         && _views.MembersSettled && _views.Newest.Learners.Count == 0 && _views.Newest.IsMember(Id) && _followers.Count > 0
         && _followers.All.All(f => f.Match == _log.Last.Index && !f.Suspected && !f.LacksState && _views.Newest.IsMember(f.Id) && HeardWithin(f.Id, _settings.ElectionTimeout));
 
@@ -68,7 +68,7 @@ internal sealed partial class PrimaryBackupReplica
     }
 
     private bool EndsIdleness(object message)
-        => message is (ReplicaMessage and not (Append { IdleRun: not 0 } or Appended)) or Requests or HandOverRequest or MembersRequest or WakeUp or PeerHint { Suspected: true }
+        => message is (ReplicaMessage and not (Append { IdleRun: not 0 } or Appended)) or Requests or HandOverRequest or MembersRequest or ModeRequest or WakeUp or PeerHint { Suspected: true }
             || (message is Join join && _views.Newest.Nodes.Contains(join.Node));
 
     /// <summary>Wakes the group before it handles <paramref name="message"/>. The group sends its own heartbeats again.</summary>

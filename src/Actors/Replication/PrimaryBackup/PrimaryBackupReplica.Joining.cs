@@ -46,7 +46,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         _quorumLost = Now - _joiningSince > 10 * _settings.ElectionTimeout;     // before that, clients may look elsewhere
         WarnWhenUnanswered(_joiningSince);
-        if (IsEmpty && _records.Genesis.IsEmpty)
+        if (IsEmpty && _records.Genesis.IsEmpty && Changed is null)
             AskWhoIsEmpty();
         else
             SendToOthers(JoinRequest());

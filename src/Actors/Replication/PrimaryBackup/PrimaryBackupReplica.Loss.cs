@@ -29,7 +29,7 @@ internal sealed partial class PrimaryBackupReplica
         var position = new LogPosition(new Epoch(latest + EpochsSkipped + _random.Next(EpochsDrawn)), _log.Last.Index + 1);
         var self = Id.IsNone ? new MemberId(_environment.Node, _environment.Incarnation, position) : Id;
         var losses = AcceptedLosses.Union(known, [new Loss(position, 0)]);
-        var record = new ViewRecord(new View([self], []) { Nodes = _views.Newest.Nodes }, _settings.Commit, GroupLimits.Of(_settings)) { Losses = losses };
+        var record = new ViewRecord(new View([self], []) { Nodes = Nodes }, _settings.Commit, GroupLimits.Of(_settings)) { Losses = losses };
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         var entry = LogEntry.Create(position, _log.LastHash, Math.Max(_logTime.Now, _log.LastTimestamp), draft);
         var writes = new WriteSet();
@@ -44,10 +44,13 @@ internal sealed partial class PrimaryBackupReplica
 
     private IReadOnlyList<Loss> WithLoss(Loss loss) => [.. _losses.TakeLast(ViewRecord.MaxLosses - 1), loss];
 
+    // A replica that was away during a change of mode has no view until its log reaches the change entry.
+    private IReadOnlyList<NodeId> Nodes => (View ?? Changed!.First.View).Nodes;
+
     private string? WhyNot(AcceptLoss m)
     {
         // A replica that was left out has no id, but still has its log and belongs to the group. It may be the only one that is left.
-        if (_views.IsEmpty || (Id.IsNone && !_history.IsReturning && !_views.Newest.Nodes.Contains(_environment.Node)))
+        if (IsEmpty || (Id.IsNone && !_history.IsReturning && !Nodes.Contains(_environment.Node)))
             return $"{_environment.Node} is no member of group '{_settings.Id}'";
         if (_role is ReplicaRole.Primary || !KnownLeader.IsNone)
             return $"group '{_settings.Id}' has a primary: nothing has to be given up";

@@ -19,7 +19,7 @@ internal sealed partial class PrimaryBackupReplica
         public long Index { get; set; }
     }
 
-    private bool MayChangeMembers => _views.MembersSettled && _commit >= _firstIndex;
+    private bool MayChangeMembers => _views.MembersSettled && _commit >= _firstIndex && !IsClosed;
 
     private void OnMembersRequest(MembersRequest m)
     {

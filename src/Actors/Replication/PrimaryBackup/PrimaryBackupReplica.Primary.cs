@@ -75,6 +75,10 @@ internal sealed partial class PrimaryBackupReplica
 
     protected override bool IsLeading => _role is ReplicaRole.Primary;
 
+    protected override bool IsSettled => !_views.IsPending && _views.Newest.IsMember(Id) && _views.Newest.Members.All(m => m == Id || HeardWithin(m, _settings.ElectionTimeout));
+
+    protected override bool AllHoldTheLog => base.AllHoldTheLog && _views.Newest.Members.All(m => DurableAt(m) == _log.Last.Index);
+
     // ---- Replication ----
 
     protected override void OnPump()
@@ -156,7 +160,8 @@ internal sealed partial class PrimaryBackupReplica
             _successor = default;
         if (_successor.IsNone && IsLeftOut)
             HandOver(default);
-        KickIfSlow();
+        if (!IsClosed)
+            KickIfSlow();
     }
 
     private bool HeardWithin(MemberId member, TimeSpan time) => FollowerOf(member) is { } follower && SilenceSince(follower.HeardAt) < time;

@@ -53,18 +53,29 @@ internal sealed partial class PrimaryBackupReplica : Replica
         _votesFrom = Now + _records.Promise.NoVoteFor;
         if (Id.IsNone)
             EnterJoining();
+        else if (_environment.IsFirstRunOfMode)
+            BeginMode();
         else
             EnterBackup(default);
         if (HasRivals)
             EnterParted();
     }
 
+    // The first epoch of a mode needs no election: the change names its primary, and all logs are equal.
+    private void BeginMode()
+    {
+        if (_records.Promise.VotedFor == Id)
+            EnterPrimary();
+        else
+            EnterBackup(_records.Promise.VotedFor.Node);
+    }
+
     /// <summary>Wakes an idle group, and checks losses and epoch of each message, before the table of the present role sees it.</summary>
-    protected override void OnReceive(object message)
+    protected override void Handle(object message)
     {
         if ((_idleness.IsIdle || _idleness.HasAsked) && EndsIdleness(message))
             Wake(message);
-        if (message is ReplicaMessage between && !_isChangingOver && !(IsOfThisGroup(between) && Admit(between)))
+        if (message is ReplicaMessage between && !(IsOfThisGroup(between) && Admit(between)))
             return;
         _table(message);
     }
@@ -75,6 +86,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
     {
         switch (message)
         {
+            case RequestVote when !MayElect: break;
             case RequestVote m: OnRequestVote(m); break;
             case NotMember m: OnNotMember(m); break;
             case Stale or Awake or WakeUp: break;        // these have served their purpose already: the epoch was adopted, or the group was woken

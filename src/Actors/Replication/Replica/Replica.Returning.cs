@@ -11,7 +11,7 @@ internal abstract partial class Replica
     protected readonly LossHistory _history;
 
     /// <summary>The accepted losses that this replica's log includes.</summary>
-    protected virtual IReadOnlyList<Loss> LossesInLog => _losses;
+    protected virtual IReadOnlyList<Loss> LossesInLog => _log.Last < Changed?.At ? [.. Changed!.First.Losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)] : _losses;
 
     /// <summary>True when this replica may take the primary's message. If the message contradicts entries that are committed here, the replica puts its log aside and begins empty.</summary>
     protected bool Reconcile(Append m)

@@ -85,8 +85,7 @@ internal abstract partial class Replica
     {
         if (entry.Index == 1)
             _records.TakeGenesis(entry.Frame);
-        if (entry.Kind == EntryKind.View)
-            OnViewEntry(entry.Index, CheckedView(entry).View);
+        NoteViews(entry);
     }
 
     /// <summary>The entries from <paramref name="from"/> on were removed, because another leader's entries take their place.</summary>

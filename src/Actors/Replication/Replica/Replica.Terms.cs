@@ -14,7 +14,7 @@ internal abstract partial class Replica
     /// <summary>Called by the leader at each heartbeat: appends new terms when they are due.</summary>
     protected void KeepTerms(View view, IEnumerable<Progress> followers)
     {
-        if (_applier.Terms == _wanted || _termsAt > _applier.Position.Index)
+        if (_applier.Terms == _wanted || _termsAt > _applier.Position.Index || IsClosed)
             return;
         var known = LevelOfAll(view, followers);
         var terms = _wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };

@@ -133,7 +133,7 @@ internal abstract partial class Replica
     {
         _writer.Tell(new StoreWrite(writes, true, Self, new ChangedOver(done)));
         Timers.CancelAll();
-        (_table, _isChangingOver) = (ChangingOver, true);
+        _isChangingOver = true;
     }
 
     private void ChangingOver(object message)
@@ -143,6 +143,7 @@ internal abstract partial class Replica
             case ChangedOver m: m.Done(); Context.Stop(Self); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
             case StatusRequest m: OnStatusRequest(m); break;
+            case ReplicationMessage or Subscribe or Unsubscribe or Operations.Freeze when _isLeavingMode: Context.Parent.Tell(new ForNextRun(_settings.Id, [message])); break;
             case Subscribe m: _watchers.Add(m); break;      // the watch ends with this run
             case AskRevision m: m.Complete(_applier.Revision); break;
         }

@@ -11,7 +11,8 @@ namespace Actors.Replication;
 /// <summary>One replica of a group, for every protocol: a log, the state that is applied from it, a promise, and the store that keeps them.</summary>
 /// <remarks>
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
-/// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators. The derived classes decide which replica leads, which one follows another,
+/// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
+/// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
 internal abstract partial class Replica : UntypedActor, IWithTimers
@@ -97,10 +98,20 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     // A state transfer fails only through the store or through bad data, so the replica fails with it.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    /// <summary>Checks the epoch of each message before the table of the present role sees it.</summary>
-    protected override void OnReceive(object message)
+    protected sealed override void OnReceive(object message)
     {
-        if (message is ReplicaMessage between && !_isChangingOver && !Admit(between))
+        if (_isChangingOver)
+            ChangingOver(message);
+        else
+            Dispatch(message);
+        if (_closedAt is not null && !_isChangingOver)
+            PursueChange();
+    }
+
+    /// <summary>Checks the epoch of each message before the table of the present role sees it.</summary>
+    protected virtual void Handle(object message)
+    {
+        if (message is ReplicaMessage between && !Admit(between))
             return;
         _table(message);
     }
@@ -129,6 +140,11 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case ReceiverSilent m: StopSender(m.Receiver); break;
             case PrepareToStop: _isStopping = true; break;
             case Freeze m: OnFreeze(m); break;
+            case ModeRequest m: OnModeRequest(m); break;
+            case DirectoryReached m: OnDirectoryReached(m); break;
+            case ClosedTick: OnClosedTick(); break;
+            case ChangeDecided m: OnChangeDecided(m); break;
+            case ModeChanged m: OnModeChanged(m.Change); break;
             case Checked m: _check = m.Result; break;
             default: Unhandled(message); break;
         }
@@ -142,16 +158,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _applier.Load();
         _applier.Events.Load(_environment.Store, _keys.Events, _applier.Revision);
         var commit = _records.Load(_environment.Store);
-        if (_applier.View is { } view)
-        {
-            OnRecovered(Noted(view).View, _applier.ViewIndex);
-        }
-
-        _log.Recover(_applier.Position, _applier.Hash, _applier.Timestamp, entry =>
-        {
-            if (entry.Kind == EntryKind.View)
-                OnViewEntry(entry.Index, CheckedView(entry).View);
-        });
+        RecoverViews();
+        _log.Recover(_applier.Position, _applier.Hash, _applier.Timestamp, NoteViews);
         if (_log.Last.Index > 0)
             _logTime.ContinueFrom(_log.LastTimestamp);
         _commit = _applier.Position.Index;
@@ -209,7 +217,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     private void OnSaved(Saved m)
     {
-        _saves.End(m.Number);
+        _saves.End(m.Number, Now);
         _log.Synced(m.Number);
         _traces.Saved(_log.Durable);
         CheckWhenDurable();
@@ -302,6 +310,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     /// <summary>Anything else that an operator should know about this replica, in one line.</summary>
     protected virtual string Condition => _applier.Condition is { Length: > 0 } condition ? condition
+        : IsClosed && IsOverdue ? "a change of the protocol waits for the directory's decision"
         : _history.Aside > 0 ? $"{_history.Aside} committed entries that only this replica had are put aside"
         : "";
 
@@ -327,11 +336,14 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Nodes = View?.Nodes ?? [],
         StateBytes = _environment.Store.EstimateBytes(Table.State, _keys.State(_log.Base.Generation).Of([]), _keys.State(_log.Base.Generation).End),
         EntriesPerSecond = _rate.Measure(_commit, Now),
+        Mode = GroupMode.Of(_settings),
+        Load = new ReplicaLoad(_applier.Queries, _applier.EntryBytes, _saves.Durable, _saves.Took),
     };
 
     // ---- Links ----
 
-    protected void Send(NodeId to, ReplicationMessage message) => _environment.Peers.Replica(to, _settings.Id).Tell(Signed(message), ActorRefs.NoSender);
+    protected void Send(NodeId to, ReplicationMessage message)
+        => _environment.Peers.Replica(to, _settings.Id).Tell(Signed(Changed is not null && message.NamesItsMode ? message with { ModeSince = ModeSince } : message), ActorRefs.NoSender);
 
     /// <summary>Tells the nodes that belong to the group, and are not in its view, that there is a group to join. Such a node may have no replica yet.</summary>
     protected void Invite(View view)

@@ -14,6 +14,9 @@ internal sealed class Saves
     /// <summary>The number of the last save that is durable.</summary>
     public long Durable { get; private set; }
 
+    /// <summary>The time that all durable saves have taken.</summary>
+    public TimeSpan Took { get; private set; }
+
     /// <summary>True when all saves are durable.</summary>
     public bool AreDurable => Durable >= Last;
 
@@ -25,11 +28,11 @@ internal sealed class Saves
     }
 
     /// <summary>Notes that all saves up to <paramref name="number"/> are durable.</summary>
-    public void End(long number)
+    public void End(long number, TimeSpan now)
     {
         Durable = number;
         while (_owed.TryPeek(out var oldest) && oldest.Number <= number)
-            _owed.Dequeue();
+            Took += now - _owed.Dequeue().At;
     }
 
     /// <summary>How long the oldest save has been on its way to the disk; zero when there is none.</summary>

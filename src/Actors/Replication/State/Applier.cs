@@ -21,6 +21,7 @@ internal sealed class Applier
 
     private static readonly byte[] TermsKey = [StateSpace.CoreSpace, 1];
     private static readonly byte[] TokensKey = [StateSpace.CoreSpace, 2];
+    private static readonly byte[] ChangeKey = [StateSpace.CoreSpace, 3];
 
     private readonly IStateMachine _machine;
     private readonly StateSpace _space;
@@ -59,6 +60,15 @@ internal sealed class Applier
 
     /// <summary>See <see cref="IStateReader.Level"/>.</summary>
     public int MachineLevel => _space.Level;
+
+    /// <summary>True when the last applied entry closes the log. The state keeps that entry, because the log may be cut.</summary>
+    public bool IsClosed => Level >= GroupLevel.Modes && _space.GetFull(ChangeKey) is { } frame && LogEntry.FromFrame(frame) is { ClosesLog: true } entry && entry.Position == Position;
+
+    /// <summary>The number of queries that this run has answered.</summary>
+    public long Queries { get; private set; }
+
+    /// <summary>The bytes of the entries that this run has applied.</summary>
+    public long EntryBytes { get; private set; }
 
     /// <summary>The last applied view entry; null before the first.</summary>
     public ViewRecord? View { get; private set; }
@@ -140,6 +150,7 @@ internal sealed class Applier
     {
         InvariantViolation.Require(entry.Index == Position.Index + 1, $"entry {entry.Position} applied after {Position}");
         (Position, Hash, Timestamp) = (entry.Position, entry.Hash, entry.Timestamp);
+        EntryBytes += entry.Bytes;
         switch (entry.Kind)
         {
             case EntryKind.View:
@@ -149,6 +160,9 @@ internal sealed class Applier
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Terms:
                 _space.Set(TermsKey, Adopt(entry.Payload).Encode());
+                return new Applied(Outcome.Ok, default, Revision, "");
+            case EntryKind.Change:
+                _space.Set(ChangeKey, entry.Frame.ToArray());
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Register:
                 _sessions.Expire(Timestamp - Limits.SessionTimeoutMs);
@@ -181,6 +195,7 @@ internal sealed class Applier
         _reply.Truncate(0);
         try
         {
+            Queries++;
             _machine.Query(query.Span, through ?? _space, _reply);
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }

@@ -41,6 +41,14 @@ internal sealed class Watchers(EventRing events)
     /// <summary>Sends all new changes to the watchers.</summary>
     public void Push() => _watchers.RemoveAll(w => !Push(w));
 
+    /// <summary>Removes all watchers, and returns the subscriptions with which another run continues them.</summary>
+    public List<Subscribe> TakeAll()
+    {
+        var subscriptions = _watchers.ConvertAll(w => new Subscribe(w.Prefix, w.Seen, w.Writer) { WithPositions = w.Told != long.MaxValue });
+        _watchers.Clear();
+        return subscriptions;
+    }
+
     public void CompleteAll()
     {
         foreach (var watcher in _watchers)

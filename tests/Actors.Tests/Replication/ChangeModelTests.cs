@@ -1,0 +1,24 @@
+using Xunit.Abstractions;
+
+namespace Actors.Tests.ReplicationTests;
+
+public sealed class ChangeModelTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void In_every_state_a_leader_that_serves_has_the_present_rule_and_all_committed_entries()
+    {
+        var entries = Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? 3 : 2;
+
+        var (states, changes, violation) = new ChangeModel(ChangeMistake.None, entries, maxEpoch: 3).Search();
+
+        output.WriteLine($"{states} states");
+        Assert.Equal((entries - 1, null), (changes, violation));
+    }
+
+    [Theory]
+    [InlineData(ChangeMistake.HeldByAMajorityOnly)]
+    [InlineData(ChangeMistake.ElectionBesideTheDirectory)]
+    [InlineData(ChangeMistake.DecidedTwice)]
+    [InlineData(ChangeMistake.RecordClosedInAnyEpoch)]
+    public void The_search_finds_each_mistake(ChangeMistake mistake) => Assert.NotNull(new ChangeModel(mistake, maxEntries: 2, maxEpoch: 3).Search().Violation);
+}

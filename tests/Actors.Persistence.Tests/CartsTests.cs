@@ -1,6 +1,7 @@
 using Actors.Carts;
 using Actors.Cluster.Tests;
 using Actors.Tests.HostingTests;
+using Actors.Tests.Manual;
 
 namespace Actors.Persistence.Tests;
 
@@ -15,13 +16,6 @@ public sealed class CartsTests
         await Story.TellAsync(FreePorts.Take(3), folder, output);
         Directory.Delete(folder, recursive: true);
 
-        Assert.Equal(
-            [
-                "12 carts have two items each",
-                "all three nodes were killed",
-                "12 carts are awake again, and nobody has called them",
-                "cart 7 holds: apples pears",
-            ],
-            output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries));
+        Assert.Contains($"$ dotnet run --project tests/Actors.Carts\n{output}```", ManualPage.Read("docs/persistence.md"), StringComparison.Ordinal);
     }
 }

@@ -26,7 +26,8 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
         var stable = Phase("stable", 3, 1000);
 
         simulation.After(TimeSpan.FromMilliseconds(30), () => Array.ForEach(members[900..], node => simulation.Node(node).Crash()));
-        Phase("crash and repair", 12, 900);
+        var crash = Phase("crash", 3, 900);
+        var repair = Phase("repair", 9, 900);
         var repaired = Phase("stable again", 3, 900);
 
         Assert.Null(group.Checker.Lacking());
@@ -36,8 +37,16 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
         Assert.InRange(stable.Hops, Spec.Cost(1000).Steps, 2 * Spec.Cost(1000).Steps);
         Assert.All(members[..50], node => Assert.InRange(group.MembersAt(node).Members.Count(member => simulation.Node(member.Node).IsUp), 3, 1 + HyParView.ActiveSize));
 
+        // A new link hangs a whole subtree below a member that may be a leaf. So only a path with several new links is longer than twice the old depth.
+        var old = stable.Paths.Select(path => path[^1]).ToHashSet();
+        var longest = crash.Paths.Where(path => path.Length > 2 * stable.Hops).ToList();
+        output.WriteLine($"seed {seed}: {longest.Count} of {crash.Paths.Count} paths are longer than twice the depth; the longest path has {crash.Paths.MaxBy(path => path.Length)!.Count(link => !old.Contains(link))} new links");
+        Assert.All(longest, path => Assert.InRange(path.Count(link => !old.Contains(link)), 2, path.Length));
+        Assert.InRange(crash.Hops, 1, 3 * stable.Hops);
+        Assert.InRange(repair.Hops, 1, 2 * stable.Hops);
+
         // Three members broadcast at the same moment, once a second.
-        (double Redundancy, int Hops) Phase(string name, int seconds, int running)
+        (double Redundancy, int Hops, List<Link[]> Paths) Phase(string name, int seconds, int running)
         {
             recording.Cut();
             for (var i = 0; i < seconds; i++)
@@ -46,10 +55,11 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
                 simulation.RunFor(TimeSpan.FromSeconds(1));
             }
 
-            var (copies, hops) = CopiesAndHops(recording);
+            var (copies, paths) = CopiesAndPaths(recording);
+            var hops = paths.Max(path => path.Length);
             var redundancy = (copies / (3.0 * seconds * (running - 1))) - 1;
             output.WriteLine($"seed {seed}, {name}: redundancy {redundancy:F3}, {hops} hops, {group.Checker.SlowestDeliveries.TakeLast(3 * seconds).Max().TotalMilliseconds:F0} ms");
-            return (redundancy, hops);
+            return (redundancy, hops, paths);
         }
     }
 
@@ -138,20 +148,22 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
         Assert.Empty(story.DeliveredBy(1));
     }
 
-    /// <summary>How many copies of messages have arrived, and the most links that a member's first copy has passed.</summary>
-    private static (int Copies, int Hops) CopiesAndHops(RunRecording recording)
+    /// <summary>How many copies of messages have arrived, and the links that each member's first copy has passed.</summary>
+    private static (int Copies, List<Link[]> Paths) CopiesAndPaths(RunRecording recording)
     {
-        var (copies, hops) = (0, new Dictionary<(MessageId, NodeId), int>());
+        var (copies, paths) = (0, new Dictionary<(MessageId, NodeId), Link[]>());
         foreach (var sent in recording.Messages.Where(sent => sent.Lost.Length == 0))
         {
             for (var i = 0; sent.Message is Gossip gossip && i < gossip.Payloads.Count; i++, copies++)
             {
                 var id = gossip.First with { Sequence = gossip.First.Sequence + i };
                 if (sent.ToNode != id.Origin.Node)
-                    hops.TryAdd((id, sent.ToNode), hops.GetValueOrDefault((id, sent.FromNode)) + 1);
+                    paths.TryAdd((id, sent.ToNode), [.. paths.GetValueOrDefault((id, sent.FromNode), []), new Link(id.Origin.Node, sent.FromNode, sent.ToNode)]);
             }
         }
 
-        return (copies, hops.Values.Max());
+        return (copies, [.. paths.Values]);
     }
+
+    private sealed record Link(NodeId Origin, NodeId From, NodeId To);
 }

@@ -282,7 +282,10 @@ public sealed class ReplicationOptions
     internal void AddCatalog()
     {
         HasCatalog = true;
-        AddGroup(GroupCatalog.Name, () => new Replication.KeyValue.KeyValueMachine());
+        AddGroup(GroupCatalog.Name, () => new Replication.KeyValue.KeyValueMachine(), group => group.InitialMembers.Count <= 16 ? group : Slow(group));
+
+        // Every node is a member, and asks every other node in each election time-out until all have started. In a large cluster, these questions would delay the start.
+        static GroupSettings Slow(GroupSettings group) => group with { HeartbeatInterval = 10 * group.HeartbeatInterval, ElectionTimeout = 10 * group.ElectionTimeout, KickAfter = 10 * group.KickAfter };
     }
 
     /// <summary>The checked settings of a group that is created later.</summary>

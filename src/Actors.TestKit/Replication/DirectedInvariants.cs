@@ -25,7 +25,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     private readonly Dictionary<MemberId, Epoch> _acted = [];
     private readonly HashSet<MemberId> _departed = [];
     private readonly Dictionary<MemberId, (Life? Life, Epoch Epoch, long Commit)> _told = [];      // the commit index that a member last got from its successor, in this epoch and run
-    private readonly Dictionary<Life, long> _commits = [];         // the highest commit index that each run of a node has sent
+    private readonly Dictionary<Life, (MemberId Id, long Commit)> _commits = [];    // the highest commit index that each run has sent under its present id; an accepted loss may have undone earlier commits
     private readonly HashSet<MemberId> _caughtUp = [];              // the learners that had everything committed when their predecessor or primary got their acknowledgement
     private readonly PassedReads _reads = new(simulation);
     private readonly LinkReads? _links = settings.Reads is ReadGuard.Any ? new(simulation) : null;
@@ -186,7 +186,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     /// <summary>A chain member begins to handle an acknowledgement of its successor. A tail learns no commit index from the learner behind it.</summary>
     public void OnHandled(Life life, Appended m)
     {
-        if (m.Durable >= _commits.GetValueOrDefault(life))
+        if (m.Durable >= _commits.GetValueOrDefault(life).Commit)
             _caughtUp.Add(m.From);
         if (!_isChain || !_views.TryGetValue(m.Epoch, out var view) || view.Members.TakeWhile(id => id != m.From).LastOrDefault() is not { IsNone: false } link || !view.IsMember(m.From))
             return;
@@ -210,7 +210,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
         _acted[from] = epoch;
         var (life, told) = (simulation.Node(from.Node).CurrentLife, _told.GetValueOrDefault(from));
         if (life is not null)
-            _commits[life] = Math.Max(commit, _commits.GetValueOrDefault(life));
+            _commits[life] = (from, _commits.TryGetValue(life, out var sent) && sent.Id == from ? Math.Max(commit, sent.Commit) : commit);
         if (told.Life == life && told.Epoch == epoch)
             Require(commit >= told.Commit, "Commits Run Up", $"{from} got the commit index {told.Commit} from its successor, but sends {commit}");
         else

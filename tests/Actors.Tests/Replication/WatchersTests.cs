@@ -177,19 +177,19 @@ public sealed class WatchersTests
     public void A_burst_of_changes_stays_in_memory_and_a_restarted_replica_begins_after_it()
     {
         var (store, ring) = (new InMemoryStore(), new EventRing(5));
-        foreach (var change in (GroupEvent[])[Event(1, "before"), Event(2, "burst") with { Payload = new byte[EventRing.MaxRecordBytes] }, Event(3, "after")])
+        foreach (var change in (GroupEvent[])[Event(1, "before"), Event(3, "burst") with { Payload = new byte[EventRing.MaxRecordBytes] }, Event(5, "after")])
         {
             var writes = new WriteSet();
             ring.Add(change);
-            ring.SaveTo(writes, Entries.Keys.Events, change.Index);
+            ring.SaveTo(writes, Entries.Keys.Events, change.Index + 1);     // after an entry that changes nothing
             Assert.InRange(writes.Bytes, 1, 200);
             store.Write(writes, sync: false);
         }
 
         var restarted = new EventRing(5);
-        restarted.Load(store, Entries.Keys.Events, 3);
-        Assert.Equal([1, 2, 3], ring.After(0, default).Select(change => change.Index));
-        Assert.Equal((2, 3), (restarted.CompleteAfter, Assert.Single(restarted.After(0, default)).Index));
+        restarted.Load(store, Entries.Keys.Events, 6);
+        Assert.Equal([1, 3, 5], ring.After(0, default).Select(change => change.Index));
+        Assert.Equal((3, 5), (restarted.CompleteAfter, Assert.Single(restarted.After(0, default)).Index));
     }
 
     [Fact]

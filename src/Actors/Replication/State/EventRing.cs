@@ -18,7 +18,7 @@ internal sealed class EventRing(int capacity)
     private readonly Arena _arena = new();
     private readonly Queue<long> _records = new();      // the stored records; each is named by the index of its last change
     private long _saved;                                // changes up to this index are in the records
-    private long _skipped;                              // the index of the last record that was too large
+    private long _skipped;                              // the last change of the last record that was too large
     private bool _isOutdated;                           // the stored records do not belong to the present state
 
     /// <summary>The lowest index after which every change is held.</summary>
@@ -69,7 +69,7 @@ internal sealed class EventRing(int capacity)
         var (first, bytes) = Unsaved();
         if (bytes > MaxRecordBytes)
         {
-            _skipped = index;
+            _skipped = Latest;
         }
         else if (Latest > _saved)
         {

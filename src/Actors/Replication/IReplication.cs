@@ -94,6 +94,9 @@ public sealed record ReplicaStatus(
     /// <summary>The mode in which the replica runs. Null from a node without a working replica, and from a version that does not report it.</summary>
     public GroupMode? Mode { get; init; }
 
+    /// <summary>True when the replica's node is configured with a directory. Reported together with <see cref="Mode"/>.</summary>
+    internal bool HasDirectory { get; init; }
+
     internal ReplicaLoad Load { get; init; }
 
     /// <summary>The time from the question to this answer, at the node that asked.</summary>

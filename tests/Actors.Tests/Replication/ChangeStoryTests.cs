@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Client;
 using Actors.TestKit;
 using Actors.Tests.SimulationTests;
 
@@ -135,6 +136,16 @@ public sealed class ChangeStoryTests
             Assert.Contains("it is at level 2, and needs level 3", story.Change(ToChain), StringComparison.Ordinal);
         using (var story = Begin(s => s with { Durability = Durability.Memory, Commit = CommitRule.One, Reads = ReadGuard.Stale }))
             Assert.Contains("has durability = memory", story.Change(ToChain), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_change_is_refused_when_a_backup_is_configured_without_a_directory()
+    {
+        using var story = Begin();
+        var statuses = story.Statuses(story.Primary).Select(status => status.Node == story.Backup ? status with { HasDirectory = false } : status).ToList();
+        var group = new GroupHandle(story.Settings.Id, message => ((CollectStatus)message).Complete(statuses), _ => { });
+
+        Assert.Contains($"{story.Backup} has none: set actors.directory.members", await group.ChangeModeAsync(ToChain, TimeSpan.Zero), StringComparison.Ordinal);
     }
 
     [Fact]

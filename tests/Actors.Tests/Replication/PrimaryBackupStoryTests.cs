@@ -1,3 +1,4 @@
+using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
@@ -532,39 +533,28 @@ public sealed class PrimaryBackupStoryTests
         Assert.Equal((primary, epoch), (story.Primary, story.Epoch));
     }
 
-    [Fact]
-    public void A_replica_whose_commit_rule_differs_from_the_founding_one_reports_that_and_stays_out()
+    [Theory]
+    [InlineData(ViewAuthority.Self, CommitRule.Majority, "commit = all, this node is configured with commit = majority; use the founding value")]
+    [InlineData(ViewAuthority.Directory, CommitRule.All, "authority = directory, this node is configured with authority = self; use the founding protocol and authority")]
+    public void A_replica_with_other_settings_than_the_founding_ones_reports_that_and_stays_out(ViewAuthority founding, CommitRule later, string fault)
     {
-        var rule = CommitRule.All;
+        NodeId[] nodes = [new("n1")];
+        var founded = new GroupSettings { Id = Entries.Group, InitialMembers = nodes, MinInView = 1, Authority = founding, StateMachine = () => new KeyValueMachine() };
+        var settings = founded;
         using var simulation = new Simulation(1, new SimulationOptions { Config = ActorsConfig.Default });
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;
-        var node = simulation.AddNode("n1", context =>
-        {
-            var environment = new ReplicationEnvironment
-            {
-                Cluster = "story",
-                Node = context.Id,
-                Nodes = [context.Id],
-                Incarnation = new Incarnation(1),
-                Store = context.OpenStore(),
-                Peers = context.Peers,
-                Clock = context.Clock,
-                Seed = 1,
-            };
-            var settings = new GroupSettings { Id = Entries.Group, InitialMembers = [context.Id], MinInView = 1, Commit = rule, StateMachine = () => new KeyValueMachine() };
-            context.ActorOf(ReplicationNode.Props(environment, [settings], new ClientSettings()), ReplicationNode.Name);
-        });
+        var node = simulation.AddNode("n1", context => SimGroup.Run(simulation, context, nodes, [settings, DirectoryMachine.Group(nodes)], GroupLevel.Newest));
         Assert.Equal(ReplicaRole.Primary, Status().Role);
 
         node.Crash();
-        rule = CommitRule.Majority;
+        settings = founded with { Authority = ViewAuthority.Self, Commit = later };
         node.Restart();
         var status = Status();
         Assert.Equal(ReplicaRole.OutOfService, status.Role);
-        Assert.Equal("group 'test' was founded with commit = all, this node is configured with commit = majority; use the founding value", status.Fault);
+        Assert.Equal($"group 'test' was founded with {fault}", status.Fault);
 
         node.Crash();
-        rule = CommitRule.All;
+        settings = founded;
         node.Restart();
         Assert.Equal(ReplicaRole.Primary, Status().Role);
 

@@ -116,9 +116,11 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     public async Task<string> ChangeModeAsync(ModeChange change, TimeSpan timeout)
     {
         var statuses = await StatusAsync(TimeSpan.FromMilliseconds(300)).ConfigureAwait(false);
-        return statuses.FirstOrDefault(s => s is { Mode: null, Role: not (ReplicaRole.Outside or ReplicaRole.OutOfService) }) is { } old
-            ? $"{old.Node} runs a version that cannot change group '{id}': upgrade all nodes first"
-            : await ChangeAsync((leader, complete) => new ChangeMode(leader, change, complete), timeout).ConfigureAwait(false);
+        if (statuses.FirstOrDefault(s => s is { Mode: null, Role: not (ReplicaRole.Outside or ReplicaRole.OutOfService) }) is { } old)
+            return $"{old.Node} runs a version that cannot change group '{id}': upgrade all nodes first";
+        if (statuses.FirstOrDefault(s => s is { Mode: not null, HasDirectory: false }) is { } without)
+            return $"the directory decides on a change, and {without.Node} has none: set actors.directory.members on all nodes, as in config/change.conf";
+        return await ChangeAsync((leader, complete) => new ChangeMode(leader, change, complete), timeout).ConfigureAwait(false);
     }
 
     private async Task<string> ChangeAsync(Func<NodeId, Action<string>, object> request, TimeSpan timeout)

@@ -535,6 +535,7 @@ internal static class ReplicationCodec
         if (status.Mode is null)
             return;
         status.Mode.Write(w);
+        w.Bool(status.HasDirectory);
         w.Int64(status.Load.Reads);
         w.Int64(status.Load.EntryBytes);
         w.Int64(status.Load.Syncs);
@@ -565,7 +566,7 @@ internal static class ReplicationCodec
         if (r.Remaining == 0)
             return status;      // from the first release
         status = status with { Nodes = Nodes(ref r), StateBytes = r.Int64(), EntriesPerSecond = BitConverter.Int64BitsToDouble(r.Int64()) };
-        return !r.Bool() ? status : status with { Mode = GroupMode.Read(ref r), Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
+        return !r.Bool() ? status : status with { Mode = GroupMode.Read(ref r), HasDirectory = r.Bool(), Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
     }
 
     private static void Nodes(ByteWriter w, IReadOnlyList<NodeId> nodes)

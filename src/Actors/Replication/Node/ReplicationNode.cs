@@ -222,7 +222,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         if (!HasDirectory && changed.Mode.Authority is ViewAuthority.Directory)
             throw new InvariantViolation($"the group was changed to {changed.Mode}, and needs the directory: set actors.directory.members as on the other nodes");
         if (changed.Mode != GroupMode.Of(_groups[group]) && !_kept.ContainsKey(group))
-            _logger.Warning("[{0}] the stored settings ({1}) win over the configured ones ({2})", group, changed.Mode, GroupMode.Of(_groups[group]));
+            _logger.Info("[{0}] the stored settings ({1}) win over the configured ones ({2})", group, changed.Mode, GroupMode.Of(_groups[group]));
         _groups[group] = changed.Mode.ApplyTo(_groups[group]);
         _environment.ModeFound?.Invoke(group, changed.Mode);
         return changed;

@@ -49,6 +49,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
     protected override void PreStart()
     {
         Recover();
+        RequireOwnViews();
         MeasureLease();
         _votesFrom = Now + _records.Promise.NoVoteFor;
         if (Id.IsNone)
@@ -60,6 +61,11 @@ internal sealed partial class PrimaryBackupReplica : Replica
         if (HasRivals)
             EnterParted();
     }
+
+    // A log that was written under the directory has only the founding view. An election in that view could lose committed entries.
+    private void RequireOwnViews() => InvariantViolation.Require(
+        Changed is not null || _environment.Store.Get(Storage.Table.Meta, _keys.Record) is not { } record || GroupRecord.Decode(record).Epoch < _log.Last.Epoch,
+        $"group '{_settings.Id}' was founded with authority = directory, this node is configured with authority = self; use the founding protocol and authority");
 
     // The first epoch of a mode needs no election: the change names its primary, and all logs are equal.
     private void BeginMode()

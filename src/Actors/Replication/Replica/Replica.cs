@@ -337,6 +337,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         StateBytes = _environment.Store.EstimateBytes(Table.State, _keys.State(_log.Base.Generation).Of([]), _keys.State(_log.Base.Generation).End),
         EntriesPerSecond = _rate.Measure(_commit, Now),
         Mode = GroupMode.Of(_settings),
+        HasDirectory = _environment.Directory is not null,
         Load = new ReplicaLoad(_applier.Queries, _applier.EntryBytes, _saves.Durable, _saves.Took),
     };
 

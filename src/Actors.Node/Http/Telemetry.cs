@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Timing;
 using Microsoft.AspNetCore.Builder;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -11,13 +12,10 @@ namespace Actors.Node.Http;
 /// <summary><c>GET /metrics</c>: the metrics of this project, the server and the runtime, for Prometheus. Also sends traces, if a collector is configured.</summary>
 internal static class Telemetry
 {
-    /// <summary>From 0.1 ms, a fast synced write, to 10 s, the default request time-out.</summary>
-    private static readonly double[] SecondsBuckets = [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
-
     public static MeterProvider CreateProvider(NodeInfo node) => Sdk.CreateMeterProviderBuilder()
         .ConfigureResource(resource => resource.AddService("actors", serviceInstanceId: node.Name.Value))
         .AddMeter("Actors", "Actors.HttpCache", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
-        .AddView(instrument => instrument.Unit == "s" ? new ExplicitBucketHistogramConfiguration { Boundaries = SecondsBuckets } : null)
+        .AddView(instrument => instrument.Unit == "s" ? new ExplicitBucketHistogramConfiguration { Boundaries = DurationHistogram.Buckets } : null)
         .AddPrometheusExporter()
         .Build();
 

@@ -29,8 +29,8 @@ internal sealed class StoreWriter : UntypedActor
     public const long MaxBatchBytes = 4 * 1024 * 1024;
 
     private static readonly Meter Meter = new("Actors");
-    private static readonly Histogram<double> SyncDuration = Meter.CreateHistogram<double>(
-        "actors.store.sync.duration", "s", "Time of one synced write of the store");
+    private static readonly Histogram<double> SyncDuration = Meter.CreateDurationHistogram(
+        "actors.store.sync.duration", "Time of one synced write of the store");
     private static readonly Histogram<int> BatchWrites = Meter.CreateHistogram<int>(
         "actors.store.batch.writes", "{write}", "Requests that shared one write of the store");
 

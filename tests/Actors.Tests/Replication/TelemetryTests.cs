@@ -76,6 +76,19 @@ public sealed class TelemetryTests
     }
 
     [Fact]
+    public void Durations_bring_buckets_that_fit_the_alarms_to_the_exporter_of_an_application()
+    {
+        new ReplicaMeter(new GroupId("buckets"), new NodeId("n1")).End();
+        var instruments = new System.Collections.Concurrent.ConcurrentQueue<Instrument>();
+        using var listener = new MeterListener { InstrumentPublished = (instrument, _) => instruments.Enqueue(instrument) };
+        listener.Start();
+
+        var durations = instruments.OfType<Histogram<double>>().Where(histogram => histogram is { Meter.Name: "Actors", Unit: "s" }).ToList();
+        Assert.NotEmpty(durations);
+        Assert.All(durations, histogram => Assert.Contains(0.1, histogram.Advice?.HistogramBucketBoundaries ?? []));
+    }
+
+    [Fact]
     public void Only_the_longest_silence_of_each_heartbeat_interval_is_recorded()
     {
         var seen = new List<double>();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Actors.Membership;
+using Actors.Timing;
 
 namespace Actors.Replication;
 
@@ -10,8 +11,8 @@ internal sealed class ReplicaMeter
 {
     private static readonly ConcurrentDictionary<ReplicaMeter, bool> Living = [];
     private static readonly Meter Meter = new("Actors");
-    private static readonly Histogram<double> CommitDuration = Meter.CreateHistogram<double>(
-        "actors.commit.duration", "s", "Time from the order of a write by the primary to its commit");
+    private static readonly Histogram<double> CommitDuration = Meter.CreateDurationHistogram(
+        "actors.commit.duration", "Time from the order of a write by the primary to its commit");
     private static readonly Counter<long> Elections = Meter.CreateCounter<long>(
         "actors.elections", "{election}", "Elections that this replica asked for");
     private static readonly Counter<long> Kicks = Meter.CreateCounter<long>(
@@ -19,8 +20,8 @@ internal sealed class ReplicaMeter
     private static readonly Counter<long> Refusals = Meter.CreateCounter<long>(
         "actors.refusals", "{request}", "Requests that this replica, as primary, refused because its queue was full");
 
-    private static readonly Histogram<double> Silence = Meter.CreateHistogram<double>(
-        "actors.heartbeat.silence", "s", "The longest silence of the member that this replica follows, in each heartbeat interval");
+    private static readonly Histogram<double> Silence = Meter.CreateDurationHistogram(
+        "actors.heartbeat.silence", "The longest silence of the member that this replica follows, in each heartbeat interval");
 
     private static readonly Counter<long> Lost = Meter.CreateCounter<long>(
         "actors.lost.entries", "{entry}", "Entries of a lossy group that it is known to have gone on without, as counted by the primary that did");

@@ -148,6 +148,9 @@ public sealed class ReplicationOptions
     /// <summary>Warnings about folders from reading the HOCON, for <see cref="Warning"/>.</summary>
     internal IReadOnlyList<string> Notes { get; init; } = [];
 
+    /// <summary>The nodes that are edges of a delivery network.</summary>
+    internal IReadOnlyList<string> Edges { get; init; } = [];
+
     /// <summary>Checks every value and combination.</summary>
     /// <exception cref="ConfigurationException">A value is not valid. The message is one line that names the setting as in HOCON.</exception>
     internal NodeSettings Validated()
@@ -222,6 +225,7 @@ public sealed class ReplicationOptions
         var fastest = groups.Where(g => g.Authority is ViewAuthority.Directory).MinBy(g => g.ElectionTimeout) ?? groups.MinBy(g => g.ElectionTimeout) ?? DirectoryMachine.Group(members);
         groups.Add((DirectoryMachine.Group(members) with
         {
+            HasDefaultMembers = DirectoryMembers.Count == 0,
             HeartbeatInterval = fastest.HeartbeatInterval,
             ElectionTimeout = fastest.ElectionTimeout,
             KickAfter = fastest.KickAfter,
@@ -230,10 +234,11 @@ public sealed class ReplicationOptions
     }
 
     /// <summary>The first five nodes, or fewer, so that the number is odd. They hold the data that all nodes must agree on.</summary>
+    /// <remarks>Edges come last. Otherwise five new edges would find each other empty, and found these groups a second time.</remarks>
     private List<NodeId> FewNodes()
     {
         var most = Math.Min(5, Nodes.Count);
-        return [.. Nodes.Keys.Take(most % 2 == 0 ? most - 1 : most).Select(n => new NodeId(n))];
+        return [.. Nodes.Keys.OrderBy(Edges.Contains).Take(most % 2 == 0 ? most - 1 : most).Select(n => new NodeId(n))];
     }
 
     private TimeSpan DelayTo(NodeId node) => node.IsNone || RegionOf(node.Value) == RegionOf(Node) ? TimeSpan.Zero : RegionDelay;

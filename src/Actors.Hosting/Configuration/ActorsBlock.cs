@@ -24,6 +24,7 @@ internal static class ActorsBlock
             Node = actors.Text("node", "the name of this node, such as n1"),
             DataDirectory = FolderName.Read(actors, "data-directory", "the folder of this node's log and state, such as data/n1", DataFolder.IsUsed, notes),
             TlsFolder = actors.Has("tls") ? FolderName.Read(actors.Block("tls", "folder"), "folder", "what 'actors certs new' makes, such as certs", Directory.Exists, notes) : "",
+            Edges = actors.Block("edges").Block("nodes").Names,
             Insecure = actors.Switch("insecure", false),
             Client = Client(actors.Block("client", "request-timeout", "window", "max-queued", "min-retransmit")),
             DirectoryMembers = actors.Has("directory") ? actors.Block("directory", "members").List("members") : [],

@@ -47,6 +47,30 @@ public sealed class ReplicatedNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task The_directory_stays_on_its_node_when_the_names_of_new_nodes_come_first()
+    {
+        var ports = FreePorts.Take(2);
+        foreach (var added in (string[])["", $"actors.nodes.a1 = \"127.0.0.1:{ports[1]}\""])
+        {
+            using var host = await StartedAsync(Config(ports[..1], $"actors.groups.default {{ protocol = chain, min-in-view = 1 }}\n{added}"));
+            var replication = host.Services.GetRequiredService<IReplication>();
+            await UntilAsync(async () => (await replication.StatusAsync(GroupSettings.Directory, TimeSpan.FromMilliseconds(200))).Any(replica => replica.Role is ReplicaRole.Primary));
+            await ReadyAsync(host);
+            Assert.Equal(Outcome.Ok, (await KeyValue(host).PutAsync(Key, Value)).Outcome);
+            await host.StopAsync();
+        }
+    }
+
+    [Fact]
+    public void New_edges_do_not_become_the_founders_of_the_directory()
+    {
+        var edges = Enumerable.Range(1, 5).Select(n => $"actors.nodes.e{n} = \"127.0.0.1:406{n}\"\nactors.edges.nodes.e{n}.viewers = \"127.0.0.1:809{n}\"\n");
+        var settings = ReplicationOptions.Read(Config([4051, 4052, 4053, 4054, 4055], $"actors.groups.default.protocol = chain\n{string.Concat(edges)}")).Validated();
+
+        Assert.Equal("n1 n2 n3 n4 n5", string.Join(' ', settings.Groups.Single(group => group.Id == GroupSettings.Directory).InitialMembers));
+    }
+
+    [Fact]
     public async Task A_node_joins_a_cluster_without_a_downing_provider()
     {
         using var host = await StartedAsync(Config(FreePorts.Take(1)));

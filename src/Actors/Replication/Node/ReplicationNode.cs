@@ -201,8 +201,10 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
 
     private IActorRef ReplicaOf(GroupId group) => _replicas.GetValueOrDefault(group, ActorRefs.Nobody);
 
-    // Only the members in the settings have a replica of the directory. Any other group decides on the nodes that belong to it.
-    private bool Holds(GroupId group) => group != GroupSettings.Directory || _groups[group].InitialMembers.Contains(_environment.Node);
+    // When the settings name the members of the directory, only these have a replica. Any other group decides on the nodes that belong to it.
+    private bool HasFixedNodes(GroupId group) => group == GroupSettings.Directory && !_groups[group].HasDefaultMembers;
+
+    private bool Holds(GroupId group) => !HasFixedNodes(group) || _groups[group].InitialMembers.Contains(_environment.Node);
 
     private bool HasDirectory => _groups.ContainsKey(GroupSettings.Directory) && _environment.ViewAuthority is not null;
 
@@ -285,7 +287,7 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     private void StartClient(GroupId group)
     {
         var first = _groups[group].InitialMembers;
-        var nodes = group == GroupSettings.Directory ? first : [.. first, .. _environment.Nodes.Except(first)];
+        var nodes = HasFixedNodes(group) ? first : [.. first, .. _environment.Nodes.Except(first)];
         var home = Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
         var props = GroupClient.Props(group, nodes, home, _environment.Peers, _environment.Clock, _client);
         Context.Watch(_clients[group] = Context.ActorOf(props, $"c-{group}"));

@@ -8,8 +8,8 @@ groups:
         expr: increase(actors_lost_entries_total[5m]) > 0 or (actors_lost_entries_total > 0 unless actors_lost_entries_total offset 5m)
         labels: { severity: critical }
         annotations: { summary: "Lossy group {{ $labels.group }} lost at least {{ $value }} entries in a failover, as its new primary {{ $labels.node }} knows" }
-      - alert: ActorsBroadcastMissed
-        expr: increase(actors_broadcast_missed_total[5m]) > 0 or (actors_broadcast_missed_total > 0 unless actors_broadcast_missed_total offset 5m)
+      - alert: ActorsBroadcastMissed  # not for the group of a delivery network: an edge gets missed changes from the control group
+        expr: increase(actors_broadcast_missed_total{group!="edges"}[5m]) > 0 or (actors_broadcast_missed_total{group!="edges"} > 0 unless actors_broadcast_missed_total offset 5m)
         labels: { severity: critical }
         annotations: { summary: "A member of broadcast group {{ $labels.group }} at {{ $labels.instance }} lacks messages for good" }
 

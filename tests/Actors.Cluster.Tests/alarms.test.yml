@@ -84,3 +84,11 @@ tests:
           - { labels: '{alertname="ActorsSlowCommits"}', value: 1 }
           - { labels: '{alertname="ActorsSilence"}', value: 1 }
           - { labels: '{alertname="ActorsSlowDisk"}', value: 1 }
+
+  - name: a restarted edge misses broadcasts without an alarm
+    interval: 15s
+    input_series:
+      - series: 'actors_broadcast_missed_total{group="edges",instance="e1"}'
+        values: '0 0 7 7 7'
+    alert_rule_test:
+      - { eval_time: 1m, alertname: ActorsBroadcastMissed, exp_alerts: [] }

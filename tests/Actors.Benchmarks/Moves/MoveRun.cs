@@ -107,7 +107,7 @@ internal static class MoveRun
                     await system.IncrementAsync(Counter(counter));
                     Interlocked.Increment(ref _counted[counter].Answered);
                 }
-                catch (Exception e) when (e is InvalidDataException or StackExchange.Redis.RedisException or TimeoutException)
+                catch (Exception e) when (e is InvalidDataException or StackExchange.Redis.RedisException or TimeoutException or Akka.Actor.AskTimeoutException)
                 {
                     Interlocked.Increment(ref _counted[counter].Failed);
                 }

@@ -111,7 +111,7 @@ internal sealed class Search<TState, TOperation, TResult>
     {
         var entry = Entry(operation);
         var (next, result) = _model.Apply(_state, entry.Operation);
-        if (entry.Outcome == OperationOutcome.Done && !_model.Agrees(entry.Result!, result))
+        if (entry.Outcome == OperationOutcome.Done && !_model.Agrees(result, entry.Result!))
             return false;
         if ((entry.Outcome == OperationOutcome.Unknown && next.Equals(_state)) || IsLastNeedless(entry, next))
             return false;
@@ -139,7 +139,7 @@ internal sealed class Search<TState, TOperation, TResult>
         if (_placed.Count == 0 || _placed[^1].Operation < _done.Length)
             return false;
         var (without, result) = _model.Apply(_placed[^1].Before, entry.Operation);
-        return without.Equals(next) && (entry.Outcome == OperationOutcome.Unknown || _model.Agrees(entry.Result!, result));
+        return without.Equals(next) && (entry.Outcome == OperationOutcome.Unknown || _model.Agrees(result, entry.Result!));
     }
 
     /// <summary>Takes the last one back and returns the candidate after it.</summary>

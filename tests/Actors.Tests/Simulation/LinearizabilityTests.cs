@@ -9,6 +9,16 @@ public class LinearizabilityTests
 {
     private static readonly KeyValueResult Ok = new(true);
 
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(11, false)]
+    public void A_model_gets_its_own_result_as_expected_and_the_answer_to_the_client_as_actual(int answer, bool isLinearizable)
+    {
+        var history = new History<string, int>(() => TimeSpan.Zero);
+        history.Done(history.Begin(1, "read"), answer);
+        Assert.Equal(isLinearizable, Linearizability.Check(new LowerBoundModel(), history).IsLinearizable);
+    }
+
     [Fact]
     public void An_empty_history_is_linearizable() => Assert.True(Check(Begin()).IsLinearizable);
 
@@ -257,6 +267,18 @@ public class LinearizabilityTests
                 return (entry.Outcome == OperationOutcome.Unknown || entry.Result == result) && Place([.. left.Where(other => other != entry)], next);
             });
         }
+    }
+
+    /// <summary>A balance of 10. A client may be told less, and never more.</summary>
+    private sealed class LowerBoundModel : ISequentialModel<int, string, int>
+    {
+        public int Initial => 10;
+
+        public string KeyOf(string operation) => "";
+
+        public (int Next, int Result) Apply(int state, string operation) => (state, state);
+
+        public bool Agrees(int expected, int actual) => actual <= expected;
     }
 }
 

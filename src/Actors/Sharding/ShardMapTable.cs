@@ -24,15 +24,20 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
 
     /// <summary>Changes the map, and returns the result. The change may be computed several times, from later maps each time.</summary>
     /// <param name="change">Returns the changed map, or the same one if there is nothing to change. It must see whether the change was made before.</param>
-    /// <exception cref="OperationFailedException">The group does not answer. The change may have been made.</exception>
+    /// <exception cref="OperationFailedException">The map would be too large. Or the group does not answer, and the change may have been made.</exception>
     public async Task<ShardMap> ChangeAsync(Func<ShardMap, ShardMap> change)
     {
         while (true)
         {
             var (revision, map) = await ReadWithRevisionAsync().ConfigureAwait(false);
             var next = change(map);
-            if (ReferenceEquals(next, map) || (await _maps.PutAsync(keyspace, next.Encode(), Precondition.IfRevision(revision)).ConfigureAwait(false)).Changed)
+            if (ReferenceEquals(next, map))
+                return map;
+            var written = await _maps.PutAsync(keyspace, next.Encode(), Precondition.IfRevision(revision)).ConfigureAwait(false);
+            if (written.Changed)
                 return next;
+            if (written.Outcome is Outcome.TooLarge)
+                throw new OperationFailedException(Outcome.Failed, $"the map of keyspace '{keyspace}' would be over its limit of {KeyValueLimits.MaxValueBytes} bytes: it has too many shards, or its shard keys are too long");
         }
     }
 

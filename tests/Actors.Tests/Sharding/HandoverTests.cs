@@ -55,6 +55,19 @@ public sealed class HandoverTests
     private KeyValueClient Keys => new(_keyspace.Keys);
 
     [Fact]
+    public async Task A_change_that_makes_the_map_too_large_is_refused_and_not_tried_again()
+    {
+        var tries = 0;
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => _table.ChangeAsync(map =>
+        {
+            Assert.Equal(1, ++tries);
+            var longPlaces = Enumerable.Range(1, 70).Select(i => map.Shards[0] with { From = [(byte)i, .. new byte[1_000]] });
+            return map with { Shards = [map.Shards[0], .. longPlaces] };
+        }));
+        Assert.Contains("the map of keyspace 'orders' would be over its limit of 65536 bytes", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public Task A_keyspace_answers_like_one_group_while_its_shards_are_split_and_merged() =>
         Gen.Select(AnyOrder, AnySteps).SampleAsync(async (order, steps) =>
         {

@@ -188,6 +188,8 @@ public sealed class OperationsTests(ITestOutputHelper output) : Akka.TestKit.Xun
         var damaged = check.Replicas.Single(r => r.Node == backup);
         Assert.Equal(ReplicaRole.OutOfService, damaged.Role);
         Assert.Contains("log entry 10 is damaged", damaged.Fault, StringComparison.Ordinal);
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => BackupAsync(cluster, backup.Value));
+        Assert.Contains($"the replica on {backup} is out of service", refusal.Message, StringComparison.Ordinal);
         await OkAsync(() => KeyValue(cluster, check.Replicas.First(r => r.Node != backup).Node.Value).PutAsync("a", "after"));
     }
 

@@ -567,6 +567,8 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
 {
     private readonly ReplicaMeter _meter = new(group, environment.Node);
 
+    private string Refusal => $"the replica on {environment.Node} is out of service: {fault}";
+
     public static Props Props(ReplicationEnvironment environment, GroupId group, string fault)
         => Akka.Actor.Props.Create(() => new RetiredReplica(environment, group, fault));
 
@@ -589,7 +591,10 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
                 m.Complete(long.MaxValue);
                 break;
             case AcceptLoss m:
-                m.Complete($"the replica on {environment.Node} is out of service: {fault}");
+                m.Complete(Refusal);
+                break;
+            case Freeze m:
+                m.Refuse(Refusal);
                 break;
             case AskChanges m:
                 environment.Peers.Client(m.ReplyTo).Tell(Changes.Elsewhere(m));

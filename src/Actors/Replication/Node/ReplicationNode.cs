@@ -3,52 +3,12 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication.Chain;
 using Actors.Replication.Client;
-using Actors.Replication.Operations;
 using Actors.Replication.PrimaryBackup;
 using Actors.Storage;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Replication;
-
-/// <summary>Replica → its supervisor: the present role of the replica.</summary>
-internal sealed record RoleChanged(GroupId Group, ReplicaRole Role) : INoSerializationVerificationNeeded;
-
-/// <summary>Replica → its supervisor: whether the replica answers reads by a lease. The node renews the lease while it does.</summary>
-internal sealed record ReadsByLease(GroupId Group, bool Does) : INoSerializationVerificationNeeded;
-
-/// <summary>Node → replica: the group was in <paramref name="Epoch"/> at some moment after <paramref name="AskedAt"/>.</summary>
-internal sealed record LeaseRenewed(GroupId Group, Epoch Epoch, TimeSpan AskedAt) : INoSerializationVerificationNeeded;
-
-/// <summary>Local → node: pass <paramref name="Message"/> to the present client of the group.</summary>
-internal sealed record ForClient(GroupId Group, object Message) : INoSerializationVerificationNeeded;
-
-/// <summary>Local → node: pass <paramref name="Message"/> to the present replica of the group.</summary>
-internal sealed record ForReplica(GroupId Group, object Message) : INoSerializationVerificationNeeded;
-
-/// <summary>Replica → its supervisor: this run ends with a change of mode. Keep these messages and all later ones for the next run.</summary>
-internal sealed record ForNextRun(GroupId Group, IReadOnlyList<object> Messages) : INoSerializationVerificationNeeded;
-
-/// <summary>Local → node: start another group. Nothing happens if the node has it already.</summary>
-internal sealed record StartGroup(GroupSettings Settings) : INoSerializationVerificationNeeded;
-
-/// <summary>Local → node: pass the requests of other nodes for <paramref name="Name"/>, which is not a group, to <paramref name="Server"/>.</summary>
-internal sealed record ServeRequests(GroupId Name, IActorRef Server) : INoSerializationVerificationNeeded;
-
-/// <summary>Asks a node's replicas to hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/> when they have done so, or when that has taken too long.</summary>
-public sealed class PrepareToStop : INoSerializationVerificationNeeded
-{
-    /// <summary>The one instance.</summary>
-    public static readonly PrepareToStop Instance = new();
-}
-
-/// <summary>The node leads no group any more, or has waited long enough for the hand-over.</summary>
-public sealed class ReadyToStop : INoSerializationVerificationNeeded
-{
-    /// <summary>The one instance.</summary>
-    public static readonly ReadyToStop Instance = new();
-}
 
 /// <summary>Supervises the replicas of one node: the store's writer, a client for each group, and a replica for each group that the node belongs to.</summary>
 /// <remarks>
@@ -57,14 +17,12 @@ public sealed class ReadyToStop : INoSerializationVerificationNeeded
 /// or a broken invariant takes the replica out of service instead. A new run would only fail again, or cause more harm.
 /// <para>A replica asks its group whether the node belongs to it, and ends if not; see <see cref="GroupsElsewhere"/>.</para>
 /// </remarks>
-public sealed class ReplicationNode : UntypedActor, IWithTimers
+public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 {
     private const int MaxKeptMessages = 2048;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(10);
 
     private readonly ReplicationEnvironment _environment;
     private readonly ClientSettings _client;
@@ -78,17 +36,11 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
     private readonly Dictionary<GroupId, Incarnation> _incarnations = [];   // for each lossy group, the incarnation of its data in memory
     private readonly Dictionary<GroupId, List<object>> _kept = [];      // see ForNextRun
     private readonly ILoggingAdapter _logger = Context.GetLogger();
-    private readonly NodeBeats _beats = new();
-    private readonly GroupsElsewhere _elsewhere;
     private readonly long _started;
     private long _replicaRun;      // see ReplicationEnvironment.Run
     private int _incarnationsBegun;
     private long _run;             // see NodeBeat
-    private TimeSpan _beatInterval;
-    private OwnPauses? _ownPauses;          // only used while groups are idle
     private IActorRef _writer = ActorRefs.Nobody;
-    private IActorRef _stopper = ActorRefs.Nobody;
-    private readonly SortedSet<GroupId> _readers = [];      // the groups whose tail is on this node and reads by a lease
 
     /// <summary>See <see cref="Props"/>.</summary>
     public ReplicationNode(ReplicationEnvironment environment, IReadOnlyList<GroupSettings> groups, ClientSettings client)
@@ -105,6 +57,8 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private TimeSpan Now => _environment.Clock.Elapsed;
 
     /// <summary>The actor of a node. Create it at top level under <see cref="Name"/>, so that other nodes find its replicas.</summary>
     /// <exception cref="ArgumentException">A setting is out of range. The actor throws it at its start, as an ActorInitializationException.</exception>
@@ -206,8 +160,6 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
 
     private bool Holds(GroupId group) => !HasFixedNodes(group) || _groups[group].InitialMembers.Contains(_environment.Node);
 
-    private bool HasDirectory => _groups.ContainsKey(GroupSettings.Directory) && _environment.ViewAuthority is not null;
-
     /// <summary>True while the group's replica changes its mode. The message then waits, or is lost when too many do.</summary>
     private bool Keep(GroupId group, ReplicationMessage message)
     {
@@ -277,12 +229,6 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         _writer.Tell(new StoreWrite(writes, false, Self, then));
     }
 
-    private IViewAuthority Authority()
-    {
-        var self = Self;
-        return _environment.ViewAuthority!(message => self.Tell(new ForClient(GroupSettings.Directory, message), ActorRefs.NoSender));
-    }
-
     // When a client fails, its calls are answered as it stops. The new client opens its own session.
     private void StartClient(GroupId group)
     {
@@ -291,137 +237,6 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
         var home = Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
         var props = GroupClient.Props(group, nodes, home, _environment.Peers, _environment.Clock, _client);
         Context.Watch(_clients[group] = Context.ActorOf(props, $"c-{group}"));
-    }
-
-    // ---- Groups that this node does not belong to ----
-
-    private void OnMessageWithoutReplica(ReplicationMessage m)
-    {
-        if (!_elsewhere.Contains(m.Group))
-            return;
-        if (m is Awake or Append or RequestVote || (m is Probe && _groups[m.Group].InitialMembers.Contains(_environment.Node) && _elsewhere.MayAsk(m.Group, Now)))
-            AskAgain(m.Group);      // the sender counts on this node, or needs the answers of all initial members
-        else
-            _elsewhere.Answer(m);
-    }
-
-    /// <summary>Starts a replica that asks the group whether this node belongs to it by now.</summary>
-    private void AskAgain(GroupId group)
-    {
-        _elsewhere.Asked(group, Now);
-        if (!_replicas.ContainsKey(group))
-            StartReplica(group);
-    }
-
-    private void OnElsewhereTick()
-    {
-        if (_elsewhere.AskedFirst is not { } group)
-            return;
-        AskAgain(group);
-        Timers.StartSingleTimer(ElsewhereTick.Instance, ElsewhereTick.Instance, _elsewhere.Pause);
-    }
-
-    private void NoteWhetherHere(GroupId group, ReplicaRole role)
-    {
-        if (role is ReplicaRole.Outside)
-        {
-            if (!_elsewhere.Contains(group))
-                _logger.Info("[{0}] {1} does not belong to the group", group, _environment.Node);
-            _elsewhere.Asked(group, Now);
-            _clients[group].Tell(new HomeChanged(default));
-            if (!Timers.IsTimerActive(ElsewhereTick.Instance))
-                Timers.StartSingleTimer(ElsewhereTick.Instance, ElsewhereTick.Instance, _elsewhere.Pause);
-        }
-        else if (role is not ReplicaRole.Joining && _elsewhere.Remove(group))
-        {
-            _clients[group].Tell(new HomeChanged(_environment.Node));
-        }
-    }
-
-    // ---- Heartbeats for all idle groups ----
-
-    private TimeSpan Now => _environment.Clock.Elapsed;
-
-    private void OnGoesIdle(GoesIdle m)
-    {
-        foreach (var node in m.On)
-            _beats.Rely(m.Group, node, m.Run, m.Limit, Now);
-        if (m.Run == 0)
-            ReplicaOf(m.Group).Tell(new IdleUnder(_run));
-        WakeBroken();
-        if (_beats.Interval is not { } interval || (Timers.IsTimerActive(BeatTick.Instance) && interval >= _beatInterval))
-            return;
-        _beatInterval = interval;
-        (_ownPauses = new OwnPauses(interval)).Begin(Now);
-        Timers.StartPeriodicTimer(BeatTick.Instance, BeatTick.Instance, TimeSpan.Zero, interval);
-    }
-
-    private void OnBeatTick()
-    {
-        _ownPauses!.Tick(Now);
-        if (_beats.Interval is null)
-            Timers.Cancel(BeatTick.Instance);
-        foreach (var (node, group) in _beats.Due)
-            _environment.Peers.Replica(node, group).Tell(new NodeBeat(group, _environment.Node, _run), ActorRefs.NoSender);
-        WakeBroken();
-    }
-
-    private void OnNodeBeat(NodeBeat m)
-    {
-        _beats.Heard(m.From, m.Run, Now);
-        WakeBroken();
-    }
-
-    private void WakeBroken()
-    {
-        foreach (var (group, node, heardAt) in _beats.TakeBroken(Now, _ownPauses))
-            ReplicaOf(group).Tell(new WakeUp(node, heardAt));
-    }
-
-    // ---- The lease of this machine, for all its groups ----
-
-    private void OnReadsByLease(ReadsByLease m)
-    {
-        if (m.Does)
-            _readers.Add(m.Group);
-        else
-            _readers.Remove(m.Group);
-        if (_readers.Count == 0)
-            Timers.Cancel(RenewTick.Instance);
-        else if (m.Does)
-            Timers.StartPeriodicTimer(RenewTick.Instance, RenewTick.Instance, TimeSpan.Zero, ShortestLease / 3);       // three times in each lease, so that one lost question does not end it
-    }
-
-    private TimeSpan ShortestLease => _readers.Min(group => _groups[group].LeaseDuration);
-
-    private void OnRenewTick()
-    {
-        var (self, askedAt, timeout) = (Self, Now, ShortestLease);
-        foreach (var groups in _readers.Chunk(ReadEpochs.MaxGroups))
-        {
-            Authority().Ask(new ReadEpochs(groups), timeout, epochs =>
-            {
-                for (var i = 0; i < epochs?.Count; i++)
-                    self.Tell(new LeaseRenewed(groups[i], epochs[i], askedAt), ActorRefs.NoSender);
-            });
-        }
-    }
-
-    /// <summary>Asks the directory about all groups at once. The directory may have lost its record of a group, and the group itself may not ask for a long time.</summary>
-    private void OnDoubtTick()
-    {
-        var (self, askedAt) = (Self, Now);
-        foreach (var groups in _groups.Values.Where(group => group.Authority is ViewAuthority.Directory).Select(group => group.Id).Chunk(ReadEpochs.MaxGroups))
-        {
-            Authority().Ask(new ReadEpochs(groups), DoubtInterval, epochs =>
-            {
-                for (var i = 0; i < epochs?.Count; i++)
-                {
-                    if (epochs[i] == ReadEpochs.InDoubt)
-                        self.Tell(new LeaseRenewed(groups[i], epochs[i], askedAt), ActorRefs.NoSender);
-                }
-            });
-        }
     }
 
     private void OnRoleChanged(RoleChanged m)
@@ -503,105 +318,9 @@ public sealed class ReplicationNode : UntypedActor, IWithTimers
             replica.Tell(message);
     }
 
-    private void OnPrepareToStop()
-    {
-        _stopper = Sender;
-        ForwardToReplicas(PrepareToStop.Instance);
-        foreach (var group in Led)
-            ReplicaOf(group).Tell(new HandOverRequest(group, _environment.Peers.AddressOf(Self), 0, default));
-
-        Timers.StartSingleTimer(StopTimeout.Instance, StopTimeout.Instance, HandOverLimit);
-        StopWhenNothingIsLed();
-    }
-
-    /// <summary>The groups that this node leads and can hand over. A group whose views come from the directory has no hand-over.</summary>
-    private IEnumerable<GroupId> Led => _roles.Where(r => r.Value is ReplicaRole.Primary && _groups[r.Key].Authority is ViewAuthority.Self).Select(r => r.Key);
-
-    private void StopWhenNothingIsLed()
-    {
-        if (!_stopper.IsNobody() && !Led.Any())
-            OnStopTimeout();
-    }
-
-    private void OnStopTimeout()
-    {
-        Timers.Cancel(StopTimeout.Instance);
-        _stopper.Tell(ReadyToStop.Instance);
-        _stopper = ActorRefs.Nobody;
-    }
-
     private sealed record EndOfPause(GroupId Group) : INoSerializationVerificationNeeded;
 
     private sealed record StartAgain(GroupId Group) : INoSerializationVerificationNeeded;
 
     private sealed record Forgotten(GroupId Group) : INoSerializationVerificationNeeded;
-
-    private sealed class BeatTick : INoSerializationVerificationNeeded
-    {
-        public static readonly BeatTick Instance = new();
-    }
-
-    private sealed class RenewTick : INoSerializationVerificationNeeded
-    {
-        public static readonly RenewTick Instance = new();
-    }
-
-    private sealed class DoubtTick : INoSerializationVerificationNeeded
-    {
-        public static readonly DoubtTick Instance = new();
-    }
-
-    private sealed class ElsewhereTick : INoSerializationVerificationNeeded
-    {
-        public static readonly ElsewhereTick Instance = new();
-    }
-
-    private sealed class StopTimeout : INoSerializationVerificationNeeded
-    {
-        public static readonly StopTimeout Instance = new();
-    }
-}
-
-/// <summary>Takes the place of a replica that is out of service. It reports the reason and sends clients elsewhere. It does not vote or acknowledge entries.</summary>
-internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId group, string fault) : UntypedActor
-{
-    private readonly ReplicaMeter _meter = new(group, environment.Node);
-
-    private string Refusal => $"the replica on {environment.Node} is out of service: {fault}";
-
-    public static Props Props(ReplicationEnvironment environment, GroupId group, string fault)
-        => Akka.Actor.Props.Create(() => new RetiredReplica(environment, group, fault));
-
-    protected override void PreStart() => _meter.Role(ReplicaRole.OutOfService, default);
-
-    protected override void PostStop() => _meter.End();
-
-    protected override void OnReceive(object message)
-    {
-        switch (message)
-        {
-            case StatusRequest m:
-                var status = new ReplicaStatus(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], fault, environment.Labels);
-                environment.Peers.Client(m.ReplyTo).Tell(new StatusReply(group, m.Number, status));
-                break;
-            case Subscribe m:
-                m.Writer.TryComplete();
-                break;
-            case AskRevision m:
-                m.Complete(long.MaxValue);
-                break;
-            case AcceptLoss m:
-                m.Complete(Refusal);
-                break;
-            case Freeze m:
-                m.Refuse(Refusal);
-                break;
-            case AskChanges m:
-                environment.Peers.Client(m.ReplyTo).Tell(Changes.Elsewhere(m));
-                break;
-            case Requests m:
-                environment.Peers.Client(m.ReplyTo).Tell(new Redirect(group, environment.Node, default, 0, false));
-                break;
-        }
-    }
 }

@@ -25,31 +25,6 @@ internal readonly record struct Promise(Epoch Epoch, MemberId VotedFor, TimeSpan
     }
 }
 
-/// <summary>Where a replica's log begins: the entry before its first one. The state covers that entry.</summary>
-/// <param name="Position">The position of that entry; zero while the log is whole.</param>
-/// <param name="Hash">The hash of that entry.</param>
-/// <param name="Timestamp">The log time of that entry.</param>
-/// <param name="Generation">The generation of the state, 0 or 1. It changes when the replica takes over a state from another one.</param>
-internal readonly record struct LogBase(LogPosition Position, UInt128 Hash, long Timestamp, byte Generation)
-{
-    public byte[] Encode()
-    {
-        var writer = new ByteWriter(48);
-        writer.Int64(Position.Epoch.Value);
-        writer.Int64(Position.Index);
-        writer.UInt128(Hash);
-        writer.Int64(Timestamp);
-        writer.Byte(Generation);
-        return writer.ToArray();
-    }
-
-    public static LogBase Decode(byte[] bytes)
-    {
-        var reader = new ByteReader(bytes);
-        return new LogBase(new LogPosition(new Epoch(reader.Int64()), reader.Int64()), reader.UInt128(), reader.Int64(), reader.Byte());
-    }
-}
-
 /// <summary>The identity of a replica in its group, and what the replica knew to be committed when it wrote this record.</summary>
 /// <param name="Id">The member id; none when the replica has none, or was told that it is out of the group.</param>
 /// <param name="Commit">The highest index that the replica knew to be committed.</param>

@@ -50,6 +50,17 @@ internal abstract partial class Replica
         SendReplies(m.ReplyTo, m.Number, answers.ConvertAll(Aged));
     }
 
+    private static ActivityContext ContextAt(IReadOnlyList<Traced> traces, long at)
+    {
+        foreach (var trace in traces)
+        {
+            if (trace.At == at)
+                return trace.Context;
+        }
+
+        return default;
+    }
+
     /// <summary>See <see cref="Replies.ReadsHere"/>.</summary>
     protected virtual bool ReadsHere => false;
 
@@ -177,56 +188,7 @@ internal abstract partial class Replica
     /// <summary>The number of a message if no run of this replica has ordered or will order any of its commands, not even from a copy; 0 when that is not certain.</summary>
     private long Vouched(Requests m) => m.Run == 0 || m.Run == _environment.Run ? m.Number : 0;
 
-    // ---- Watches on nodes without a replica ----
-
-    private void OnAskChanges(AskChanges m)
-    {
-        var isAhead = m.Seen.After > _applier.Revision;
-        var answer = KnownLeader.IsNone || (isAhead && !HasLatest) ? Changes.Elsewhere(m)
-            : isAhead ? new Changes(m.Group, m.Number, 0, new EventCursor(_applier.Revision, 0), []) { From = m.Seen }      // the watch has seen changes that were lost since
-            : null;
-        if (answer is not null)
-        {
-            Reply(m.ReplyTo, answer);
-            return;
-        }
-
-        _questions.Add(m, Now);
-        AnswerQuestions();
-        if (!Timers.IsTimerActive(QuestionsDue.Instance))
-            Timers.StartPeriodicTimer(QuestionsDue.Instance, QuestionsDue.Instance, Questions.LongestWait);
-    }
-
-    private void AnswerQuestions()
-    {
-        if (_questions.IsEmpty)
-            return;
-        foreach (var (question, answer) in _questions.TakeAnswers(_applier.Revision, Now))
-            Reply(question.ReplyTo, answer);
-    }
-
-    /// <summary>True when no other replica has applied more entries.</summary>
-    protected virtual bool HasLatest => IsLeading && MayAnswerReads;
-
-    private void OnQuestionsDue()
-    {
-        if (KnownLeader.IsNone)
-            _questions.TakeAll().ForEach(question => Reply(question.ReplyTo, Changes.Elsewhere(question)));
-        AnswerQuestions();
-        if (_questions.IsEmpty)
-            Timers.Cancel(QuestionsDue.Instance);
-    }
-
-    private static ActivityContext ContextAt(IReadOnlyList<Traced> traces, long at)
-    {
-        foreach (var trace in traces)
-        {
-            if (trace.At == at)
-                return trace.Context;
-        }
-
-        return default;
-    }
+    // ---- Replies ----
 
     protected void Redirect(string client, long number) => Reply(client, new Redirect(_settings.Id, _environment.Node, KnownLeader, number, IsCutOff) { Run = _environment.Run });
 
@@ -268,9 +230,4 @@ internal abstract partial class Replica
     }
 
     protected void Reply(string to, ReplicationMessage message) => _environment.Peers.Client(to).Tell(message, ActorRefs.NoSender);
-
-    private sealed class QuestionsDue : INoSerializationVerificationNeeded
-    {
-        public static readonly QuestionsDue Instance = new();
-    }
 }

@@ -1,0 +1,19 @@
+namespace Actors.TestKit;
+
+/// <summary>The result of one seed.</summary>
+/// <param name="Seed">The seed.</param>
+/// <param name="Steps">The number of handled messages.</param>
+/// <param name="VirtualTime">Simulated time.</param>
+/// <param name="Operations">The number of operations with a known outcome. They were checked for linearizability.</param>
+/// <param name="Faults">The number of fault events of each kind.</param>
+/// <param name="Sometimes">How often each event happened that a good sweep must see.</param>
+/// <param name="TraceHash">The same for equal runs.</param>
+/// <param name="Failure">The violation. Null when there was none.</param>
+/// <param name="Plan">The faults of the run.</param>
+public sealed record SwarmRun(
+    long Seed, long Steps, TimeSpan VirtualTime, int Operations, IReadOnlyDictionary<FaultKind, long> Faults,
+    IReadOnlyDictionary<string, long> Sometimes, ulong TraceHash, SimulationFailedException? Failure, FaultPlan Plan)
+{
+    /// <summary>True when the group lost disks that it needs. Clients may not have done much before that.</summary>
+    internal bool EndedEarly { get; init; }
+}

@@ -1,0 +1,32 @@
+using Actors.Membership;
+using Actors.Timing;
+
+namespace Actors.Broadcast;
+
+/// <summary>The surroundings of a participant. Production and simulation supply different ones.</summary>
+public sealed record BroadcastEnvironment
+{
+    /// <summary>This node.</summary>
+    public required NodeId Node { get; init; }
+
+    /// <summary>The refs of the other nodes.</summary>
+    public required IPeers Peers { get; init; }
+
+    /// <summary>This node's clocks.</summary>
+    public required IClock Clock { get; init; }
+
+    /// <summary>The seed for random choices, such as the member that gets the next digest.</summary>
+    public required int Seed { get; init; }
+
+    /// <summary>
+    /// The number of this start of the node, see <see cref="Storage.NodeStart"/>. 0 where none is stored: then only the wall clock and the other members tell
+    /// incarnations apart.
+    /// </summary>
+    internal long Start { get; init; }
+
+    /// <summary>Creates the connection to the replicated log of a group that a log orders. Null when this node has no log.</summary>
+    internal Func<BroadcastSettings, IOrderer>? Orderer { get; init; }
+
+    /// <summary>The register that holds the members of groups whose members may change. Null when this node has none.</summary>
+    internal IRegister? Views { get; init; }
+}

@@ -1,0 +1,61 @@
+using Actors.Membership;
+
+namespace Actors.Replication;
+
+/// <summary>The environment of a node's replicas. A simulation supplies another one than production.</summary>
+public sealed record ReplicationEnvironment
+{
+    /// <summary>The cluster's name. Nodes of different clusters refuse each other.</summary>
+    public required string Cluster { get; init; }
+
+    /// <summary>This node.</summary>
+    public required NodeId Node { get; init; }
+
+    /// <summary>The incarnation of this node's data folder.</summary>
+    public required Incarnation Incarnation { get; init; }
+
+    /// <summary>The number of this start of the node, see <see cref="Storage.NodeStart"/>; 0 when none is kept, and the wall clock is used instead.</summary>
+    internal long Start { get; init; }
+
+    /// <summary>The run of one replica on this node. Each start of the actor or process gets another number, and everything outside the store is forgotten with the run.</summary>
+    internal long Run { get; init; }
+
+    /// <summary>The highest group level that this program knows. A simulation also runs older programs.</summary>
+    internal int LevelKnown { get; init; } = GroupLevel.Newest;
+
+    /// <summary>Called before a group stores anything above the first level. From then on, a program that knows no levels must not open the store.</summary>
+    internal Action? LevelsBegin { get; init; }
+
+    /// <summary>This node's store.</summary>
+    public required Storage.IStore Store { get; init; }
+
+    /// <summary>The references to the other nodes.</summary>
+    public required IPeers Peers { get; init; }
+
+    /// <summary>This node's clocks.</summary>
+    public required Timing.IClock Clock { get; init; }
+
+    /// <summary>The seed of this node's random delays.</summary>
+    public required int Seed { get; init; }
+
+    /// <summary>Texts that the node adds to the status of its replicas, such as <c>pid</c> and <c>http</c>. At most 16 texts of at most 256 characters each.</summary>
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>All nodes that can hold replicas, including this one.</summary>
+    public required IReadOnlyList<NodeId> Nodes { get; init; }
+
+    /// <summary>Makes the view authority for groups that do not decide on views themselves. The argument passes a message to this node's client of the group <see cref="GroupSettings.Directory"/>.</summary>
+    internal Func<Action<object>, IViewAuthority>? ViewAuthority { get; init; }
+
+    /// <summary>Called when a replica starts with a stored mode.</summary>
+    internal Action<GroupId, GroupMode>? ModeFound { get; init; }
+
+    /// <summary>For one replica: the directory; null when the cluster has none.</summary>
+    internal IViewAuthority? Directory { get; init; }
+
+    /// <summary>For one replica: the stored change of its group's mode; null when there is none.</summary>
+    internal ModeRecord? Changed { get; init; }
+
+    /// <summary>For one replica: true when the run before it has just stored <see cref="Changed"/>, so that no run has acted in this mode.</summary>
+    internal bool IsFirstRunOfMode { get; init; }
+}

@@ -1,0 +1,32 @@
+using Actors.Wire;
+
+namespace Actors.Replication;
+
+/// <summary>The result of a command. The client gets it now and on every retry.</summary>
+/// <param name="Outcome">Ok, Failed, Overloaded, Expired or TokenReused.</param>
+/// <param name="Payload">The state machine's reply.</param>
+/// <param name="Index">The index at which the command was applied; 0 when it was not.</param>
+/// <param name="Error">The reason in one line, unless the outcome is Ok.</param>
+internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Payload, long Index, string Error)
+{
+    public void Write(ByteWriter writer)
+    {
+        writer.Byte((byte)Outcome);
+        writer.Int64(Index);
+        writer.Block(Payload.Span);
+        writer.Text(Error);
+    }
+
+    /// <summary>A refusal that a retry cannot change before <paramref name="wait"/> has passed.</summary>
+    public static Applied Later(TimeSpan wait, string why) => new(Outcome.Overloaded, BitConverter.GetBytes((long)wait.TotalMilliseconds), 0, why);
+
+    /// <summary>The time that was given to <see cref="Later"/>; zero when there is none.</summary>
+    public TimeSpan RetryAfter => Outcome is Outcome.Overloaded && Payload.Length == 8 ? TimeSpan.FromMilliseconds(BitConverter.ToInt64(Payload.Span)) : TimeSpan.Zero;
+
+    public static Applied Read(ref ByteReader reader)
+    {
+        var outcome = (Outcome)reader.Byte();
+        var index = reader.Int64();
+        return new Applied(outcome, reader.Block(), index, reader.Text());
+    }
+}

@@ -88,7 +88,7 @@ public sealed class NetworkSwarm
             failure = e;
         }
 
-        return new SwarmRun(_simulation.Seed, _simulation.Steps, _simulation.Now, _viewers.Answers, _simulation.FaultCounts, _simulation.SometimesCounts, _simulation.TraceHash, failure, plan);
+        return SwarmRun.Of(_simulation, _viewers.Answers, failure, plan);
     }
 
     private FaultPlan DrawPlan(SeededRandom random) => _isRemote

@@ -39,7 +39,7 @@ public sealed class RocksDbStore : IStore
         try
         {
             var (incarnation, format) = locked.Claim(identity, random);
-            RecordLog.Check(locked.Database);
+            RocksDbLogs.Check(locked.Database);
             return new RocksDbStore(locked, incarnation, OpenStore(locked, format));
         }
         catch (Exception e) when (e is RocksDbException or InvalidDataException or IOException)

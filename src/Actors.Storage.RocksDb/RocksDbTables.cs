@@ -105,7 +105,7 @@ internal sealed class RocksDbTables : ITables
             .SetCreateIfMissing(create)
             .SetCreateMissingColumnFamilies(create)
             .SetParanoidChecks(true)
-            .SetWalRecoveryMode(Recovery.TolerateCorruptedTailRecords)  // this mode mistakes some damage for a torn tail, but RecordLog finds that
+            .SetWalRecoveryMode(Recovery.TolerateCorruptedTailRecords)  // this mode mistakes some damage for a torn tail, but RocksDbLogs finds that
             .SetMaxTotalWalSize(64 * MiB)           // limits the time of a recovery: a rarely written table keeps old logs alive
             .SetDbWriteBufferSize(32 * MiB)
             .SetMaxManifestFileSize(4 * MiB)

@@ -78,8 +78,7 @@ public static class BroadcastSwarm
             return Result(failure);
         }
 
-        SwarmRun Result(SimulationFailedException? failure) => new(
-            simulation.Seed, simulation.Steps, simulation.Now, group.Checker.Deliveries, nemesis.Counts, simulation.SometimesCounts, simulation.TraceHash, failure, plan);
+        SwarmRun Result(SimulationFailedException? failure) => SwarmRun.Of(simulation, group.Checker.Deliveries, failure, plan) with { Faults = nemesis.Counts };
     }
 
     private static BroadcastSettings DrawSettings(BroadcastSpec spec, SwarmOptions options, SeededRandom random)
@@ -190,14 +189,8 @@ public static class BroadcastSwarm
             simulation.Reached("a member crashed between the sends of one message");
             simulation.Node(node).Crash();
             if (group.Settings.Spec.Faults is FaultModel.CrashRecovery)
-                simulation.After(random.Between(TimeSpan.Zero, Duration / 4), () => RestartIfDown(simulation.Node(node)));
+                simulation.After(random.Between(TimeSpan.Zero, Duration / 4), simulation.Node(node).RestartIfDown);
         }
-    }
-
-    private static void RestartIfDown(SimNode node)
-    {
-        if (!node.IsUp)
-            node.Restart();
     }
 
     private static void Watch(Simulation simulation, SimBroadcast group)

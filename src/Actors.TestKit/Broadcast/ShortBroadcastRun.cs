@@ -74,7 +74,7 @@ internal sealed class ShortBroadcastRun : IDisposable
             failure = e;
         }
 
-        return new SwarmRun(Simulation.Seed, Simulation.Steps, Simulation.Now, group.Checker.Deliveries, nemesis.Counts, Simulation.SometimesCounts, Simulation.TraceHash, failure, plan);
+        return SwarmRun.Of(Simulation, group.Checker.Deliveries, failure, plan) with { Faults = nemesis.Counts };
     }
 
     public void Dispose() => Simulation.Dispose();

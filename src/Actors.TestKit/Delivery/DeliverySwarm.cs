@@ -87,9 +87,7 @@ public sealed class DeliverySwarm
             return Result(failure);
         }
 
-        SwarmRun Result(SimulationFailedException? failure) => new(
-            _simulation.Seed, _simulation.Steps, _simulation.Now, (int)_records.Values.Sum(record => record.Sent), _simulation.FaultCounts,
-            _simulation.SometimesCounts, _simulation.TraceHash, failure, plan);
+        SwarmRun Result(SimulationFailedException? failure) => SwarmRun.Of(_simulation, (int)_records.Values.Sum(record => record.Sent), failure, plan);
     }
 
     private FaultPlan DrawPlan()

@@ -94,11 +94,11 @@ internal sealed class Nemesis(Simulation simulation, Func<NodeId> leader, Func<F
         {
             case FaultKind.Crash:
                 node.Crash();
-                return () => RestartIfDown(node);
+                return node.RestartIfDown;
             case FaultKind.Wipe:
                 node.Crash();
                 node.Disk.Wipe();
-                return () => RestartIfDown(node);
+                return node.RestartIfDown;
             case FaultKind.Pause or FaultKind.Suspend:
                 node.Pause(item.Duration, clockStops: item.Kind is FaultKind.Suspend);
                 return node.Resume;
@@ -141,12 +141,6 @@ internal sealed class Nemesis(Simulation simulation, Func<NodeId> leader, Func<F
         }
 
         return null;
-    }
-
-    private static void RestartIfDown(SimNode node)
-    {
-        if (!node.IsUp)
-            node.Restart();
     }
 
     /// <summary>

@@ -102,6 +102,12 @@ public sealed class SimNode
         EndPause(life);
     }
 
+    internal void RestartIfDown()
+    {
+        if (!IsUp)
+            Restart();
+    }
+
     /// <summary>Ends the faults of this node.</summary>
     internal void Heal()
     {
@@ -111,8 +117,7 @@ public sealed class SimNode
         Resume();
         if (IsUp && Disk.HasFailed)
             Crash();
-        if (!IsUp)
-            Restart();
+        RestartIfDown();
     }
 
     /// <summary>Starts a run.</summary>

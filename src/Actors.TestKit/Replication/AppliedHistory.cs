@@ -125,7 +125,7 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
         {
             var hash = XxHash64.HashToUInt64(command);
-            var watched = new Context(context);
+            var watched = new WatchedContext(context);
             var answer = new ArrayBufferWriter<byte>(64);
             try
             {
@@ -171,23 +171,6 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
     {
         var got = KeyValueCodec.ReadGetReply(reply);
         return got.Found ? Encoding.UTF8.GetString(got.Value.Span) : null;
-    }
-
-    private sealed class Context(ApplyContext inner) : ApplyContext
-    {
-        public List<GroupEvent> Published { get; } = [];
-
-        public override IStateSpace State => inner.State;
-
-        public override long Index => inner.Index;
-
-        public override DateTimeOffset Timestamp => inner.Timestamp;
-
-        public override void Publish(byte[] key, byte[] payload)
-        {
-            Published.Add(new GroupEvent(Index, key, payload));
-            inner.Publish(key, payload);
-        }
     }
 
     /// <summary>The channel to which a replica writes the changes for one watcher.</summary>

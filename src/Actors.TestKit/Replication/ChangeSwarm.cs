@@ -42,7 +42,7 @@ internal static class ChangeSwarm
             failure = e;
         }
 
-        return new SwarmRun(seed, simulation.Steps, simulation.Now, load.Known, simulation.FaultCounts, simulation.SometimesCounts, simulation.TraceHash, failure, plan);
+        return SwarmRun.Of(simulation, load.Known, failure, plan);
     }
 
     private static void Play(Simulation simulation, SimGroup group, KeyValueLoad load, FaultPlan plan)

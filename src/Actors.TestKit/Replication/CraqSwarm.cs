@@ -48,7 +48,7 @@ internal static class CraqSwarm
             failure = e;
         }
 
-        return new SwarmRun(seed, simulation.Steps, simulation.Now, load.Known, simulation.FaultCounts, simulation.SometimesCounts, simulation.TraceHash, failure, plan);
+        return SwarmRun.Of(simulation, load.Known, failure, plan);
     }
 
     private static GroupSettings DrawSettings(SeededRandom random) => new()

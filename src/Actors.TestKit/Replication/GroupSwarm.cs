@@ -110,8 +110,7 @@ public static class GroupSwarm
 
         void Execute(FaultPlan plan) => simulation.Execute(plan, () => group.Target, operators.Begin);
 
-        SwarmRun Result(SimulationFailedException? failure) => new(
-            simulation.Seed, simulation.Steps, simulation.Now, load.Known, simulation.FaultCounts, simulation.SometimesCounts, simulation.TraceHash, failure, plan)
+        SwarmRun Result(SimulationFailedException? failure) => SwarmRun.Of(simulation, load.Known, failure, plan) with
         {
             EndedEarly = group.IsForgotten || operators.GoesOn is false,
         };

@@ -131,8 +131,7 @@ internal sealed class SwarmOperator
             node.Crash();
             _simulation.After(Pause, () =>
             {
-                if (!node.IsUp)
-                    node.Restart();
+                node.RestartIfDown();
                 WhenWhole(Looks, () => RestartNext(left));
             });
         }));

@@ -16,4 +16,8 @@ public sealed record SwarmRun(
 {
     /// <summary>True when the group lost disks that it needs. Clients may not have done much before that.</summary>
     internal bool EndedEarly { get; init; }
+
+    /// <summary>The result of a simulation that has ended.</summary>
+    internal static SwarmRun Of(Simulation run, int operations, SimulationFailedException? failure, FaultPlan plan)
+        => new(run.Seed, run.Steps, run.Now, operations, run.FaultCounts, run.SometimesCounts, run.TraceHash, failure, plan);
 }

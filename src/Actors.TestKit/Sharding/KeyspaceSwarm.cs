@@ -117,8 +117,7 @@ internal sealed class KeyspaceSwarm
             return Result(failure);
         }
 
-        SwarmRun Result(SimulationFailedException? failure) => new(
-            _simulation.Seed, _simulation.Steps, _simulation.Now, _load.Known, _simulation.FaultCounts, _simulation.SometimesCounts, _simulation.TraceHash, failure, plan);
+        SwarmRun Result(SimulationFailedException? failure) => SwarmRun.Of(_simulation, _load.Known, failure, plan);
     }
 
     private FaultPlan DrawPlan(SeededRandom random)

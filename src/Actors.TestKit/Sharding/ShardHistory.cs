@@ -101,7 +101,7 @@ internal sealed class ShardHistory(World world, ShardMap founded)
     {
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
         {
-            var (index, watched) = (context.Index, new Context(context));
+            var (index, watched) = (context.Index, new WatchedContext(context));
             shard.Apply(command, watched, reply);
             history.OnApplied(group, index, watched.Published, command[0] is ShardRequest.InSpace ? null : () => OwnerIn(context.State));
         }
@@ -124,29 +124,5 @@ internal sealed class ShardHistory(World world, ShardMap founded)
             shard.Query(new RangeRead(RangeReadKind.Owner, 0, 0, StateCursor.Start).Encode(), state, owner);
             return RangeOwner.Decode(owner.WrittenMemory);
         }
-    }
-
-    private sealed class Context(ApplyContext inner) : ApplyContext
-    {
-        private List<GroupEvent>? _published;
-
-        public IReadOnlyList<GroupEvent> Published => _published ?? [];
-
-        public override IStateSpace State => inner.State;
-
-        public override long Index => inner.Index;
-
-        public override DateTimeOffset Timestamp => inner.Timestamp;
-
-        public override void Publish(byte[] key, byte[] payload)
-        {
-            if (key.Length > 0)
-                (_published ??= []).Add(new GroupEvent(Index, key, payload));
-            inner.Publish(key, payload);
-        }
-
-        internal override void ContinueFrom(long revision) => inner.ContinueFrom(revision);
-
-        internal override void KeepToken(KeptToken token) => inner.KeepToken(token);
     }
 }

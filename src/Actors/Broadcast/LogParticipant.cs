@@ -12,7 +12,6 @@ namespace Actors.Broadcast;
 /// </remarks>
 internal sealed class LogParticipant : Participant
 {
-    private const int MaxBatchBytes = 48 << 10;
     private const int MaxBatchItems = 512;
 
     private readonly IOrderer _orderer;

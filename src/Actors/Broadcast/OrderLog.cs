@@ -32,7 +32,7 @@ internal sealed class OrderLog
         foreach (var place in _places.Take((int)(index - _base.Index)))
         {
             if (place.Item is { } item)
-                ordered[item.Id.Origin] = Math.Max(ordered.GetValueOrDefault(item.Id.Origin), item.Id.Sequence);
+                Raise(ordered, item.Id);
         }
 
         return [.. ordered.Select(last => new Extent(last.Key, last.Value, last.Value))];
@@ -54,7 +54,7 @@ internal sealed class OrderLog
         if (place.Item is not { } item)
             return;
         Bytes += item.Payload.Length;
-        _ordered[item.Id.Origin] = Math.Max(_ordered.GetValueOrDefault(item.Id.Origin), item.Id.Sequence);
+        Raise(_ordered, item.Id);
     }
 
     /// <summary>Appends the places that follow <paramref name="previous"/>. If this order has another place at an index, that place and all after it are removed first.</summary>
@@ -87,7 +87,7 @@ internal sealed class OrderLog
             if (place.Item is not { } item)
                 continue;
             Bytes -= item.Payload.Length;
-            _orderedAtBase[item.Id.Origin] = Math.Max(_orderedAtBase.GetValueOrDefault(item.Id.Origin), item.Id.Sequence);
+            Raise(_orderedAtBase, item.Id);
         }
 
         _places.RemoveRange(0, count);
@@ -119,7 +119,10 @@ internal sealed class OrderLog
         foreach (var place in _places)
         {
             if (place.Item is { } item)
-                _ordered[item.Id.Origin] = Math.Max(_ordered.GetValueOrDefault(item.Id.Origin), item.Id.Sequence);
+                Raise(_ordered, item.Id);
         }
     }
+
+    private static void Raise(SortedDictionary<ParticipantId, long> highest, MessageId id)
+        => highest[id.Origin] = Math.Max(highest.GetValueOrDefault(id.Origin), id.Sequence);
 }

@@ -15,6 +15,9 @@ namespace Actors.Broadcast;
 /// </remarks>
 internal abstract partial class Participant : ParticipantBase
 {
+    /// <summary>The most payload bytes in one message to a peer. A single longer message travels alone.</summary>
+    protected const int MaxBatchBytes = 48 << 10;
+
     private ulong _ranks = ulong.MaxValue;      // one bit for each member
     private ParticipantId[] _told = [];         // the founders that this member has proposed to the others
 
@@ -121,6 +124,13 @@ internal abstract partial class Participant : ParticipantBase
 
     /// <summary>True when the present incarnation of <paramref name="peer"/> counts.</summary>
     protected bool CountsAsFounder(Peer peer) => Founders.Contains(new ParticipantId(peer.Node, peer.Incarnation));
+
+    /// <summary>True for a member that the others do not wait for: it has crashed, was silent for too long, or was cut off because it is too slow.</summary>
+    protected bool IsLeftOut(Peer peer) =>
+        peer.IsCutOff || (Settings.Spec.Faults is FaultModel.CrashStop && peer.IsSuspected) || Now - peer.HeardAt > Settings.StabilityTimeout;
+
+    /// <summary>This member's bit in sets of members.</summary>
+    protected ulong OwnBit => 1UL << RankOf(Id.Node);
 
     /// <summary>True when these members are a majority.</summary>
     protected bool IsMajority(ulong ranks) => BitOperations.PopCount(ranks & _ranks) >= Quorum.Majority(Members.Count);

@@ -77,7 +77,7 @@ internal sealed partial class SequencedParticipant
     {
         Enter(_epoch.Next(), sequencer: null);
         _promisedTo = Id.Node;
-        _promises = 1UL << RankOf(Id.Node);
+        _promises = OwnBit;
         PutElectionOff();
         SendToAll(new Propose(Settings.Id, Id, _epoch, _log.Last));
         LeadWhenPromised();

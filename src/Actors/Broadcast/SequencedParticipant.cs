@@ -11,7 +11,6 @@ namespace Actors.Broadcast;
 /// </remarks>
 internal sealed partial class SequencedParticipant : Participant
 {
-    private const int MaxBatchBytes = 48 << 10;
     private const int MaxBatchItems = 256;
 
     private readonly OrderLog _log = new();
@@ -257,9 +256,6 @@ internal sealed partial class SequencedParticipant : Participant
 
         return forgotten;
     }
-
-    private bool IsLeftOut(Peer peer) =>
-        peer.IsCutOff || (Settings.Spec.Faults is FaultModel.CrashStop && peer.IsSuspected) || Now - peer.HeardAt > Settings.StabilityTimeout;
 
     private void ForgetAsSequencer()
     {

@@ -338,10 +338,6 @@ internal sealed partial class SpreadParticipant
 
     // ---- forgetting
 
-    /// <summary>True for a member that the others do not wait for: it has crashed, was silent for too long, or was cut off because it is too slow.</summary>
-    private bool IsLeftOut(Peer peer) =>
-        peer.IsCutOff || (Spec.Faults is FaultModel.CrashStop && peer.IsSuspected) || Now - peer.HeardAt > Settings.StabilityTimeout;
-
     /// <summary>True when the window has room for one more own message.</summary>
     private bool HasRoom()
     {

@@ -21,7 +21,7 @@ internal sealed partial class SpreadParticipant
             isOther |= before?.Members.Contains(member) is true ? 0 : 1UL << RankOf(member.Node);
         _holdings.Drop(isOther);
         if (Counts)
-            _holdings.AddToItems(1UL << RankOf(Id.Node));
+            _holdings.AddToItems(OwnBit);
         _present.Clear();
         _haveAll.Clear();
         _lackedBy.Clear();

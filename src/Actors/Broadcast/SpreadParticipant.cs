@@ -11,9 +11,6 @@ namespace Actors.Broadcast;
 /// </remarks>
 internal sealed partial class SpreadParticipant : Participant
 {
-    /// <summary>The most payload bytes in one message to a peer. A single longer message travels alone.</summary>
-    private const int MaxBatchBytes = 48 << 10;
-
     private readonly MessageStreams _streams;
     private readonly MessageStream _own;
     private readonly DeliveryOrder _order;
@@ -80,7 +77,7 @@ internal sealed partial class SpreadParticipant : Participant
         // What earlier founders had does not count for the present ones. This member now counts as a holder of the waiting messages.
         _holdings.Drop(ulong.MaxValue);
         if (Counts)
-            _holdings.AddToItems(1UL << RankOf(Id.Node));
+            _holdings.AddToItems(OwnBit);
         DeliverWhatIsReady();
     }
 
@@ -219,7 +216,7 @@ internal sealed partial class SpreadParticipant : Participant
 
         // Where members may join, a copy does not say which view its origin was in. So the origin counts as a holder only by its own messages.
         var origin = ViewsChange ? null : Peers.FirstOrDefault(peer => peer.Node == item.Id.Origin.Node && peer.Incarnation == item.Id.Origin.Incarnation);
-        _holdings.Add(item, BitOfHolder(from) | BitOf(origin) | (Counts ? 1UL << RankOf(Id.Node) : 0), Now);
+        _holdings.Add(item, BitOfHolder(from) | BitOf(origin) | (Counts ? OwnBit : 0), Now);
     }
 
     private void OnReceived(Peer peer, Received m)
@@ -312,7 +309,7 @@ internal sealed partial class SpreadParticipant : Participant
             return false;
         if (Spec.Acknowledgement is Acknowledgement.Majority)
             return IsMajority(members);
-        var needed = Counts ? 1UL << RankOf(Id.Node) : 0;
+        var needed = Counts ? OwnBit : 0;
         foreach (var peer in Peers)
             needed |= peer.IsSuspected ? 0 : BitOf(peer);
         return (members & needed) == needed;

@@ -17,14 +17,7 @@ internal sealed record PlaceRange(byte[] From, byte[]? To)
     public bool Overlaps(PlaceRange other) => Contains(other.From) || other.Contains(From);
 
     /// <summary>All places that begin with <paramref name="beginning"/>.</summary>
-    public static PlaceRange Under(byte[] beginning)
-    {
-        var end = beginning.AsSpan().TrimEnd(byte.MaxValue).ToArray();
-        if (end.Length == 0)
-            return new PlaceRange(beginning, null);
-        end[^1]++;
-        return new PlaceRange(beginning, end);
-    }
+    public static PlaceRange Under(byte[] beginning) => new(beginning, BytesComparer.EndOfPrefix(beginning));
 
     /// <summary>The rest of this range without <paramref name="part"/>, which is at one of its ends; null when nothing is left.</summary>
     public PlaceRange? Without(PlaceRange part) => Equals(part) ? null : From.AsSpan().SequenceEqual(part.From) ? new PlaceRange(part.To!, To) : new PlaceRange(From, part.From);

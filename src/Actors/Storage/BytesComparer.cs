@@ -20,4 +20,14 @@ public sealed class BytesComparer : IComparer<byte[]>, IEqualityComparer<byte[]>
 
     /// <inheritdoc/>
     public int GetHashCode(byte[] obj) => unchecked((int)XxHash3.HashToUInt64(obj));
+
+    /// <summary>The first key after all keys with the prefix. Null for a prefix that has only bytes 0xFF, because no key comes after those.</summary>
+    internal static byte[]? EndOfPrefix(ReadOnlySpan<byte> prefix)
+    {
+        var end = prefix.TrimEnd((byte)0xFF).ToArray();
+        if (end.Length == 0)
+            return null;
+        end[^1]++;
+        return end;
+    }
 }

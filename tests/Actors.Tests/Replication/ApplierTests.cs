@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Replication.StateTransfer;
 using Actors.Storage;
 using CsCheck;
 using static Actors.Tests.ReplicationTests.Entries;
@@ -207,12 +208,12 @@ public sealed class ApplierTests
         replica.Command(session, 1, "count c");
         replica.FlushAndReload();
         replica.Command(session, 2, "count c");
-        var hash = replica.Applier.StateHash();
+        var hash = StateHash(replica.Applier);
         replica.Reload();
         Assert.Equal("1", replica.Value("c"));
         replica.ApplyAgain(from: 4);
         Assert.Equal("2", replica.Value("c"));
-        Assert.Equal(hash, replica.Applier.StateHash());
+        Assert.Equal(hash, StateHash(replica.Applier));
     }
 
     private static readonly Gen<(int Session, int Sequence, string Command, string Token, int Pause)> GenRequest = Gen.Select(
@@ -245,11 +246,17 @@ public sealed class ApplierTests
                     shaken.FlushAndReload();
                 else if (shake == 2)
                     shaken.CrashAndReplay();
-                Assert.Equal(steady.Applier.StateHash(), shaken.Applier.StateHash());
+                Assert.Equal(StateHash(steady.Applier), StateHash(shaken.Applier));
             }
 
             static string Text(Applied applied) => $"{applied.Outcome} {applied.Index} {Convert.ToHexString(applied.Payload.Span)} {applied.Error}";
         });
+
+    private static UInt128 StateHash(Applier applier)
+    {
+        using var state = applier.Freeze();
+        return StateRange.Hash(state.Scan([StateSpace.CoreSpace], [StateSpace.MachineSpace + 1]), long.MaxValue)!.Hash;
+    }
 
     /// <summary>The part of a replica that applies entries: a log, a store and an applier that starts with a view.</summary>
     private sealed class Replica

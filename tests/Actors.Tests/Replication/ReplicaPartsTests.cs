@@ -186,7 +186,7 @@ public sealed class ReplicaPartsTests
         var upstream = new Upstream();
         Assert.True(upstream.Schedule());
         Assert.False(upstream.Schedule());
-        upstream.Scheduled();
+        upstream.Unschedule();
         Assert.True(upstream.Schedule());
         upstream.Took(number: 5, matched: 9);
         upstream.Took(number: 4, matched: 7);       // this message arrived after a later one

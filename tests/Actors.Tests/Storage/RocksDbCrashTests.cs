@@ -77,18 +77,18 @@ public sealed class RocksDbCrashTests : IDisposable
     {
         using var killed = Killed(entries: 20, size: 20);
         using var log = File.Open(killed.Logs.Single(), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        RecordLog.Check(killed.Database);
+        RocksDbLogs.Check(killed.Database);
         for (var place = 0; place < log.Length; place++)
         {
             for (var bit = 0; bit < 8; bit++)
             {
                 Flip(log, place, bit);
-                Assert.Throws<InvalidDataException>(() => RecordLog.Check(killed.Database));
+                Assert.Throws<InvalidDataException>(() => RocksDbLogs.Check(killed.Database));
                 Flip(log, place, bit);
             }
         }
 
-        RecordLog.Check(killed.Database);
+        RocksDbLogs.Check(killed.Database);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class RocksDbCrashTests : IDisposable
         {
             var (place, bit) = (random.Next((int)log.Length), random.Next(8));
             Flip(log, place, bit);
-            Assert.Throws<InvalidDataException>(() => RecordLog.Check(killed.Database));
+            Assert.Throws<InvalidDataException>(() => RocksDbLogs.Check(killed.Database));
             Flip(log, place, bit);
         }
     }
@@ -154,7 +154,7 @@ public sealed class RocksDbCrashTests : IDisposable
                 log.SetLength(left);
             Assert.NotNull(Reported(shortened));
             if (left > 0)
-                Assert.Throws<InvalidDataException>(() => RecordLog.Check(shortened.Database));     // without the help of the manifest
+                Assert.Throws<InvalidDataException>(() => RocksDbLogs.Check(shortened.Database));     // without the help of the manifest
         }
 
         using (var apart = _folder.Copy())
@@ -163,7 +163,7 @@ public sealed class RocksDbCrashTests : IDisposable
             using (var log = File.OpenWrite(apart.Logs[0]))
                 log.SetLength(length / 2);
             File.WriteAllBytes(apart.Logs[1], []);
-            Assert.Throws<InvalidDataException>(() => RecordLog.Check(apart.Database));             // with an empty one in between
+            Assert.Throws<InvalidDataException>(() => RocksDbLogs.Check(apart.Database));             // with an empty one in between
         }
 
         using (var missing = _folder.Copy())

@@ -87,7 +87,7 @@ internal sealed partial class ChainReplica
         if (m.Commit > _commit && !_predecessor.IsNone)
             AcknowledgeSoon();
         CommitUpTo(m.Commit, (entry, _) => Forget(entry));
-        foreach (var (client, replies) in _dirtyReads.Answer(_answered, request => ReadNow(request, TimeSpan.Zero)))
+        foreach (var (client, replies) in _dirtyReads.Answer(_answered, ReadNow))
             AnswerAtLink(client, 0, replies);
         if (_answered == _asked)
             AskTail();

@@ -64,7 +64,7 @@ internal sealed partial class ChainReplica
     {
         if (!LeaseHolds)
             return null;
-        var read = reads.ConvertAll(request => ReadNow(request, TimeSpan.Zero));
+        var read = reads.ConvertAll(ReadNow);
         return LeaseHolds ? read : null;
     }
 }

@@ -154,7 +154,7 @@ internal sealed partial class ChainReplica
         {
             if (!replies.TryGetValue(item.ReplyTo, out var answers))
                 replies.Add(item.ReplyTo, answers = []);
-            answers.Add(ReadNow(new Request(RequestKind.BarrierRead, item.Sequence, default, item.Query), TimeSpan.Zero));
+            answers.Add(ReadNow(new Request(RequestKind.BarrierRead, item.Sequence, default, item.Query)));
         }
 
         SendReplies(replies);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using Actors.Storage;
 
 namespace Actors.Replication.KeyValue;
 
@@ -128,22 +129,12 @@ public sealed class KeyValueMachine : IStateMachine
     /// <summary>The pairs with keys that begin with the prefix and come after the cursor.</summary>
     private static IEnumerable<KeyValuePair<byte[], byte[]>> Range(in KeyValueQuery scan, IStateReader state)
     {
-        var to = EndOfPrefix(scan.Prefix);
+        var to = BytesComparer.EndOfPrefix(scan.Prefix);
         if (scan.After.SequenceCompareTo(scan.Prefix) < 0)
             return state.Scan(scan.Prefix.ToArray(), to);
         var from = new byte[scan.After.Length + 1];    // the first key after the cursor is the same key with a zero byte at its end
         scan.After.CopyTo(from);
         return to is null || from.AsSpan().SequenceCompareTo(to) < 0 ? state.Scan(from, to) : [];
-    }
-
-    /// <summary>The first key after all keys with the prefix. Null for a prefix that has only bytes 0xFF, because no key comes after those.</summary>
-    private static byte[]? EndOfPrefix(ReadOnlySpan<byte> prefix)
-    {
-        var end = prefix.TrimEnd((byte)0xFF).ToArray();
-        if (end.Length == 0)
-            return null;
-        end[^1]++;
-        return end;
     }
 
     /// <summary>Stores the value under the key and publishes the change. Both use the same record.</summary>

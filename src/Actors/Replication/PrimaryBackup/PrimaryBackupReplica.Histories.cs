@@ -18,7 +18,7 @@ internal sealed partial class PrimaryBackupReplica
         => HasRivals ? $"the group went on in two ways after accepted losses, at {_history.Known[^1].At} and at {_history.Rivals[^1].At}: nothing is served until an operator chooses one (accept-loss --from NODE)"
         : base.Condition;
 
-    protected override ReplicationMessage Signed(ReplicationMessage message)
+    protected override ReplicationMessage WithLosses(ReplicationMessage message)
         => _settings.IsLossy || message is not ReplicaMessage between || _history.Known.Count == 0 ? message : between with { Losses = _history.Known };
 
     // ---- Accepted losses are compared before epochs ----

@@ -37,7 +37,7 @@ internal sealed partial class PrimaryBackupReplica
             return reads.ConvertAll(ReadStale);
         if (!LeaseHolds)
             return null;
-        var read = reads.ConvertAll(request => ReadNow(request, TimeSpan.Zero));
+        var read = reads.ConvertAll(ReadNow);
         return LeaseHolds ? read : null;
     }
 

@@ -205,10 +205,10 @@ internal abstract partial class Replica
     // and once more when all replies of the message are ready.
     private Reply Aged(Reply reply) => reply.Kind is RequestKind.StaleRead ? reply with { AgeMs = (long)Age.TotalMilliseconds } : reply;
 
-    protected Reply ReadStale(Request request) => ReadNow(request, TimeSpan.Zero) with { AgeMs = (long)Age.TotalMilliseconds };
+    protected Reply ReadStale(Request request) => ReadNow(request) with { AgeMs = (long)Age.TotalMilliseconds };
 
-    protected Reply ReadNow(Request request, TimeSpan age)
-        => new(request.Kind, request.Sequence, default, (long)age.TotalMilliseconds, _applier.Query(request.Payload));
+    protected Reply ReadNow(Request request)
+        => new(request.Kind, request.Sequence, default, 0, _applier.Query(request.Payload));
 
     /// <summary>Answers a client. <paramref name="number"/> is that of <see cref="Replies"/>. A reply to a read may be a page long, so the replies are split into messages that fit one frame.</summary>
     protected void SendReplies(string client, long number, List<Reply> items)

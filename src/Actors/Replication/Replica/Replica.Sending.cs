@@ -88,7 +88,7 @@ internal abstract partial class Replica
         if (_reads.Count == 0 || !MayAnswerReads)
             return;
         var answered = AnsweredByQuorum;
-        SendReplies(_reads.Answer(answered, request => ReadNow(request, TimeSpan.Zero)));
+        SendReplies(_reads.Answer(answered, ReadNow));
         if (_reads.MayBegin(answered))
             PumpSoon();
     }

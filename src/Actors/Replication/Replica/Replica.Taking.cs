@@ -70,7 +70,7 @@ internal abstract partial class Replica
 
     protected void OnAckDue()
     {
-        _upstream.Scheduled();
+        _upstream.Unschedule();
         Acknowledge();
     }
 

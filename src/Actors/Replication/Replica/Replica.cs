@@ -129,7 +129,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case StateSaved: OnStateSaved(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
             case FlushTick: FlushState(); break;
-            case AckDue: _upstream.Scheduled(); break;     // this replica follows no other any more
+            case AckDue: _upstream.Unschedule(); break;     // this replica follows no other any more
             case Requests m: OnRequestsElsewhere(m); break;
             case StatusRequest m: OnStatusRequest(m); break;
             case Subscribe m: _watchers.Add(m); break;
@@ -344,7 +344,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     // ---- Links ----
 
     protected void Send(NodeId to, ReplicationMessage message)
-        => _environment.Peers.Replica(to, _settings.Id).Tell(Signed(Changed is not null && message.NamesItsMode ? message with { ModeSince = ModeSince } : message), ActorRefs.NoSender);
+        => _environment.Peers.Replica(to, _settings.Id).Tell(WithLosses(Changed is not null && message.NamesItsMode ? message with { ModeSince = ModeSince } : message), ActorRefs.NoSender);
 
     /// <summary>Tells the nodes that belong to the group, and are not in its view, that there is a group to join. Such a node may have no replica yet.</summary>
     protected void Invite(View view)
@@ -363,8 +363,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         ChangeOver(new WriteSet(), () => { });
     }
 
-    /// <summary>Adds the fields that every message of this replica carries.</summary>
-    protected virtual ReplicationMessage Signed(ReplicationMessage message) => message;
+    /// <summary>Adds <see cref="ReplicaMessage.Losses"/> to a message, if the protocol sends them.</summary>
+    protected virtual ReplicationMessage WithLosses(ReplicationMessage message) => message;
 
     protected void SendToOthers(ReplicationMessage message)
     {

@@ -25,5 +25,5 @@ internal sealed class Upstream
     public bool Schedule() => !_isDue && (_isDue = true);
 
     /// <summary>The acknowledgement has come through the mailbox.</summary>
-    public void Scheduled() => _isDue = false;
+    public void Unschedule() => _isDue = false;
 }

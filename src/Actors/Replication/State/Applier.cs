@@ -1,4 +1,3 @@
-using System.IO.Hashing;
 using Actors.Membership;
 using Actors.Replication.Operations;
 using Actors.Storage;
@@ -221,22 +220,6 @@ internal sealed class Applier
     {
         SaveCore();
         return _space.Freeze();
-    }
-
-    /// <summary>A hash of the whole state, which is equal on all replicas at the same position. It reads the whole state, so it is for checks and not for the data path.</summary>
-    public ulong StateHash()
-    {
-        SaveCore();
-        var hash = new XxHash64();
-        foreach (var (key, value) in _space.ScanFull([StateSpace.CoreSpace], [StateSpace.MachineSpace + 1]))
-        {
-            hash.Append(BitConverter.GetBytes(key.Length));
-            hash.Append(key);
-            hash.Append(BitConverter.GetBytes(value.Length));
-            hash.Append(value);
-        }
-
-        return hash.GetCurrentHashAsUInt64();
     }
 
     private GroupTerms Adopt(ReadOnlyMemory<byte> bytes)

@@ -16,7 +16,7 @@ namespace Actors.Storage;
 /// has no records after it. So if the records end before the file does, this class searches the rest of the file for a valid record.
 /// </para>
 /// </remarks>
-internal static class RecordLog
+internal static class RocksDbLogs
 {
     private const int BlockSize = 32 * 1024;
     private const int HeaderSize = 7;

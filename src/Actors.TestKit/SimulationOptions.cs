@@ -8,7 +8,7 @@ public sealed record SimulationOptions
     /// <summary>Configuration of the actor system, as HOCON: settings that the actors read and dispatchers that their Props name. The simulation replaces every dispatcher in it.</summary>
     public Config Config { get; init; } = ConfigurationFactory.Empty;
 
-    /// <summary>Exception types that end the run when an actor throws them; Other exceptions are counted, and supervised as in production.</summary>
+    /// <summary>Exception types that end the run when an actor throws them. Other exceptions are counted, and supervised as in production.</summary>
     public IReadOnlyCollection<Type> FailOn { get; init; } = [];
 
     /// <summary>A function for every message between nodes. Set it to encode and decode the message with the wire codec.</summary>

@@ -41,7 +41,7 @@ internal sealed class KeyspaceSwarm
     private readonly int _lookMs;           // a node looks for hand-overs within this time
     private readonly double _lateSteps;     // the share of steps of a hand-over that begin late, or whose answer is handled late, because the process is busy
     private readonly double _lateCopies;    // the share of requests of which another copy arrives, up to seconds later
-    private readonly bool _hasOutages;      // all shards restart during copies; the only mover is on the node outside, so that its copy continues
+    private readonly bool _hasOutages;      // the first node restarts during copies; the only mover is on the node outside, so that its copy continues
     private readonly bool _isToAndFro;      // the same range leaves a group and comes back, again and again
     private bool _isCalm;                   // no new hand-over begins
     private KeyspaceEnd? _end;
@@ -136,7 +136,7 @@ internal sealed class KeyspaceSwarm
         return random.Chance(_settings.Copies == 1 ? 0.8 : 0.3) ? plan with { Events = [.. plan.Events.Concat(DrawRestarts(random)).OrderBy(item => item.At)] } : plan;
     }
 
-    /// <summary>All nodes restart soon after a source has noted a change. The change is stored by then, and the note is lost.</summary>
+    /// <summary>The first node restarts soon after a source has noted a change, because a crash hits only its first target. The change is stored by then, and the note on that node is lost.</summary>
     private IEnumerable<FaultEvent> DrawOutages(SeededRandom random)
     {
         for (var at = TimeSpan.Zero; at < Duration; at += random.Between(Duration / 10, Duration / 4))

@@ -113,7 +113,7 @@ public sealed record GroupSettings
     public ReadGuard Reads { get; init; } = ReadGuard.Barrier;
 
     /// <summary>
-    /// How long a lease lasts, from the sending of the message that a quorum or the directory answered. Only used when <see cref="Reads"/> is lease. Default 250 ms; at least twice
+    /// How long a lease lasts, from the sending of the message that a quorum or the directory answered. Only used when <see cref="Reads"/> is lease or any. Default 250 ms; at least twice
     /// <see cref="HeartbeatInterval"/>. With <see cref="MaxClockDrift"/> it is at most <see cref="ElectionTimeout"/>, because elections would otherwise wait for it.
     /// </summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromMilliseconds(250);
@@ -178,7 +178,7 @@ public sealed record GroupSettings
     /// <summary>The bytes of state that one replica fetches in a second at most. This leaves disks and processors free for writes. Default 24 MiB; at least 64 KiB.</summary>
     public long TransferBytesPerSecond { get; init; } = 24 << 20;
 
-    /// <summary>How long applied changes may wait in memory before they are written to the store in one batch. Default 100 ms; above 0.</summary>
+    /// <summary>How long applied changes may wait in memory before they are written to the store in one batch. Default 1 s; above 0.</summary>
     public TimeSpan StateFlushInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

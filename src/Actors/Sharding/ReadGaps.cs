@@ -25,7 +25,7 @@ internal sealed class ReadGaps(int parts)
     {
         lock (_lock)
         {
-            var buckets = BucketsOf(key, isNew: true)!;
+            var buckets = BucketsOf(key, mayAdd: true)!;
             buckets[Math.Min(BitOperations.Log2((uint)Math.Min(gap.TotalSeconds, uint.MaxValue) + 1), Buckets - 1)]++;
             if (buckets.Sum() >= Forgets)
             {
@@ -40,7 +40,7 @@ internal sealed class ReadGaps(int parts)
     {
         lock (_lock)
         {
-            if (BucketsOf(key, isNew: false) is not { } buckets)
+            if (BucketsOf(key, mayAdd: false) is not { } buckets)
                 return Shortest;
             var (bucket, left) = (0, Kept * buckets.Sum());
             while (bucket < Buckets - 1 && (left -= buckets[bucket]) > 0)
@@ -50,11 +50,11 @@ internal sealed class ReadGaps(int parts)
         }
     }
 
-    private double[]? BucketsOf(ReadOnlySpan<byte> key, bool isNew)
+    private double[]? BucketsOf(ReadOnlySpan<byte> key, bool mayAdd)
     {
         _ = ShardKey.TryGet(key, parts, out var part);
         var known = part.ToArray();
-        if (!_gaps.TryGetValue(known, out var buckets) && isNew)
+        if (!_gaps.TryGetValue(known, out var buckets) && mayAdd)
             _gaps[_gaps.Count < MaxParts ? known : []] = buckets = _gaps.GetValueOrDefault(_gaps.Count < MaxParts ? known : [], new double[Buckets]);
         return buckets ?? _gaps.GetValueOrDefault([]);
     }

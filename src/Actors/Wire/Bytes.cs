@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Actors.Wire;
 
-/// <summary>Writes little-endian fields into a buffer that grows. All codecs in this assembly use it.</summary>
+/// <summary>Writes little-endian fields into a buffer that grows.</summary>
 internal sealed class ByteWriter : IBufferWriter<byte>
 {
     private byte[] _buffer;

@@ -16,7 +16,7 @@ public sealed class KeyValueClient(IReplicatedGroup group)
     /// <param name="key">1 to 1024 bytes.</param>
     /// <param name="value">0 to 65,536 bytes.</param>
     /// <param name="condition">What must be true of the key; nothing by default.</param>
-    /// <param name="token">The condition for the write; none by default.</param>
+    /// <param name="token">An idempotency token; see <see cref="IReplicatedGroup.SubmitAsync"/>.</param>
     /// <param name="timeout">Counted from now; null for the configured request time-out.</param>
     public async Task<WriteResult> PutAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, Precondition condition = default, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>

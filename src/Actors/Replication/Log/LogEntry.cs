@@ -29,11 +29,11 @@ internal enum EntryKind : byte
 
 /// <summary>The content of a new entry, without its position and hash.</summary>
 /// <param name="Kind">The kind of the entry.</param>
-/// <param name="Session">The client's session; zero for view and register entries.</param>
+/// <param name="Session">The client's session; zero unless the entry is a command or an operation.</param>
 /// <param name="Sequence">The number of the request within its session, from 1.</param>
 /// <param name="Lowest">The lowest number of the session that the client still waits for. Replies with lower numbers are forgotten.</param>
 /// <param name="Token">An idempotency token, 0 to 128 bytes.</param>
-/// <param name="Payload">The command, the encoded view or the encoded terms.</param>
+/// <param name="Payload">The command, or the encoded operation, view, terms or mode.</param>
 internal readonly record struct EntryDraft(
     EntryKind Kind,
     LogPosition Session,

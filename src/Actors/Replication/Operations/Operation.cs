@@ -24,7 +24,7 @@ internal enum OperationKind : byte
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
 /// <param name="Kind">The kind of the request.</param>
 /// <param name="Backup">The id of the backup that is restored, see <see cref="BackupFile"/>; 0 for the other kinds.</param>
-/// <param name="Number">For a chunk its number from 0; at the end the number of chunks; at the beginning the revision of the backup.</param>
+/// <param name="Number">For a chunk its number from 0; at the end the number of chunks; at the beginning the revision from which a group at the first level continues.</param>
 /// <param name="Content">
 /// For a chunk its pieces, see <see cref="StateTransfer.StateRange"/>; at the beginning the type of the backup's state machine; at the end the revision from which the group continues. That revision is
 /// above all that clients of the original group may have seen.

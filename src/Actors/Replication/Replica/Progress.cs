@@ -33,7 +33,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>The highest message number that the member has answered in this epoch.</summary>
     public long Answered { get; private set; }
 
-    /// <summary>The highest group level that is known to the member and to every replica that takes entries through it.</summary>
+    /// <summary>The highest levels that are known to the member and to every replica that takes entries through it.</summary>
     public KnownLevels LevelKnown { get; set; } = KnownLevels.First;
 
     /// <summary>When the member was last heard. Until it is heard, this is the time at which this replica began to lead.</summary>

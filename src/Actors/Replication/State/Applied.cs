@@ -3,7 +3,7 @@ using Actors.Wire;
 namespace Actors.Replication;
 
 /// <summary>The result of a command. The client gets it now and on every retry.</summary>
-/// <param name="Outcome">Ok, Failed, Overloaded, Expired or TokenReused.</param>
+/// <param name="Outcome">How the request ended.</param>
 /// <param name="Payload">The state machine's reply.</param>
 /// <param name="Index">The index at which the command was applied; 0 when it was not.</param>
 /// <param name="Error">The reason in one line, unless the outcome is Ok.</param>

@@ -60,7 +60,7 @@ internal sealed class JoinSerializer(ExtendedActorSystem system) : SerializerWit
     public override object FromBinary(byte[] bytes, string manifest)
     {
         var r = new ByteReader(bytes);
-        var (from, asked) = (ViewRecord.ReadNode(ref r), new TimeSpan(r.Int64()));
+        var (from, asked) = (Fields.ReadNode(ref r), new TimeSpan(r.Int64()));
         return manifest switch
         {
             "Q" => new JoinQuestion(from, asked, r.Bool()),

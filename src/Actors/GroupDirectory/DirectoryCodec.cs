@@ -31,9 +31,7 @@ internal static class DirectoryCodec
             case FoundGroup m:
                 w.Text(m.Node.Value);
                 w.UInt128(m.Incarnation.Value);
-                w.Int32(m.Members.Count);
-                foreach (var member in m.Members)
-                    w.Text(member.Value);
+                Fields.WriteNodes(w, m.Members);
                 w.Int32(m.MinInView);
                 m.Limits.Write(w);
                 break;
@@ -43,12 +41,12 @@ internal static class DirectoryCodec
                 break;
             case ChangeView m:
                 w.Int64(m.Expected.Value);
-                ViewRecord.WriteIds(w, m.Next.Members);
-                ViewRecord.WriteIds(w, m.Next.Learners);
+                Fields.WriteIds(w, m.Next.Members);
+                Fields.WriteIds(w, m.Next.Learners);
                 break;
             case HasJoined m:
                 w.Int64(m.Epoch.Value);
-                ViewRecord.WriteId(w, m.Id);
+                Fields.WriteId(w, m.Id);
                 break;
             case ChangeNodes m:
                 w.Text(m.Node.Value);
@@ -58,8 +56,7 @@ internal static class DirectoryCodec
                 w.Int64(m.Expected.Value);
                 w.Text(m.Node.Value);
                 w.UInt128(m.Incarnation.Value);
-                w.Int64(m.Last.Epoch.Value);
-                w.Int64(m.Last.Index);
+                Fields.WritePosition(w, m.Last);
                 break;
             case TellRecord m:
                 w.Text(m.Node.Value);
@@ -72,8 +69,7 @@ internal static class DirectoryCodec
                 break;
             case GiveUpChange m:
                 w.UInt128(m.Genesis);
-                w.Int64(m.At.Epoch.Value);
-                w.Int64(m.At.Index);
+                Fields.WritePosition(w, m.At);
                 break;
             case ReadEpochs m:
                 w.Int32(m.Groups.Count);
@@ -90,18 +86,18 @@ internal static class DirectoryCodec
     {
         var r = new ByteReader(bytes);
         var letter = (char)r.Byte();
-        var group = Group(ref r);
+        var group = Fields.ReadGroup(ref r);
         return letter switch
         {
             'F' => new FoundGroup(group, Node(ref r), new Incarnation(r.UInt128()), Nodes(ref r), r.Int32(), GroupLimits.Read(ref r)),
             'T' => new TakeIn(group, Node(ref r), new Incarnation(r.UInt128())),
-            'C' => new ChangeView(group, new Epoch(r.Int64()), new View(ViewRecord.ReadIds(ref r), ViewRecord.ReadIds(ref r))),
-            'J' => new HasJoined(group, new Epoch(r.Int64()), ViewRecord.ReadId(ref r)),
+            'C' => new ChangeView(group, new Epoch(r.Int64()), new View(Fields.ReadIds(ref r), Fields.ReadIds(ref r))),
+            'J' => new HasJoined(group, new Epoch(r.Int64()), Fields.ReadId(ref r)),
             'N' => new ChangeNodes(group, Node(ref r), r.Bool()),
-            'L' => new GoOnFrom(group, new Epoch(r.Int64()), Node(ref r), new Incarnation(r.UInt128()), new LogPosition(new Epoch(r.Int64()), r.Int64())),
+            'L' => new GoOnFrom(group, new Epoch(r.Int64()), Node(ref r), new Incarnation(r.UInt128()), Fields.ReadPosition(ref r)),
             'S' => new TellRecord(group, Node(ref r), new Incarnation(r.UInt128()), GroupRecord.Read(ref r)),
             'A' when level >= ModeDecisions.Level => new ActivateChange(group, r.Bool() ? ViewAuthority.Directory : ViewAuthority.Self, ModeRecord.Read(ref r)),
-            'G' when level >= ModeDecisions.Level => new GiveUpChange(group, r.UInt128(), new LogPosition(new Epoch(r.Int64()), r.Int64())),
+            'G' when level >= ModeDecisions.Level => new GiveUpChange(group, r.UInt128(), Fields.ReadPosition(ref r)),
             'R' => new ReadRecord(group),
             'E' => new ReadEpochs(Groups(ref r)),
             _ => throw new MalformedException($"the directory knows no request '{letter}'"),
@@ -121,7 +117,7 @@ internal static class DirectoryCodec
             return Write(record);
         var w = new ByteWriter();
         record.Write(w);
-        ViewRecord.WriteIds(w, awaited);
+        Fields.WriteIds(w, awaited);
         changed?.Write(w);
         return w.ToArray();
     }
@@ -131,7 +127,7 @@ internal static class DirectoryCodec
         if (bytes.Length == 0)
             return new AuthorityReply(null, "");
         var r = new ByteReader(bytes);
-        return new AuthorityReply(GroupRecord.Read(ref r), "") { Awaited = r.Remaining > 0 ? ViewRecord.ReadIds(ref r) : [], Changed = r.Remaining > 0 ? ModeRecord.Read(ref r) : null };
+        return new AuthorityReply(GroupRecord.Read(ref r), "") { Awaited = r.Remaining > 0 ? Fields.ReadIds(ref r) : [], Changed = r.Remaining > 0 ? ModeRecord.Read(ref r) : null };
     }
 
     /// <summary>The answer to <see cref="ReadEpochs"/>.</summary>
@@ -150,21 +146,15 @@ internal static class DirectoryCodec
         return ByteReader.Array(ref r, 8, (ref ByteReader r) => new Epoch(r.Int64()));
     }
 
-    private static GroupId Group(ref ByteReader r)
-    {
-        var name = r.Text();
-        return Name.IsValid(name) ? new GroupId(name) : throw new MalformedException("a group name is not valid");
-    }
-
     private static GroupId[] Groups(ref ByteReader r)
     {
-        var groups = ByteReader.Array(ref r, 4 + 1, Group);
+        var groups = ByteReader.Array(ref r, 4 + 1, Fields.ReadGroup);
         return groups.Length <= ReadEpochs.MaxGroups ? groups : throw new MalformedException($"{groups.Length} epochs are asked for at once; at most {ReadEpochs.MaxGroups} are told");
     }
 
     private static NodeId Node(ref ByteReader r)
     {
-        var node = ViewRecord.ReadNode(ref r);
+        var node = Fields.ReadNode(ref r);
         return node.IsNone ? throw new MalformedException("a node name is missing") : node;
     }
 

@@ -151,7 +151,7 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
         if (members != Text(m.Members))
             throw new CommandRejectedException($"group '{m.Group}' is being founded by {members}; {m.Node} is configured with {Text(m.Members)}");
         for (var i = reader.Count(4 + 16); i > 0; i--)
-            folders.Add(ViewRecord.ReadNode(ref reader), new Incarnation(reader.UInt128()));
+            folders.Add(Fields.ReadNode(ref reader), new Incarnation(reader.UInt128()));
         return folders;
     }
 

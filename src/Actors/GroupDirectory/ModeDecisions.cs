@@ -39,11 +39,10 @@ internal static class ModeDecisions
     {
         var key = Key($"d{group} {genesis:x32}");
         var reader = new ByteReader(state.Get(key) ?? new byte[16]);
-        if (entry <= new LogPosition(new Epoch(reader.Int64()), reader.Int64()))
+        if (entry <= Fields.ReadPosition(ref reader))
             return false;
         var writer = new ByteWriter();
-        writer.Int64(entry.Epoch.Value);
-        writer.Int64(entry.Index);
+        Fields.WritePosition(writer, entry);
         state.Put(key, writer.ToArray());
         return true;
     }

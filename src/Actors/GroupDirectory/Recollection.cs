@@ -88,13 +88,13 @@ internal static class Recollection
     private static byte[] Encode(List<(NodeId Node, Incarnation Folder)> heard)
     {
         var writer = new ByteWriter();
-        ViewRecord.WriteIds(writer, heard.ConvertAll(h => new MemberId(h.Node, h.Folder, LogPosition.Zero)));
+        Fields.WriteIds(writer, heard.ConvertAll(h => new MemberId(h.Node, h.Folder, LogPosition.Zero)));
         return writer.ToArray();
     }
 
     private static List<(NodeId Node, Incarnation Folder)> Decode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        return ViewRecord.ReadIds(ref reader).ConvertAll(id => (id.Node, id.Incarnation));
+        return Fields.ReadIds(ref reader).ConvertAll(id => (id.Node, id.Incarnation));
     }
 }

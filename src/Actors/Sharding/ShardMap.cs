@@ -261,7 +261,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         writer.Int64(Version);
         writer.Int64(Forgotten);
         writer.Int64(LossAt);
-        ViewRecord.WriteNodes(writer, nodes);
+        Fields.WriteNodes(writer, nodes);
         writer.Int32(homes.Count);
         foreach (var home in homes)
             writer.Text(home);
@@ -299,7 +299,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     {
         var reader = new ByteReader(bytes);
         var (founding, version, forgotten, lossAt) = (FoundingShards.Read(ref reader), reader.Int64(), reader.Int64(), reader.Int64());
-        var nodes = ViewRecord.ReadNodes(ref reader);
+        var nodes = Fields.ReadNodes(ref reader);
         var homes = ByteReader.Array(ref reader, 4, (ref ByteReader r) => r.Text());
         var shards = Read(ref reader);
         var spares = Read(ref reader);

@@ -38,15 +38,15 @@ internal sealed record GroupRecord(
     public void Write(ByteWriter writer)
     {
         writer.Int64(Epoch.Value);
-        ViewRecord.WriteIds(writer, View.Members);
-        ViewRecord.WriteIds(writer, View.Learners);
-        ViewRecord.WriteNodes(writer, View.Nodes);
-        ViewRecord.WriteIds(writer, Joined);
-        ViewRecord.WriteIds(writer, Serving);
+        Fields.WriteIds(writer, View.Members);
+        Fields.WriteIds(writer, View.Learners);
+        Fields.WriteNodes(writer, View.Nodes);
+        Fields.WriteIds(writer, Joined);
+        Fields.WriteIds(writer, Serving);
         writer.Int32(MinInView);
         writer.Block(Genesis.Span);
-        ViewRecord.WriteId(writer, Reader);
-        ViewRecord.WriteLosses(writer, Losses);
+        Fields.WriteId(writer, Reader);
+        Fields.WriteLosses(writer, Losses);
     }
 
     public byte[] Encode()
@@ -60,15 +60,15 @@ internal sealed record GroupRecord(
     public static GroupRecord Read(ref ByteReader reader)
     {
         var epoch = new Epoch(reader.Int64());
-        var members = ViewRecord.ReadIds(ref reader);
+        var members = Fields.ReadIds(ref reader);
         if (members.Count == 0 || epoch.Value < 1)
             throw new MalformedException("a group's record has no view");
-        var view = new View(members, ViewRecord.ReadIds(ref reader)) { Nodes = ViewRecord.ReadNodes(ref reader) };
+        var view = new View(members, Fields.ReadIds(ref reader)) { Nodes = Fields.ReadNodes(ref reader) };
         return new GroupRecord(
-            epoch, view, ViewRecord.ReadIds(ref reader), ViewRecord.ReadIds(ref reader), reader.Int32(), reader.Block())
+            epoch, view, Fields.ReadIds(ref reader), Fields.ReadIds(ref reader), reader.Int32(), reader.Block())
         {
-            Reader = ViewRecord.ReadId(ref reader),
-            Losses = ViewRecord.ReadLosses(ref reader),
+            Reader = Fields.ReadId(ref reader),
+            Losses = Fields.ReadLosses(ref reader),
         };
     }
 

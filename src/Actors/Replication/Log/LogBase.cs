@@ -13,8 +13,7 @@ internal readonly record struct LogBase(LogPosition Position, UInt128 Hash, long
     public byte[] Encode()
     {
         var writer = new ByteWriter(48);
-        writer.Int64(Position.Epoch.Value);
-        writer.Int64(Position.Index);
+        Fields.WritePosition(writer, Position);
         writer.UInt128(Hash);
         writer.Int64(Timestamp);
         writer.Byte(Generation);
@@ -24,6 +23,6 @@ internal readonly record struct LogBase(LogPosition Position, UInt128 Hash, long
     public static LogBase Decode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        return new LogBase(new LogPosition(new Epoch(reader.Int64()), reader.Int64()), reader.UInt128(), reader.Int64(), reader.Byte());
+        return new LogBase(Fields.ReadPosition(ref reader), reader.UInt128(), reader.Int64(), reader.Byte());
     }
 }

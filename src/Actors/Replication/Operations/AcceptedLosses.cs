@@ -63,8 +63,8 @@ internal sealed record LossRecord(IReadOnlyList<Loss> Told, IReadOnlyList<Loss> 
     public byte[] Encode()
     {
         var writer = new ByteWriter();
-        ViewRecord.WriteLosses(writer, Told);
-        ViewRecord.WriteLosses(writer, Rivals);
+        Fields.WriteLosses(writer, Told);
+        Fields.WriteLosses(writer, Rivals);
         writer.Int64(Aside);
         return writer.ToArray();
     }
@@ -72,6 +72,6 @@ internal sealed record LossRecord(IReadOnlyList<Loss> Told, IReadOnlyList<Loss> 
     public static LossRecord Decode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        return new LossRecord(ViewRecord.ReadLosses(ref reader), ViewRecord.ReadLosses(ref reader), reader.Int64());
+        return new LossRecord(Fields.ReadLosses(ref reader), Fields.ReadLosses(ref reader), reader.Int64());
     }
 }

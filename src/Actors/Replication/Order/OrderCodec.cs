@@ -75,7 +75,7 @@ internal static class OrderCodec
 
     private static OrderedEntries ReadRun(ref ByteReader r)
     {
-        var (first, node) = (r.Int64(), ViewRecord.ReadNode(ref r));
+        var (first, node) = (r.Int64(), Fields.ReadNode(ref r));
         return new OrderedEntries(first, node, r.Int64(), r.Int64(), ByteReader.Array(ref r, SmallestEntry, static (ref ByteReader r) => r.Block()));
     }
 }

@@ -15,8 +15,7 @@ internal sealed record ModeRecord(GroupMode Mode, LogPosition At, GroupRecord Fi
     public void Write(ByteWriter writer)
     {
         Mode.Write(writer);
-        writer.Int64(At.Epoch.Value);
-        writer.Int64(At.Index);
+        Fields.WritePosition(writer, At);
         First.Write(writer);
     }
 
@@ -28,7 +27,7 @@ internal sealed record ModeRecord(GroupMode Mode, LogPosition At, GroupRecord Fi
     }
 
     /// <exception cref="MalformedException">The bytes are not a record.</exception>
-    public static ModeRecord Read(ref ByteReader reader) => new(GroupMode.Read(ref reader), new LogPosition(new Epoch(reader.Int64()), reader.Int64()), GroupRecord.Read(ref reader));
+    public static ModeRecord Read(ref ByteReader reader) => new(GroupMode.Read(ref reader), Fields.ReadPosition(ref reader), GroupRecord.Read(ref reader));
 
     /// <summary>The stored record; null for a group that has never changed.</summary>
     public static ModeRecord? Decode(byte[]? stored)

@@ -13,7 +13,7 @@ internal readonly record struct Promise(Epoch Epoch, MemberId VotedFor, TimeSpan
     {
         var writer = new ByteWriter(64);
         writer.Int64(Epoch.Value);
-        ViewRecord.WriteId(writer, VotedFor);
+        Fields.WriteId(writer, VotedFor);
         writer.Int64(NoVoteFor.Ticks);
         return writer.ToArray();
     }
@@ -21,7 +21,7 @@ internal readonly record struct Promise(Epoch Epoch, MemberId VotedFor, TimeSpan
     public static Promise Decode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        return new Promise(new Epoch(reader.Int64()), ViewRecord.ReadId(ref reader), reader.Remaining > 0 ? new TimeSpan(reader.Int64()) : default);
+        return new Promise(new Epoch(reader.Int64()), Fields.ReadId(ref reader), reader.Remaining > 0 ? new TimeSpan(reader.Int64()) : default);
     }
 }
 
@@ -34,16 +34,15 @@ internal readonly record struct MembershipRecord(MemberId Id, long Commit, LogPo
     public byte[] Encode()
     {
         var writer = new ByteWriter(64);
-        ViewRecord.WriteId(writer, Id);
+        Fields.WriteId(writer, Id);
         writer.Int64(Commit);
-        writer.Int64(LeftOutBy.Epoch.Value);
-        writer.Int64(LeftOutBy.Index);
+        Fields.WritePosition(writer, LeftOutBy);
         return writer.ToArray();
     }
 
     public static MembershipRecord Decode(byte[] bytes)
     {
         var reader = new ByteReader(bytes);
-        return new MembershipRecord(ViewRecord.ReadId(ref reader), reader.Int64(), new LogPosition(new Epoch(reader.Int64()), reader.Int64()));
+        return new MembershipRecord(Fields.ReadId(ref reader), reader.Int64(), Fields.ReadPosition(ref reader));
     }
 }

@@ -136,7 +136,7 @@ internal sealed class Applier
     }
 
     private static (LogPosition Position, UInt128 Hash, long Timestamp) ReadStamp(ref ByteReader reader)
-        => (new LogPosition(new Epoch(reader.Int64()), reader.Int64()), reader.UInt128(), reader.Int64());
+        => (Fields.ReadPosition(ref reader), reader.UInt128(), reader.Int64());
 
     /// <summary>Looks up a request before it is appended. This only saves work: the look-up at the time of applying decides.</summary>
     public Seen Find(LogPosition session, long sequence, long lowest, out Applied reply) => _sessions.Find(session, sequence, lowest, out reply);
@@ -347,8 +347,7 @@ internal sealed class Applier
         if (View is null)
             return;
         var writer = new ByteWriter();
-        writer.Int64(Position.Epoch.Value);
-        writer.Int64(Position.Index);
+        Fields.WritePosition(writer, Position);
         writer.UInt128(Hash);
         writer.Int64(Timestamp);
         writer.Int64(ViewIndex);

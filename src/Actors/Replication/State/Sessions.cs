@@ -147,8 +147,7 @@ internal sealed class Sessions
     {
         var writer = new ByteWriter(17);
         writer.Byte(StateSpace.SessionSpace);
-        writer.Int64(id.Epoch.Value);
-        writer.Int64(id.Index);
+        Fields.WritePosition(writer, id);
         return writer.ToArray();
     }
 
@@ -174,8 +173,7 @@ internal sealed class Sessions
 
         public void Write(ByteWriter writer)
         {
-            writer.Int64(Id.Epoch.Value);
-            writer.Int64(Id.Index);
+            Fields.WritePosition(writer, Id);
             writer.Int64(Lowest);
             writer.Int64(LastIndex);
             writer.Int64(LastTime);
@@ -190,7 +188,7 @@ internal sealed class Sessions
         public static Session Read(byte[] bytes)
         {
             var reader = new ByteReader(bytes);
-            var session = new Session(new LogPosition(new Epoch(reader.Int64()), reader.Int64()))
+            var session = new Session(Fields.ReadPosition(ref reader))
             {
                 Lowest = reader.Int64(),
                 LastIndex = reader.Int64(),

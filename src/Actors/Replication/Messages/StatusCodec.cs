@@ -1,0 +1,84 @@
+using Actors.Membership;
+using Actors.Replication.Operations;
+using Actors.Wire;
+
+namespace Actors.Replication;
+
+/// <summary>The byte layout of a <see cref="ReplicaStatus"/>. The status must end its message, because its last fields may be missing.</summary>
+internal static class StatusCodec
+{
+    public static void Write(ByteWriter w, ReplicaStatus status)
+    {
+        w.Text(status.Node.Value);
+        w.Byte((byte)status.Role);
+        w.Int64(status.Epoch.Value);
+        w.Int64(status.CommitIndex);
+        w.Int64(status.AppliedIndex);
+        w.Int64(status.LastIndex);
+        w.Text(status.Primary.Value);
+        Fields.WriteNodes(w, status.Members);
+        Fields.WriteNodes(w, status.Learners);
+        w.Text(status.Fault);
+        w.Int32(status.Labels.Count);
+        foreach (var (name, value) in status.Labels)
+        {
+            w.Text(name);
+            w.Text(value);
+        }
+
+        w.Text(status.Condition);
+        w.Bool(status.Check is not null);
+        if (status.Check is { } check)
+        {
+            w.Int64(check.Index);
+            w.UInt128(check.LogHash);
+            w.UInt128(check.StateHash);
+            w.Int64(check.Entries);
+            w.Int64(check.Keys);
+            w.Int64(check.Bytes);
+        }
+
+        w.Int64(status.LastEpoch.Value);
+        Fields.WriteLosses(w, status.Losses);
+        w.Bool(status.IsLossy);
+        Fields.WriteNodes(w, status.Nodes);
+        w.Int64(status.StateBytes);
+        w.Int64(BitConverter.DoubleToInt64Bits(status.EntriesPerSecond));
+        w.Bool(status.Mode is not null);
+        if (status.Mode is null)
+            return;
+        status.Mode.Write(w);
+        w.Bool(status.HasDirectory);
+        w.Int64(status.Load.Reads);
+        w.Int64(status.Load.EntryBytes);
+        w.Int64(status.Load.Syncs);
+        w.Int64(status.Load.SyncTime.Ticks);
+    }
+
+    public static ReplicaStatus Read(ref ByteReader r, GroupId group)
+    {
+        var node = Fields.ReadNode(ref r);
+        var role = (ReplicaRole)r.Byte();
+        var epoch = new Epoch(r.Int64());
+        var (commit, applied, last) = (r.Int64(), r.Int64(), r.Int64());
+        var primary = Fields.ReadNode(ref r);
+        var (members, learners) = (Fields.ReadNodes(ref r), Fields.ReadNodes(ref r));
+        var fault = r.Text();
+        var labels = new Dictionary<string, string>();
+        for (var i = r.Count(8); i > 0; i--)
+            labels[r.Text()] = r.Text();
+        var status = new ReplicaStatus(group, node, role, epoch, commit, applied, last, primary, members, learners, fault, labels);
+        status = status with
+        {
+            Condition = r.Text(),
+            Check = r.Bool() ? new ReplicaCheck(r.Int64(), r.UInt128(), r.UInt128(), r.Int64(), r.Int64(), r.Int64()) : null,
+            LastEpoch = new Epoch(r.Int64()),
+            Losses = Fields.ReadLosses(ref r),
+            IsLossy = r.Bool(),
+        };
+        if (r.Remaining == 0)
+            return status;      // from the first release
+        status = status with { Nodes = Fields.ReadNodes(ref r), StateBytes = r.Int64(), EntriesPerSecond = BitConverter.Int64BitsToDouble(r.Int64()) };
+        return !r.Bool() ? status : status with { Mode = GroupMode.Read(ref r), HasDirectory = r.Bool(), Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
+    }
+}

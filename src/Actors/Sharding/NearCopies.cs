@@ -138,7 +138,8 @@ internal sealed class NearCopies(Keyspace keyspace, ReadOnlyMemory<byte> prefix 
 
     private void RemoveUnread(Copies copies)
     {
-        foreach (var key in _readAt.Count > MostCopies ? _readAt.OrderBy(read => read.Value).Take(_readAt.Count - MostCopies).Select(read => read.Key).ToList() : [])
+        // Readers add keys meanwhile, and only the dictionary's own ToArray copies it safely.
+        foreach (var (key, _) in _readAt.Count > MostCopies ? _readAt.ToArray().OrderBy(read => read.Value).SkipLast(MostCopies) : [])
             _readAt.TryRemove(key, out _);
         foreach (var (key, _) in copies.Keys)
         {

@@ -70,6 +70,7 @@ public sealed record KeyspaceSettings
         Require(Membership.Name.IsValid($"{Name}.s{MaxShards}") && !ReservedGroups.Contains(new GroupId(Name)), "", $"is not a valid name: 1 to {Membership.Name.MaxLength - 6} of a-z, 0-9, '-', '_', '.', beginning with a letter or digit and not with '{ReservedGroups.Prefix}'");
         Require(ShardKeyParts is >= 0 and <= MaxParts, "shard-key ", $"must be from 0 to {MaxParts}, is {ShardKeyParts}");
         Require(Nodes.Count > 0, "", "no node may hold shards: change home or on");
+        Require(Nodes.Count <= ViewRecord.MaxMembers, "", $"at most {ViewRecord.MaxMembers} nodes may hold shards, not {Nodes.Count}: choose them with home or on");
         Require(Shards is >= 0 and <= MaxShards, "shards ", $"must be from 1 to {MaxShards}, is {Shards}");
         RequireRegionsFit();
         var most = Homes.Min(home => NodesOf(home).Count);

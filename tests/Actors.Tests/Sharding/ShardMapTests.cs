@@ -94,6 +94,13 @@ public sealed class ShardMapTests
         Assert.Equal(map.Shards.Select(Text), ShardMap.Decode("orders", map.Encode()).Shards.Select(Text));
     });
 
+    [Fact]
+    public void A_keyspace_is_refused_on_more_nodes_than_its_map_can_name()
+    {
+        Assert.Equal(64, ShardMap.Decode("orders", ShardMap.Found(Settings(32, 3, 64).Validated()).Encode()).Shards.Count);
+        Assert.Contains("at most 32 nodes may hold shards, not 33", Assert.Throws<ArgumentException>(() => Settings(33, 3, 64).Validated()).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("by = range, shards = 4", "shards = 4 does not go with by = range: such a keyspace begins with one shard, and is split as it grows")]
     [InlineData("home = key, no regions", "home = key needs the region of each node, and n1 is in none: add it to actors.regions")]

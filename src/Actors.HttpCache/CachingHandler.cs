@@ -23,7 +23,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     {
         var request = context.Request;
         var control = CacheControl.OfRequest(request.Headers);
-        var now = options.TimeProvider.GetUtcNow();
+        var now = options.Clock.Now;
         var isForOrigin = IsForOrigin(context);
         var decision = isForOrigin ? Decision.Pass : Decisions.For(request.Method, control, FreshnessFor(context, stored), stored?.StandsInUntil, now);
         switch (decision)
@@ -90,7 +90,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 }
                 else if (await IsBestSentFromAsync(fetch, answer, context))
                 {
-                    var now = options.TimeProvider.GetUtcNow();
+                    var now = options.Clock.Now;
                     var status = new CacheStatus(isArriving ? null : reason)
                     {
                         Key = key,
@@ -178,7 +178,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         var isStored = Responder.Ranges(context.Request, whole, whole.Headers.ContentLength!.Value) is [var first, ..]
             ? await parts.BeginAsync(context, key, whole, first, origin)
             : null;
-        var now = options.TimeProvider.GetUtcNow();
+        var now = options.Clock.Now;
         if (isStored is null)
             await PassAsync(context, key, reason, origin);
         else

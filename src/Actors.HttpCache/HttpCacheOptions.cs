@@ -58,7 +58,9 @@ public sealed class HttpCacheOptions
     public HttpCacheEvents Events { get; } = new();
 
     /// <summary>The clock by which responses age.</summary>
-    public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
+    public TimeProvider TimeProvider { get => Clock.Time; set => Clock = new SteadyClock(value); }
+
+    internal SteadyClock Clock { get; private set; } = new(TimeProvider.System);
 
     /// <summary>Null unless the cache is an edge of a delivery network.</summary>
     internal IEdgeRules? Edge { get; set; }
@@ -82,8 +84,8 @@ public sealed class HttpCacheOptions
         return null;
     }
 
-    /// <summary>The freshness of a response within the times of its path.</summary>
-    internal Freshness Limit(CacheKey key, int status, Freshness freshness) => BehaviorFor(key)?.Limit(status, freshness) ?? freshness;
+    /// <summary>The freshness of a response within the times of its path. Its arrival changes from the wall clock to <see cref="Clock"/>.</summary>
+    internal Freshness Adjust(CacheKey key, int status, Freshness freshness) => (BehaviorFor(key)?.Limit(status, freshness) ?? freshness).Shifted(Clock.Ahead);
 
     internal void Check()
     {

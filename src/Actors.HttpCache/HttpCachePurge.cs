@@ -24,7 +24,7 @@ public sealed class HttpCachePurge
     public async Task<int> PurgeAsync(string target, bool soft = false)
     {
         var purge = PurgeTarget.Parse(target);
-        DateTimeOffset? staleFrom = soft ? _options.TimeProvider.GetUtcNow() : null;
+        DateTimeOffset? staleFrom = soft ? _options.Clock.Now : null;
         var count = _fetches.Purge(purge, staleFrom);
         if (purge.Kind == PurgeKind.Url)
             count = Math.Max(count, _fetches.Purge(purge.OfParts(), staleFrom));

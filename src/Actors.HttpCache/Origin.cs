@@ -60,6 +60,7 @@ internal sealed class Origin : HttpTransformer, IDisposable
             ActivityHeadersPropagator = new ReverseProxyPropagator(DistributedContextPropagator.Current),
             ConnectTimeout = TimeSpan.FromSeconds(15),
             MaxConnectionsPerServer = options.MaxOriginConnections,
+            PooledConnectionLifetime = TimeSpan.FromMinutes(1),     // only a new connection looks up the origin's name again
 
             // Text leaves as the bytes that came in.
             RequestHeaderEncodingSelector = (name, _) => encodingOf(name) ?? Encoding.UTF8,
@@ -100,6 +101,9 @@ internal sealed class Origin : HttpTransformer, IDisposable
     public override async ValueTask TransformRequestAsync(
         HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
     {
+        // The handler repeats a request without content when its connection closes, although the origin may have acted on it.
+        if (!Invalidation.IsSafe(httpContext.Request.Method) && proxyRequest.Content is null && !HttpMethods.IsConnect(httpContext.Request.Method))
+            httpContext.Request.ContentLength = 0;
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         proxyRequest.RequestUri = new Uri(
             destinationPrefix.TrimEnd('/') + UrlText.Of(httpContext.Request),

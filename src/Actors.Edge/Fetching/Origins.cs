@@ -2,6 +2,7 @@ using System.Net;
 using Actors.Edge.Following;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
+using Actors.HttpCache.Values;
 using Actors.Regions;
 using Microsoft.Extensions.Logging;
 
@@ -24,8 +25,6 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
 
     private TimeSpan Now => node.Time.GetElapsedTime(0);
 
-    public static bool IsSafe(HttpMethod method) => method.Method is "GET" or "HEAD" or "OPTIONS";
-
     /// <summary>The fastest recent answer of each origin, in milliseconds. Slower answers show the origin's work rather than the path.</summary>
     public Dictionary<string, double> Latencies()
     {
@@ -39,7 +38,7 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
     public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Visit visit, bool isFetch, CancellationToken cancellation)
     {
         var behavior = visit.Route.Behavior;
-        var mayRepeat = IsSafe(request.Method) && (request.Content is null || request.Content.Headers.ContentLength == 0);
+        var mayRepeat = Invalidation.IsSafe(request.Method.Method) && (request.Content is null || request.Content.Headers.ContentLength == 0);
         List<string> left = [.. behavior.Origins.Union(mayRepeat ? behavior.SecondOrigins : [])];
         while (true)
         {

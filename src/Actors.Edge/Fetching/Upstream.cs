@@ -3,6 +3,7 @@ using Actors.Edge.Following;
 using Actors.Edge.Serving;
 using Actors.HttpCache;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Yarp.ReverseProxy.Forwarder;
@@ -52,7 +53,7 @@ internal sealed class Upstream(NetworkNode node, Follower follower, Origins orig
         }
 
         var response = await origins.SendAsync(request, visit, isFetch: fetch is not null, cancellationToken);
-        if (!Origins.IsSafe(request.Method) && visit.Route.Behavior.Cache.IsCached)
+        if (!Invalidation.IsSafe(request.Method.Method) && visit.Route.Behavior.Cache.IsCached)
         {
             if (_changed.Count >= MaxChanged)
                 _changed.Clear();

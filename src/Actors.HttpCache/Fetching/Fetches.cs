@@ -31,7 +31,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     public bool IsUnstorable(CacheKey key)
     {
         lock (_gate)
-            return _unstorable.TryGetValue(key, out var until) && options.TimeProvider.GetUtcNow() < until;
+            return _unstorable.TryGetValue(key, out var until) && options.Clock.Now < until;
     }
 
     /// <summary>A fetch that will answer the client, held for it: the caller releases the fetch's body. Null if a new response was stored in the meantime.</summary>
@@ -43,7 +43,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         HttpContext client, CacheKey key, VaryKey vary, StoredResponse? stored, bool mayWait, RequestDelegate origin, out bool joined, Part? part = null)
     {
         Fetch fetch;
-        var now = options.TimeProvider.GetUtcNow();
+        var now = options.Clock.Now;
         var (tier, trustedFrom) = (options.Edge?.TierOf(client) ?? 0, options.TrustedFrom(client));
         lock (_gate)
         {
@@ -180,7 +180,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     private string? OnHeaders(Fetch fetch, FetchContext request, HttpContext context, int status, IHeaderDictionary original)
     {
         var part = request.Part;
-        var now = options.TimeProvider.GetUtcNow();
+        var now = options.TimeProvider.GetUtcNow();     // to compare with the origin's dates
         var headers = EndToEnd.Copy(original);
         if (HttpDate.Parse(headers["Date"]) is null)
             headers["Date"] = now.ToString("r");
@@ -192,12 +192,12 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
         // If the origin gives no proper answer, asking again for each client that waits would help nobody.
         var isOwnError = context.Features.Get<IForwarderErrorFeature>() is not null;
-        if (status is 500 or 502 or 503 or 504 && TryStandIn(fetch, request.Stored, status, isOwnError ? options.StaleIfUnreachable : TimeSpan.Zero))
+        if (IsFailure(status) && TryStandIn(fetch, request.Stored, status, isOwnError ? options.StaleIfUnreachable : TimeSpan.Zero))
             return null;
         if (status == StatusCodes.Status304NotModified)
             (status, headers, isOwnError) = (StatusCodes.Status502BadGateway, [], true); // it was not asked to confirm anything
 
-        var freshness = options.Limit(fetch.Key, status, Freshness.Of(status, headers, request.Began, now));
+        var freshness = options.Adjust(fetch.Key, status, Freshness.Of(status, headers, request.Began, now));
         fetch.Body.Expected = headers.ContentLength;
         var fits = (headers.ContentLength ?? 0) <= store.MaxObjectBytes;
 
@@ -209,7 +209,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
             if (!isStorable || !fits)
                 fetch.Body.StopKeeping();
             if (!isStorable && !Storability.AllowsForAnybody(statusOfWhole, headers, freshness))
-                RememberUnstorable(fetch.Key, isReplaced: status < 500);
+                RememberUnstorable(fetch.Key, isReplaced: !IsFailure(status));
             else if (!fits)
                 store.Remove(fetch.Key); // what is stored is older
         }
@@ -231,7 +231,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
             return;
         }
 
-        confirmed = confirmed with { Freshness = options.Limit(fetch.Key, confirmed.Status, confirmed.Freshness), AskedAt = fetch.AskedAt };
+        confirmed = confirmed with { Freshness = options.Adjust(fetch.Key, confirmed.Status, confirmed.Freshness), AskedAt = fetch.AskedAt };
 
         // The newer headers may be for one client only, such as a cookie.
         var isStorable = Storability.Allows(request.RequestHeaders, confirmed.Status, confirmed.Headers, confirmed.Freshness);
@@ -242,11 +242,16 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         fetch.Reply(confirmed, StatusCodes.Status304NotModified, isStorable, mayJoin: isStorable && confirmed.Freshness.MayBeShared);
     }
 
+    /// <summary>The status tells of the origin's condition, and not of the object.</summary>
+    private static bool IsFailure(int status) => status is 408 or 429 or >= 500;
+
     /// <summary>A stale response answers in place of an error, if that is allowed, and the origin gets a pause.</summary>
     private bool TryStandIn(Fetch fetch, StoredResponse? stored, int? status, TimeSpan unlessStated)
     {
-        var now = options.TimeProvider.GetUtcNow();
-        var left = stored?.Freshness.StandInLeftAt(now, unlessStated) ?? TimeSpan.Zero;
+        var now = options.Clock.Now;
+        var left = stored?.Freshness.RefreshLeftAt(now) ?? TimeSpan.Zero;
+        if (status is null or 500 or 502 or 503 or 504 && stored?.Freshness.StandInLeftAt(now, unlessStated) is { } ifError && ifError > left)
+            left = ifError;
         if (left <= TimeSpan.Zero || stored!.AskedAt < fetch.TrustedFrom)
             return false;
         var answer = stored with { StandsInUntil = now + (left < Decisions.Pause ? left : Decisions.Pause) };
@@ -297,7 +302,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
                 store.Remove(key);
             if (_unstorable.Count >= MaxRemembered)
                 _unstorable.Clear();
-            _unstorable[key] = options.TimeProvider.GetUtcNow() + Memory;
+            _unstorable[key] = options.Clock.Now + Memory;
         }
     }
 }

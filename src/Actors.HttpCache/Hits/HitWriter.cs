@@ -27,7 +27,7 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         rest = null;
         if (request.Host.IsEmpty || Room + request.Host.Length + request.Target.Length > MaxUrl || Find(request, scheme, out var route) is not { } stored)
             return false;
-        var now = options.TimeProvider.GetUtcNow();
+        var now = options.Clock.Now;
         var freshness = stored.Freshness;
         var left = freshness.LeftAt(now);
         if (freshness.AlwaysValidate || left <= TimeSpan.Zero || !stored.Body.IsComplete || stored.Body.Bytes < stored.Body.Length

@@ -15,6 +15,9 @@ internal sealed class Body
     public const long Ahead = 1 << 20;
     public const long Behind = 8 << 20;
 
+    /// <summary>A body of unknown length may be endless. It arrives for this long without a client.</summary>
+    private static readonly TimeSpan Unwanted = TimeSpan.FromSeconds(30);
+
     private readonly MemoryStore _memory;
     private readonly long _limit;
     private readonly Func<DiskChunks>? _createDisk;
@@ -28,6 +31,8 @@ internal sealed class Body
     private int _dropped;
     private int _clients;
     private int _users;
+    private long? _unwantedSince;       // the timestamp of the first bytes that arrived for no client
+    private bool _hadClients;
     private bool _isBroken;
 
     /// <summary>A body that is about to arrive.</summary>
@@ -54,6 +59,8 @@ internal sealed class Body
     /// <summary>Of the whole body, as far as the origin said it.</summary>
     public long? Expected { get; set; }
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     public long Length { get; private set; }
     public bool IsKept { get; private set; } = true;
     public bool IsComplete { get; private set; }
@@ -63,6 +70,8 @@ internal sealed class Body
 
     /// <summary>More than <see cref="Ahead"/> is still to come, and more than has arrived.</summary>
     private bool IsMostlyMissing => Expected - Length > Math.Max(Ahead, Length);
+
+    private bool SeemsEndless => Expected is null && _unwantedSince is { } since && (Length > _limit || Time.GetElapsedTime(since) > Unwanted);
 
     /// <summary>A part is neither in memory nor on the disk any more.</summary>
     public bool IsGone => _dropped > 0 && _disk is { IsGone: true };
@@ -78,6 +87,7 @@ internal sealed class Body
             if (_isBroken || !IsKept)
                 return false;
             _clients++;
+            (_hadClients, _unwantedSince) = (true, null);
             return true;
         }
     }
@@ -160,6 +170,12 @@ internal sealed class Body
             Task? change = null;
             lock (_gate)
             {
+                if (_hadClients && _clients == 0 && Expected is null)
+                {
+                    _unwantedSince ??= Time.GetTimestamp();
+                    AbandonIfUseless();
+                }
+
                 if (_isBroken)
                     throw new IOException("No client waits for this response any more.");
                 if (IsKept || Length - _readers.Select(reader => reader.Position).DefaultIfEmpty().Max() < Ahead)
@@ -372,7 +388,7 @@ internal sealed class Body
 
     private void AbandonIfUseless()
     {
-        if (_clients > 0 || IsComplete || _isBroken || (IsKept && !IsMostlyMissing))
+        if (_clients > 0 || IsComplete || _isBroken || (IsKept && !IsMostlyMissing && !SeemsEndless))
             return;
         var abandoned = _abandoned;
         EndBroken();

@@ -219,16 +219,16 @@ internal sealed class MemoryStore
         foreach (var variant in variants)
         {
             variant.Body.Use();
-            Use.Add(variant.HeadSize);
+            Use.Add(variant.HeadSize + entry.KeySize);
         }
 
         foreach (var variant in old)
         {
             variant.Body.Leave();
-            Use.Add(-variant.HeadSize);
+            Use.Add(-variant.HeadSize - entry.KeySize);
         }
 
-        Resize(entry, variants.Sum(variant => variant.Size));
+        Resize(entry, variants.Sum(variant => variant.Size + entry.KeySize));
     }
 
     private void Requeue(Entry entry, bool isMain)
@@ -267,6 +267,8 @@ internal sealed class MemoryStore
     private sealed class Entry(CacheKey key)
     {
         public CacheKey Key { get; } = key;
+
+        public int KeySize => sizeof(char) * Key.Url.Length;
 
         /// <summary>The newest first; replaced as a whole, so that readers need no lock.</summary>
         public volatile StoredResponse[] Variants = [];

@@ -39,7 +39,7 @@ internal sealed class ResponseStore : IDisposable
     /// <summary>For a response that is about to arrive.</summary>
     /// <param name="abandoned">Called when nobody needs the rest of it.</param>
     public Body CreateBody(CacheKey key, Action abandoned) =>
-        new(_memory, _options.MaxObjectBytes, abandoned, _disk is null ? null : () => new DiskChunks(_disk, key));
+        new(_memory, _options.MaxObjectBytes, abandoned, _disk is null ? null : () => new DiskChunks(_disk, key)) { Time = _options.TimeProvider };
 
     /// <summary>The newest response in memory for the key that fits the request's headers.</summary>
     public StoredResponse? Find(CacheKey key, IHeaderDictionary request) => _memory.Find(key, request);
@@ -55,7 +55,9 @@ internal sealed class ResponseStore : IDisposable
     {
         if (_disk is null || await _disk.FindAsync(key, request) is not var (entry, response))
             return null;
-        response = response with { Freshness = _options.Limit(key, response.Status, response.Freshness) };
+        if (response.Freshness.Arrived > _options.TimeProvider.GetUtcNow().AddSeconds(1))
+            return null;        // the wall clock was set back, so the age is unknown
+        response = response with { Freshness = _options.Adjust(key, response.Status, response.Freshness) };
         return _disk.IfStillThere(key, entry, response, () => _memory.PutOldest(key, response)) ? _memory.Find(key, request) ?? response : null;
     }
 
@@ -68,7 +70,7 @@ internal sealed class ResponseStore : IDisposable
     /// <summary>Stores a complete response on the disk, if there is one.</summary>
     /// <param name="isWanted">False once the URL was purged.</param>
     public Task SaveAsync(CacheKey key, StoredResponse response, Func<bool> isWanted) =>
-        _disk?.SaveAsync(key, response, isWanted) ?? Task.CompletedTask;
+        _disk?.SaveAsync(key, response with { Freshness = response.Freshness.Shifted(-_options.Clock.Ahead) }, isWanted) ?? Task.CompletedTask;
 
     /// <returns>Whether there was a response for the key.</returns>
     public bool Remove(CacheKey key)

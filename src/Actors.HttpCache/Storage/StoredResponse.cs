@@ -29,7 +29,8 @@ internal sealed record StoredResponse(int Status, HeaderDictionary Headers, Body
     public long Size => Body.Bytes + HeadSize;
 
     /// <summary>In memory, without the body: the text as characters, and as the bytes that are sent.</summary>
-    public long HeadSize { get; } = (4 * Overhead) + Headers.Sum(header => Overhead + (3L * (header.Key.Length + header.Value.ToString().Length)));
+    public long HeadSize { get; } = (4 * Overhead) + Headers.Sum(header => Overhead + (3L * (header.Key.Length + header.Value.ToString().Length)))
+        + Vary.Values.Sum(value => (long)sizeof(char) * value.Length);
 
     /// <summary>The same body after the origin answered 304: newer headers replace the stored ones, except those that describe the stored bytes.</summary>
     /// <param name="request">The headers that the origin has now confirmed it for.</param>

@@ -44,8 +44,8 @@ internal static class Decisions
         // Only the origin can allow a stale response. A client's max-stale is a wish, which a shared cache may leave unfulfilled.
         if (response.ForbidsStale || request.MinFresh is not null)
             return ask;
-        if (-left < response.StaleWhileRevalidate)
-            return request.OnlyIfCached ? Decision.Serve : Decision.ServeAndRefresh;
+        if (response.RefreshLeftAt(now) > TimeSpan.Zero)
+            return request.OnlyIfCached || now < standsInUntil ? Decision.Serve : Decision.ServeAndRefresh;
         return now < standsInUntil ? Decision.Serve : ask;
     }
 }

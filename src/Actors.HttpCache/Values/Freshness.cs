@@ -47,6 +47,9 @@ internal readonly record struct Freshness(
 
     public TimeSpan AgeAt(DateTimeOffset now) => InitialAge + Positive(now - Arrived);
 
+    /// <summary>The same on a clock that is so far ahead.</summary>
+    public Freshness Shifted(TimeSpan ahead) => this with { Arrived = Arrived + ahead };
+
     /// <summary>The same, but stale from then on.</summary>
     public Freshness EndingAt(DateTimeOffset now) => LeftAt(now) > TimeSpan.Zero ? this with { Lifetime = AgeAt(now) } : this;
 
@@ -60,6 +63,9 @@ internal readonly record struct Freshness(
     /// <param name="unlessStated">How stale it may be if the origin did not say.</param>
     public TimeSpan StandInLeftAt(DateTimeOffset now, TimeSpan unlessStated) =>
         AlwaysValidate || ForbidsStale ? TimeSpan.Zero : LeftAt(now) + (StaleIfError ?? unlessStated);
+
+    /// <summary>How much longer the response may be used while it is refreshed; zero or less if not at all.</summary>
+    public TimeSpan RefreshLeftAt(DateTimeOffset now) => AlwaysValidate || ForbidsStale ? TimeSpan.Zero : LeftAt(now) + StaleWhileRevalidate;
 
     /// <summary>Without a stated time: a tenth of the time since the last change.</summary>
     private static TimeSpan Guess(int status, IHeaderDictionary headers, CacheControl control, DateTimeOffset date) =>

@@ -5,9 +5,11 @@ namespace Actors.HttpCache.Values;
 /// <summary>What a successful unsafe request makes worthless (RFC 9111, section 4.4).</summary>
 internal static class Invalidation
 {
+    public static bool IsSafe(string method) => method is "GET" or "HEAD" or "OPTIONS" or "TRACE";
+
     public static IEnumerable<CacheKey> By(string method, CacheKey target, int status, IHeaderDictionary response)
     {
-        if (method is "GET" or "HEAD" or "OPTIONS" or "TRACE" || status is < 200 or >= 400)
+        if (IsSafe(method) || status is < 200 or >= 400)
             yield break;
         yield return target;
         if (!Uri.TryCreate(target.Url, UriKind.Absolute, out var own))

@@ -37,6 +37,10 @@ internal static class Storability
         if (!AllowsGuess(status) && !freshness.IsExplicit && !control.Public)
             return false;
 
+        // A stream of events has no end, and a later client must not get its past.
+        if (!freshness.IsExplicit && response.ContentType.ToString().StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase))
+            return false;
+
         // Without a lifetime, a response is worth its space only if the origin can confirm it.
         return freshness.Lifetime > TimeSpan.Zero || response.ETag.Count > 0 || response.LastModified.Count > 0;
     }

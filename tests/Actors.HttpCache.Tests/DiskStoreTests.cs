@@ -103,6 +103,32 @@ public sealed class DiskStoreTests
     }
 
     [Fact]
+    public async Task Purges_do_not_pile_up_on_a_disk_that_never_fills()
+    {
+        var folder = Directory.CreateTempSubdirectory("http-cache-");
+        try
+        {
+            using var store = Open(folder.FullName, capacity: 16 << 20);
+            for (var round = 0; round < 20; round++)
+            {
+                await store.SaveAsync(Key(0), await ResponseAsync(round, round, () => new DiskChunks(store, Key(0))), () => true);
+                Assert.Equal(round, await FindAsync(store, Key(0)));
+                store.RemoveAll(PurgeTarget.Parse("http://a.test/0/*"));
+                for (var i = 0; i < 1_000; i++)
+                    store.RemoveAll(PurgeTarget.Parse($"tag:product-{round}-{i}"));
+
+                Assert.True(await store.SyncAsync());
+                Assert.Null(await FindAsync(store, Key(0)));
+                Assert.InRange(folder.GetFiles("*.purges").Sum(file => file.Length), 0, 256 << 10);
+            }
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
     public async Task A_response_that_was_replaced_stays_away_when_the_newer_one_had_to_make_room()
     {
         var folder = Directory.CreateTempSubdirectory("http-cache-").FullName;

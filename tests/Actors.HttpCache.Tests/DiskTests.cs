@@ -227,6 +227,51 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(before + 1, site.Requests);
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_folder_that_is_deleted_or_emptied_under_the_cache_is_used_again(bool isDeleted, bool isPurged)
+    {
+        await using var site = await Site.StartAsync(Bytes(100_000), Small);
+        await GetAsync(site, "/old");
+        await UntilSavedAsync(site);
+        Directory.Delete(_folder, recursive: true);
+        if (!isDeleted)
+            Directory.CreateDirectory(_folder);
+
+        if (isPurged)
+            await site.PurgeAsync($"http://{Host}/old");
+        for (var i = 0; i < 5; i++)
+        {
+            await GetAsync(site, $"/{i}");
+            await UntilSavedAsync(site);
+        }
+
+        await site.RestartEdgeAsync(Small);
+        await AssertContentAsync(100_000, await GetAsync(site, "/4"));
+        Assert.Equal(6, site.Requests);
+
+        void Small(HttpCacheOptions options) => (options.DiskPath, options.DiskBytes) = (_folder, HttpCacheOptions.MinDiskBytes);
+    }
+
+    [Fact]
+    public async Task A_response_that_was_stored_while_the_clock_was_ahead_is_fetched_again_after_a_restart()
+    {
+        await using var site = await Site.StartAsync(Bytes(5), OnDisk);
+        site.Clock.Error = TimeSpan.FromDays(1);
+        await GetAsync(site, "/ahead");
+        await UntilSavedAsync(site);
+        site.Clock.Error = TimeSpan.Zero;
+        await GetAsync(site, "/right");
+        await site.AdvanceAsync(10);
+
+        await site.RestartEdgeAsync(OnDisk);
+
+        Assert.Equal("actors; hit; ttl=50", Site.CacheStatusOf(await GetAsync(site, "/right")));
+        Assert.StartsWith("actors; fwd=uri-miss", Site.CacheStatusOf(await GetAsync(site, "/ahead")), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_folder_that_is_not_for_this_cache_is_refused_in_one_line()
     {

@@ -22,8 +22,16 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     /// <summary>Stands between the beginning of URLs and a tag. Neither can contain it.</summary>
     private const char Within = '\n';
 
+    private static readonly (string Name, char Separator)[] TagHeaders = [("Cache-Tag", ','), ("Surrogate-Key", ' ')];
+
     /// <summary>The responses with a tag, of the URLs that begin with <paramref name="prefix"/>.</summary>
-    public static PurgeTarget OfTag(string prefix, string tag) => new(PurgeKind.Tag, prefix + Within + tag);
+    public static PurgeTarget OfTag(string prefix, string tag) => new(PurgeKind.Tag, prefix.Length == 0 ? tag : prefix + Within + tag);
+
+    /// <summary>All URLs that the purge names begin with this.</summary>
+    public ReadOnlySpan<char> Prefix => Kind is PurgeKind.Tag ? Text.AsSpan(0, Math.Max(0, TagStart - 1)) : Text;
+
+    public static IEnumerable<string> TagsOf(IHeaderDictionary response) =>
+        TagHeaders.SelectMany(header => response[header.Name].SelectMany(line => line!.Split(header.Separator, StringSplitOptions.TrimEntries)));
 
     /// <summary>Reads <c>http://shop.test/a</c>, <c>http://shop.test/images/*</c> or <c>tag:NAME</c>.</summary>
     /// <exception cref="ArgumentException">The text is none of them.</exception>
@@ -41,28 +49,28 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     /// <summary>The parts of a large object, and what is known about it.</summary>
     public PurgeTarget OfParts() => new(PurgeKind.Prefix, new CacheKey(Text).OfParts().Url);
 
-    /// <summary>Everything that the other one removes is removed by this one too.</summary>
-    public bool Covers(PurgeTarget other) =>
-        this == other || (Kind == PurgeKind.Prefix && other.Kind != PurgeKind.Tag && other.Text.StartsWith(Text, StringComparison.Ordinal));
-
     /// <param name="response">The response's headers. Null if they are not known yet, so that it may have any tag.</param>
     public bool Matches(CacheKey key, IHeaderDictionary? response) => Kind switch
     {
         PurgeKind.Url => key.Url == Text,
         PurgeKind.Prefix => key.Url.StartsWith(Text, StringComparison.Ordinal),
-        _ => key.Url.AsSpan().StartsWith(Text.AsSpan(0, Math.Max(0, TagStart - 1))) && (response is null || HasTag(response["Cache-Tag"], ',') || HasTag(response["Surrogate-Key"], ' ')),
+        _ => key.Url.AsSpan().StartsWith(Prefix) && (response is null || HasTag(response)),
     };
 
     private int TagStart => Text.IndexOf(Within, StringComparison.Ordinal) + 1;
 
-    private bool HasTag(IEnumerable<string?> lines, char separator)
+    /// <summary>A purge asks this of each response in memory, so it makes no strings.</summary>
+    private bool HasTag(IHeaderDictionary response)
     {
-        foreach (var line in lines)
+        foreach (var (name, separator) in TagHeaders)
         {
-            foreach (var tag in line.AsSpan().Split(separator))
+            foreach (var line in response[name])
             {
-                if (line.AsSpan(tag).Trim().SequenceEqual(Text.AsSpan(TagStart)))
-                    return true;
+                foreach (var tag in line.AsSpan().Split(separator))
+                {
+                    if (line.AsSpan(tag).Trim().SequenceEqual(Text.AsSpan(TagStart)))
+                        return true;
+                }
             }
         }
 

@@ -5,7 +5,8 @@ internal sealed class DiskFolder : IDisposable
 {
     private const string Format = "Actors HTTP cache, format 1";
 
-    private readonly FileStream _mark;
+    private readonly string _owner;
+    private FileStream _mark;
 
     /// <exception cref="IOException">The folder is not for this cache. The message says why, and what to do.</exception>
     public DiskFolder(string path, string owner)
@@ -15,7 +16,7 @@ internal sealed class DiskFolder : IDisposable
         if (Directory.Exists(Path) && !File.Exists(markPath)
             && Directory.EnumerateFileSystemEntries(Path).FirstOrDefault(entry => System.IO.Path.GetFileName(entry) != "lost+found") is { } other)
             throw new IOException($"The disk folder {Path} is not empty and has no cache in it, but '{System.IO.Path.GetFileName(other)}'. Name a folder for the cache alone.");
-        _mark = Open(markPath);
+        (_owner, _mark) = (owner, Open(markPath));
         try
         {
             Check(owner);
@@ -28,6 +29,17 @@ internal sealed class DiskFolder : IDisposable
     }
 
     public string Path { get; }
+
+    /// <summary>Makes, marks and locks the folder again if it was deleted or emptied. False if it was not.</summary>
+    public bool MakeAgainIfDeleted()
+    {
+        if (File.Exists(_mark.Name))
+            return false;
+        using var deleted = _mark;
+        _mark = Open(deleted.Name);
+        Check(_owner);
+        return true;
+    }
 
     public void Dispose() => _mark.Dispose();
 

@@ -22,6 +22,7 @@ internal sealed class DiskStore : IDisposable
     private readonly DiskFolder _folder;
     private readonly Lock _gate = new();
     private readonly DiskIndex _index;
+    private readonly WidePurges _widePurges = new();
     private readonly ConcurrentDictionary<int, Segment> _segments = new();
     private readonly Queue<Segment> _order = new();
     private readonly SemaphoreSlim _syncing = new(1);
@@ -73,6 +74,8 @@ internal sealed class DiskStore : IDisposable
         }
     }
 
+    private long MaxWidePurges => Math.Min(_capacity / 4096, 250_000);
+
     public bool Contains(CacheKey key)
     {
         lock (_gate)
@@ -101,7 +104,7 @@ internal sealed class DiskStore : IDisposable
         lock (_gate)
         {
             var isThere = _index.Contains(entry)
-                && !_order.Any(segment => segment.WidePurges.Exists(purge => entry.Sequence < purge.Sequence && purge.Target.Matches(key, response.Headers)));
+                && !_widePurges.Cover(key, response.Headers, entry.Sequence);
             if (isThere)
                 action();
             return isThere;
@@ -149,7 +152,7 @@ internal sealed class DiskStore : IDisposable
             long offset;
             lock (_gate)
             {
-                if (_current.Length + bytes.Length > _segmentSize && _current.Length > 0)
+                if (_current.Length + bytes.Length > _segmentSize && _current.Length > 0 && !StartAnewIfDeleted())
                     _current = Begin(_current.Number + 1);
                 segment = _current;
                 offset = segment.Length;
@@ -189,6 +192,8 @@ internal sealed class DiskStore : IDisposable
             var purge = new Purge(++_sequence, target);
             _unsynced.Add(purge);
             Apply(purge, _current);
+            while (_widePurges.Count > MaxWidePurges && _index.Count > 0 && TryRemoveOldest())
+                _log.LogWarning("The disk remembers at most {Count} purges of prefixes and tags. The oldest stored responses go with their purges.", MaxWidePurges);
         }
     }
 
@@ -215,6 +220,8 @@ internal sealed class DiskStore : IDisposable
                     return true;
                 try
                 {
+                    if (StartAnewIfDeleted())
+                        continue;
                     await Task.Run(() => Purge.Append(segment.PurgesPath, purges));
                 }
                 catch (Exception e) when (IsOfDisk(e))
@@ -306,6 +313,21 @@ internal sealed class DiskStore : IDisposable
         return segment;
     }
 
+    /// <summary>Operators empty a cache by deleting its files. Purges may be among them, so all responses go.</summary>
+    private bool StartAnewIfDeleted()
+    {
+        lock (_gate)
+        {
+            if (_order.Count == 0 || !_folder.MakeAgainIfDeleted())
+                return false;
+            _log.LogWarning("The files in {Path} were deleted. The disk begins empty, and responses in memory stay.", _folder.Path);
+            _current = Open(_current.Number + 1);
+            while (_order.Count > 1)
+                RemoveOldest();
+            return true;
+        }
+    }
+
     private bool TryRemoveOldest()
     {
         lock (_gate)
@@ -333,6 +355,7 @@ internal sealed class DiskStore : IDisposable
         _segments.TryRemove(segment.Number, out _);
         foreach (var entry in segment.Entries)
             _index.Remove(entry);
+        segment.WidePurges.ForEach(_widePurges.Remove);
         segment.Delete();
 
         // A request that has just found a response here still gets it.
@@ -340,11 +363,10 @@ internal sealed class DiskStore : IDisposable
         _removed = segment;
     }
 
-    /// <summary>Remembers a purge of many URLs until the responses from before it are gone. It replaces narrower ones.</summary>
+    /// <summary>Remembers a purge of many URLs until the responses from before it are gone.</summary>
     private void Apply(Purge purge, Segment segment)
     {
-        foreach (var other in _order)
-            other.WidePurges.RemoveAll(narrower => purge.Target.Covers(narrower.Target));
+        _widePurges.Add(purge);
         segment.WidePurges.Add(purge);
     }
 

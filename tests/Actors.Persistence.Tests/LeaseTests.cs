@@ -28,6 +28,23 @@ public sealed class LeaseTests(Node node)
     }
 
     [Fact]
+    public async Task A_shard_that_stops_while_it_waits_for_its_lease_leaves_the_lease_to_others()
+    {
+        for (var i = 0; i < 20; i++)
+        {
+            var (stopped, next) = (LeaseOf("a", $"shard-{i}"), LeaseOf("b", $"shard-{i}"));
+            var waiting = stopped.Acquire();
+
+            await stopped.Release();
+            await waiting;
+
+            Assert.False(stopped.CheckLease());
+            Assert.True(await next.Acquire());
+            await next.Release();
+        }
+    }
+
+    [Fact]
     public async Task A_singleton_and_a_shard_region_start_with_the_lease()
     {
         Assert.Equal("hello", await (await node.ActorAsync<Node.Echo>()).Ask<string>("hello", Limit));
@@ -35,5 +52,5 @@ public sealed class LeaseTests(Node node)
         Assert.Equal(["apples"], contents.Items);
     }
 
-    private ReplicatedLease LeaseOf(string owner) => (ReplicatedLease)LeaseProvider.Get(node.System).GetLease("mine", ReplicatedLease.ConfigPath, owner);
+    private ReplicatedLease LeaseOf(string owner, string name = "mine") => (ReplicatedLease)LeaseProvider.Get(node.System).GetLease(name, ReplicatedLease.ConfigPath, owner);
 }

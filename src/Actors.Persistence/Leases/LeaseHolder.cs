@@ -28,6 +28,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
     private Task<bool>? _taking;
     private (long Token, long From)? _held;     // from when the lease counts, as a timestamp
     private Action<Exception?>? _lost;
+    private volatile bool _isWanted;            // false after a release, which also ends an attempt to take the lease
 
     /// <summary>The fencing token: it grows each time that the lease is taken. 0 while the lease is not held.</summary>
     public long Token => Held is { } held && time.GetElapsedTime(held.From) < times.Length ? held.Token : 0;
@@ -48,7 +49,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
     {
         lock (_lock)
         {
-            _lost = lost;
+            (_lost, _isWanted) = (lost, true);
             if (Token > 0)
                 return Task.FromResult(true);
             return _taking is { IsCompleted: false } ? _taking : _taking = TakeAsync();
@@ -61,7 +62,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
     {
         (long Token, long From)? held;
         lock (_lock)
-            (held, _held) = (_held, null);
+            (held, _held, _isWanted) = (_held, null, false);
         if (held is { Token: var token })
             await SubmitAsync(LeaseCommand.Release, token, renewal: 0, times.Operation).ConfigureAwait(false);
         return true;
@@ -75,6 +76,8 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
             var reply = await Requests.UntilAnsweredAsync(
                 group, left => group.QueryAsync(LeaseMachine.Query(name), ReadMode.Barrier, left), time, times.Operation, isHarmlessTwice: true).ConfigureAwait(false);
             var present = reply.Payload.IsEmpty ? null : LeaseRecord.Read(reply.Payload);
+            if (!_isWanted)
+                return false;
             if (present is null || present.Holder == holder || (seen is { } last && last.Renewal == present.Renewal && time.GetElapsedTime(last.At) >= times.Silence))
                 return await TakeAsync(present?.Renewal ?? 0).ConfigureAwait(false);
             if (seen is { } earlier && earlier.Renewal != present.Renewal)
@@ -90,10 +93,14 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
         var present = await SubmitAsync(LeaseCommand.Take, token: 0, renewal, times.Operation).ConfigureAwait(false);
         if (present?.Holder != holder)
             return false;
+        bool isWanted;
         lock (_lock)
-            _held = (present.Token, from);
-        _ = RenewAsync(present.Token);
-        return true;
+            _held = (isWanted = _isWanted) ? (present.Token, from) : null;
+        if (isWanted)
+            _ = RenewAsync(present.Token);
+        else
+            await SubmitAsync(LeaseCommand.Release, present.Token, renewal: 0, times.Operation).ConfigureAwait(false);
+        return isWanted;
     }
 
     /// <summary>Renews the lease until it is released or lost.</summary>

@@ -74,6 +74,28 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
         return (events, next);
     }
 
+    /// <summary>Reads the events for a recovery, at most <paramref name="max"/>.</summary>
+    /// <exception cref="OperationFailedException">Events were deleted during the recovery, so the actor would get a wrong state.</exception>
+    public async IAsyncEnumerable<StoredEvent> ReplayAsync(string id, long from, long to, long max)
+    {
+        for (var (next, left) = (from, max); left > 0 && next <= to;)
+        {
+            var (events, after) = await ReadAsync(id, next, to).ConfigureAwait(false);
+            var hasGap = (events is [var first, ..] ? first.Number : after) > next;
+            if (hasGap && (left < max || await MissesSnapshotAsync().ConfigureAwait(false)) && await IsDeletedAsync(id, next).ConfigureAwait(false))
+                throw new OperationFailedException(Outcome.Failed, $"event {next} of '{id}' was deleted before the recovery could read it: start the actor again, from its newest snapshot");
+            foreach (var stored in events.Take((int)Math.Min(left, events.Count)))
+                yield return stored;
+            if (after <= next)
+                yield break;
+            (next, left) = (after, left - events.Count);
+        }
+
+        // A whole recovery continues after a snapshot, and a newer snapshot exists.
+        async Task<bool> MissesSnapshotAsync() =>
+            from > 1 && max == long.MaxValue && await LoadSnapshotAsync(id, new SnapshotRange(from, to, DateTime.MinValue, DateTime.MaxValue)).ConfigureAwait(false) is not null;
+    }
+
     /// <summary>Reads a page of all events, or of those with a tag, after a place. Returns the last place of all events too, and the place after which the next page begins.</summary>
     public async Task<(IReadOnlyList<StoredEvent> Events, long Last, long Seen)> ReadAllAsync(string tag, long after, long to)
     {
@@ -182,12 +204,15 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
     private static ByteWriter WithRange(JournalRequest request, string id, SnapshotRange range)
     {
         var writer = Begin(request, id);
-        writer.Int64(range.MinNumber);
+        writer.Int64(Math.Max(0, range.MinNumber));       // the key of a negative number would come after all others
         writer.Int64(range.MaxNumber);
         writer.Int64(range.MinTime.Ticks);
         writer.Int64(range.MaxTime.Ticks);
         return writer;
     }
+
+    /// <summary>A page without events ends at the first number that is not deleted.</summary>
+    private async Task<bool> IsDeletedAsync(string id, long number) => (await ReadAsync(id, number, 0).ConfigureAwait(false)).Next > number;
 
     /// <summary>Stores large content in parts. Small content stays as it is.</summary>
     private async ValueTask<Content> StoreAsync(ReadOnlyMemory<byte> content) => content.Length <= Content.MaxInline ? new Content(0, 0, content) : await SendPartsAsync(content).ConfigureAwait(false);

@@ -29,17 +29,8 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     {
         ArgumentNullException.ThrowIfNull(recoveryCallback);
         var journal = await _groups.ReaderAsync(persistenceId).ConfigureAwait(false);
-        var (next, left) = (fromSequenceNr, max);
-        while (left > 0 && next <= toSequenceNr)
-        {
-            (var events, var after) = await journal.ReadAsync(persistenceId, next, toSequenceNr).ConfigureAwait(false);
-            foreach (var stored in events.Take((int)Math.Min(left, events.Count)))
-                recoveryCallback(_codec.Decode(stored, await journal.BytesOfAsync(stored.Event.Content).ConfigureAwait(false)));
-            left -= events.Count;
-            if (after <= next)
-                return;
-            next = after;
-        }
+        await foreach (var stored in journal.ReplayAsync(persistenceId, fromSequenceNr, toSequenceNr, max).ConfigureAwait(false))
+            recoveryCallback(_codec.Decode(stored, await journal.BytesOfAsync(stored.Event.Content).ConfigureAwait(false)));
     }
 
     /// <inheritdoc/>

@@ -112,6 +112,36 @@ public sealed class JournalTests
         Assert.Equal(["a", "b"], (await _journal.ReadIdsAsync(0)).Ids);
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(0, -1)]
+    [InlineData(-8, 2)]
+    [InlineData(-8, -2)]
+    public async Task Bounds_of_zero_and_below_delete_exactly_the_snapshots_between_them(long min, long max)
+    {
+        for (var number = 1; number <= 3; number++)
+            await _journal.SaveSnapshotAsync("cart", number, DateTime.UtcNow, Bytes("state"));
+
+        await _journal.DeleteSnapshotsAsync("cart", Any with { MinNumber = min, MaxNumber = max });
+
+        for (var number = 1; number <= 3; number++)
+            Assert.Equal(number <= max ? null : "state", await SnapshotAsync(Any with { MinNumber = number, MaxNumber = number }));
+    }
+
+    [Fact]
+    public async Task A_recovery_fails_when_events_are_deleted_between_two_of_its_pages()
+    {
+        await WriteAsync("cart", 1, [.. Enumerable.Repeat(new string('x', 20_000), 10)]);
+
+        await Assert.ThrowsAsync<OperationFailedException>(async () =>
+        {
+            await foreach (var _ in _journal.ReplayAsync("cart", 1, 10, long.MaxValue))
+                await _journal.DeleteAsync("cart", 8);
+        });
+
+        Assert.Equal([9, 10], await _journal.ReplayAsync("cart", 1, 10, long.MaxValue).Select(stored => stored.Number).ToListAsync());
+    }
+
     [Fact]
     public async Task A_page_of_all_events_ends_where_the_next_one_begins()
     {

@@ -48,6 +48,29 @@ public sealed class PersistentActorTests(Node node)
     }
 
     [Fact]
+    public async Task An_actor_with_an_unreadable_snapshot_stops()
+    {
+        await (await JournalAsync()).SaveSnapshotAsync(_id, 5, DateTime.UtcNow, "no snapshot"u8.ToArray());
+
+        Assert.True(await Start().WatchAsync().WaitAsync(Limit));
+    }
+
+    [Fact]
+    public async Task A_recovery_fails_when_a_newer_snapshot_has_replaced_the_events_after_its_own()
+    {
+        var (old, plugins) = (Start(), new PluginClient(node.System, JournalPlugins.Replicated, default));
+        foreach (var word in (string[])["a", "snapshot", "b", "snapshot", "c"])
+            await old.Ask<string>(word, Limit);
+        await (await JournalAsync()).DeleteAsync(_id, 2);
+
+        // The second step of a recovery that has loaded the first snapshot.
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => plugins.ReplayAsync(_id, 2, long.MaxValue, long.MaxValue));
+
+        Assert.Contains($"event 2 of '{_id}' was deleted", failure.Message, StringComparison.Ordinal);
+        Assert.Equal("a b c", await Start().Ask<string>("show", Limit));
+    }
+
+    [Fact]
     public async Task A_live_query_goes_on_with_new_events_and_a_current_one_ends()
     {
         var queries = PersistenceQuery.Get(node.System).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier);
@@ -62,6 +85,8 @@ public sealed class PersistentActorTests(Node node)
         Assert.Equal(["a", "b", "c"], await live.WaitAsync(Limit));
         Assert.Contains(_id, await queries.CurrentPersistenceIds().RunWith(Sink.Seq<string>(), materializer));
     }
+
+    private ValueTask<JournalClient> JournalAsync() => PersistenceGroups.Of(node.System).JournalFor(node.System.Settings.Config.GetConfig(JournalPlugins.Replicated.Journal)).WriterAsync(_id);
 
     private IActorRef Start() => node.System.ActorOf(Props.Create(() => new Words(_id)));
 

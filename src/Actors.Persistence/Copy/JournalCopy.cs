@@ -59,7 +59,7 @@ public static class JournalCopy
         {
             if (oldest is [var first, ..])
                 next = Math.Max(next, first.SequenceNr);
-            var (page, _) = await source.ReplayAsync(id, next, Math.Min(next + PageEvents - 1, highest), long.MaxValue).ConfigureAwait(false);
+            var (page, _) = await source.ReplayAsync(id, next, Math.Min(next + PageEvents - 1, highest), PageEvents).ConfigureAwait(false);
             foreach (var run in Runs(page))
             {
                 await target.WriteAsync(run, after: copied).ConfigureAwait(false);

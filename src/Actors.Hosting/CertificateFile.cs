@@ -11,8 +11,11 @@ internal sealed class CertificateFile
     private const string Rsa = "1.2.840.113549.1.1.1";
     private const string Ecdsa = "1.2.840.10045.2.1";
 
-    private CertificateFile(X509Certificate2 certificate, X509Certificate2Collection all)
+    private readonly (string File, string KeyFile, string Pem) _source;
+
+    private CertificateFile(X509Certificate2 certificate, X509Certificate2Collection all, (string, string, string) source)
     {
+        _source = source;
         Certificate = certificate;
         Context = SslStreamCertificateContext.Create(certificate, all, offline: true);
     }
@@ -30,17 +33,26 @@ internal sealed class CertificateFile
     /// <param name="file">The certificate, and intermediate ones, in any order.</param>
     /// <param name="keyFile">The key of one of these certificates.</param>
     /// <exception cref="ConfigurationException">The files cannot be used. The message is one line that names the file and says what would be right.</exception>
-    public static CertificateFile Read(string file, string keyFile)
+    public static CertificateFile Read(string file, string keyFile) => Read(file, keyFile, null);
+
+    /// <summary>The certificate that the files have now. The content decides, because a link keeps its time when its target is replaced.</summary>
+    /// <exception cref="ConfigurationException">The files cannot be used now.</exception>
+    public CertificateFile Renewed() => Read(_source.File, _source.KeyFile, this);
+
+    private static CertificateFile Read(string file, string keyFile, CertificateFile? known)
     {
         try
         {
+            var pem = File.ReadAllText(file);
+            if (pem == known?._source.Pem)
+                return known;
             var all = ReadAll(file);
             if (all.Count == 0)
                 throw new ConfigurationException($"{file} contains no PEM certificate, which begins with -----BEGIN CERTIFICATE-----");
             var key = File.ReadAllText(keyFile);
             if (key.Contains("ENCRYPTED", StringComparison.Ordinal))
                 throw new ConfigurationException($"{keyFile} is protected by a passphrase, which a node cannot enter: store the key without one, for example with 'openssl pkey -in {keyFile} -out NEW.key'");
-            return new CertificateFile(all.Select(certificate => WithKey(certificate, key)).FirstOrDefault(certificate => certificate is not null) ?? throw NoMatch(file, keyFile, all, key), all);
+            return new CertificateFile(all.Select(certificate => WithKey(certificate, key)).FirstOrDefault(certificate => certificate is not null) ?? throw NoMatch(file, keyFile, all, key), all, (file, keyFile, pem));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {

@@ -14,7 +14,7 @@ internal sealed class EdgeFolder(string folder, string certificates, ILogger log
     private const int HashBytes = 8;
 
     private readonly string _file = Path.GetFullPath(Path.Combine(folder, "state"));
-    private readonly Dictionary<string, (DateTime Written, SslStreamCertificateContext Context)> _certificates = [];
+    private readonly Dictionary<string, CertificateFile> _certificates = [];
 
     public EdgeState Read()
     {
@@ -46,9 +46,6 @@ internal sealed class EdgeFolder(string folder, string certificates, ILogger log
     public SslStreamCertificateContext Certificate(string name)
     {
         var file = Path.Combine(certificates, name);
-        var written = File.GetLastWriteTimeUtc(file + ".pem");
-        if (!_certificates.TryGetValue(name, out var known) || known.Written != written)
-            _certificates[name] = known = (written, CertificateFile.Read(file + ".pem", file + ".key").Context);
-        return known.Context;
+        return (_certificates[name] = _certificates.GetValueOrDefault(name)?.Renewed() ?? CertificateFile.Read(file + ".pem", file + ".key")).Context;
     }
 }

@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using System.Net;
+using System.Net.Security;
 using System.Text;
 using Actors.Edge.Hosting;
 using Actors.Hosting;
@@ -38,6 +39,7 @@ internal static class EdgeServer
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
         builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
         builder.Services.AddSingleton(_ => Sdk.CreateMeterProviderBuilder()
             .AddMeter("Actors.HttpCache", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
             .AddPrometheusExporter()
@@ -63,8 +65,8 @@ internal static class EdgeServer
         settings.Limit(server.Limits);
         server.Listen(new NodeAddress(settings.Host, settings.Port).EndPoint, listen =>
         {
-            if (settings.Certificate is { } file)
-                listen.UseHttps(new HttpsConnectionAdapterOptions { ServerCertificate = file.Certificate, ServerCertificateChain = [.. file.Context.IntermediateCertificates] });
+            if (settings.Certificate is not null)
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = settings.Certificate.Context }) });
             listen.UseHttpCacheHits();
         });
         server.Listen(IPAddress.Loopback, management);

@@ -26,7 +26,7 @@ internal sealed class EdgeSettings
     public IReadOnlyList<string> Hosts { get; private set; } = [];
 
     /// <summary>For clients. Without it, they connect in plain text.</summary>
-    public CertificateFile? Certificate { get; private set; }
+    public CertificateFile? Certificate { get; set; }
 
     /// <summary>For purges and metrics, on the loopback interface. By default the one after <see cref="Port"/>.</summary>
     public int? ManagementPort { get; set; }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Actors.Edge.Hosting;
 using Actors.Node.Commands;
 using Actors.Node.Edge;
 using Actors.Tests.StorageTests;
@@ -12,6 +13,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Actors.Tests.NodeTests;
 
@@ -168,6 +170,37 @@ public sealed class EdgeCommandTests
             using var response = await client.SendAsync(request);
             Assert.Equal((version, "hello"), (response.Version, await response.Content.ReadAsStringAsync()));
         }
+    }
+
+    [Fact]
+    public async Task A_running_edge_sends_a_renewed_certificate()
+    {
+        await using var origin = await StartOriginAsync(context => context.Response.WriteAsync("hello"));
+        using var folder = new TemporaryFolder();
+        RenewalFolder.Renew(folder.Root, "old");
+        await using var edge = await RunningEdge.StartAsync(origin, $"edge.http {{ certificate = \"{folder.Root}/site.pem\", key = \"{folder.Root}/site.key\" }}");
+        string? subject = null;
+        using var handler = new SocketsHttpHandler { SslOptions = { AllowTlsResume = false, RemoteCertificateValidationCallback = (_, given, _, _) => (subject = given?.Subject) is not null } };
+        using var client = new HttpClient(handler) { DefaultRequestHeaders = { ConnectionClose = true } };
+
+        RenewalFolder.Renew(folder.Root, "new");
+
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        for (; subject != "CN=new"; await Task.Delay(100, limit.Token))
+            Assert.Equal("hello", await client.GetStringAsync($"https://127.0.0.1:{edge.Port}/"));
+    }
+
+    [Fact]
+    public void An_edge_of_a_network_finds_a_renewed_certificate_behind_a_link()
+    {
+        using var folder = new TemporaryFolder();
+        var disk = new EdgeFolder(folder.Root, folder.Root, NullLogger.Instance);
+        RenewalFolder.Renew(folder.Root, "old");
+        Assert.Same(disk.Certificate("site"), disk.Certificate("site"));
+
+        RenewalFolder.Renew(folder.Root, "new");
+
+        Assert.Equal("CN=new", disk.Certificate("site").TargetCertificate.Subject);
     }
 
     [Fact]

@@ -30,7 +30,8 @@ internal sealed class OperationEndpoints(IReplication replication, NodeInfo self
     {
         _ = new Query(context);
         await using var file = new FileStream(
-            Path.Combine(self.DataDirectory, Path.GetRandomFileName() + ".restore"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose | FileOptions.Asynchronous);
+            Path.Combine(self.DataDirectory, Path.GetRandomFileName() + ".restore"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete, 1 << 16, FileOptions.Asynchronous);
+        File.Delete(file.Name);     // the open file stays usable, and even a kill frees its space
         await context.Request.Body.CopyToAsync(file, context.RequestAborted);
         file.Position = 0;
         var info = await RunAsync(() => replication.RestoreAsync(group, file, context.RequestAborted));

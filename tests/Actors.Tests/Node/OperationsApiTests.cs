@@ -44,7 +44,7 @@ public sealed class OperationsApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restore_reads_the_whole_body_from_a_temporary_file()
+    public async Task A_restore_reads_the_whole_body_from_a_temporary_file_that_a_kill_cannot_leave_behind()
     {
         var body = new byte[200_000];
         Random.Shared.NextBytes(body);
@@ -52,6 +52,7 @@ public sealed class OperationsApiTests : IAsyncLifetime
         _node.Replication.Operation = async from =>
         {
             Assert.True(from.CanSeek);
+            Assert.False(File.Exists(((FileStream)from).Name));
             var copy = new MemoryStream();
             await from.CopyToAsync(copy);
             got = copy.ToArray();

@@ -50,7 +50,9 @@ internal static class BackupCommand
         using var answer = await context.Client.OpenAsync($"/v1/groups/{context.Group}/backup", target => new HttpRequestMessage(HttpMethod.Get, target));
         if (!answer.IsSuccessStatusCode)
             throw new Answer(answer.StatusCode, answer.Headers, await answer.Content.ReadAsByteArrayAsync()).ToException();
-        await answer.Content.CopyToAsync(file);
+        var (body, buffer) = (await answer.Content.ReadAsStreamAsync(), new byte[1 << 16]);
+        while (await context.Client.NextAsync(body.ReadAsync(buffer)) is > 0 and var length)
+            await file.WriteAsync(buffer.AsMemory(0, length));
         file.Flush(flushToDisk: true);
         file.Position = 0;
         return await BackupFile.CheckAsync(file, CancellationToken.None);      // checks the file, not the answer

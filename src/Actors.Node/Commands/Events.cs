@@ -3,23 +3,30 @@ using System.Net.ServerSentEvents;
 
 namespace Actors.Node.Commands;
 
-/// <summary>Prints one line for each server-sent event of a node. Connects again when the connection breaks.</summary>
+/// <summary>Prints one line for each server-sent event of a node. Connects again when the connection breaks or the node falls silent.</summary>
 internal static class Events
 {
     /// <summary>Prints the <paramref name="line"/> of each event: <paramref name="count"/> events, or without an end.</summary>
+    /// <param name="areIdsShared">True when an id means the same at all nodes. After a break, another node is then asked first.</param>
     /// <exception cref="CommandException">The node no longer has the events, or refuses the request.</exception>
-    public static async Task FollowAsync(ClientContext context, string path, long? after, long? count, Func<SseItem<string>, string> line)
+    public static async Task FollowAsync(ClientContext context, string path, long? after, long? count, bool areIdsShared, Func<SseItem<string>, string> line)
     {
         var terminal = context.Terminal;
         var lastId = after?.ToString(CultureInfo.InvariantCulture);
+        Uri? node = null;
         for (var left = count ?? long.MaxValue; left > 0;)
         {
             using var answer = await OpenAsync(context.Client, path, lastId).WaitAsync(terminal.Unread);
-            var events = SseParser.Create(await answer.Content.ReadAsStreamAsync());
+            if (!areIdsShared && node is not null && node != context.Client.Preferred)
+                await terminal.Error.WriteLineAsync($"continuing at {context.Client.Preferred.OriginalString}: its positions may differ, so messages may be missing or repeated");
+            node = context.Client.Preferred;
             try
             {
-                await foreach (var item in events.EnumerateAsync(terminal.Unread))
+                await foreach (var item in ReadAsync(context, answer))
                 {
+                    lastId = item.EventId ?? lastId;
+                    if (item.Data.Length == 0)
+                        continue;
                     if (item.EventType == "compacted")
                         throw new CommandException(ExitCode.Negative, item.Data);
                     await terminal.Text.WriteLineAsync(line(item));
@@ -32,7 +39,24 @@ internal static class Events
                 await terminal.Error.WriteLineAsync("the connection broke; connecting again");
             }
 
-            lastId = events.LastEventId is { Length: > 0 } seen ? seen : lastId;
+            if (areIdsShared)
+                context.Client.PreferNext();
+        }
+    }
+
+    /// <summary>The complete events, heartbeats included. <see cref="SseParser"/> hides heartbeats, and counts the id of an event that has arrived only in part.</summary>
+    private static async IAsyncEnumerable<SseItem<string>> ReadAsync(ClientContext context, HttpResponseMessage answer)
+    {
+        using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync());
+        var fields = new Dictionary<string, string>();
+        while (await context.Client.NextAsync(lines.ReadLineAsync(context.Terminal.Unread)) is { } line)
+        {
+            if (line.Split(": ", 2) is [var name, var value])
+                fields[name] = value;
+            if (line.Length > 0)
+                continue;
+            yield return new SseItem<string>(fields.GetValueOrDefault("data", ""), fields.GetValueOrDefault("event")) { EventId = fields.GetValueOrDefault("id") };
+            fields.Clear();
         }
     }
 

@@ -17,7 +17,7 @@ internal static class ListenCommand
         return ClientCommand.Create(terminal, "listen", description, [group, after, count, json], async context =>
         {
             var path = $"/v1/broadcast/{Uri.EscapeDataString(context.Parsed.GetValue(group)!)}";
-            await Events.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), item => context.Parsed.GetValue(json) ? item.Data : Answer.Read(() => Line(item)));
+            await Events.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), areIdsShared: false, item => context.Parsed.GetValue(json) ? item.Data : Answer.Read(() => Line(item)));
             return ExitCode.Ok;
         }, hasGroup: false);
     }

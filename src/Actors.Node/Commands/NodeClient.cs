@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Actors.Node.Http;
 
 namespace Actors.Node.Commands;
 
@@ -118,6 +119,9 @@ internal sealed class NodeClient : IDisposable
     /// <summary>The base URLs of all nodes that this client may ask.</summary>
     public IReadOnlyList<Uri> Nodes => _nodes;
 
+    /// <summary>The node that answered last.</summary>
+    public Uri Preferred => _nodes[_preferred];
+
     /// <summary>Sends the request that <paramref name="request"/> creates for a path such as <c>/v1/status</c>.</summary>
     /// <exception cref="CommandException">No node answered, or it is not known whether the request was applied.</exception>
     public async Task<Answer> SendAsync(string path, Func<Uri, HttpRequestMessage> request)
@@ -170,6 +174,24 @@ internal sealed class NodeClient : IDisposable
             throw new CommandException(ExitCode.Unavailable, open);
         return refusal ?? throw new CommandException(ExitCode.Unavailable, $"no node answers at {string.Join(" or ", _nodes.Select(n => n.OriginalString))}: {reason}");
     }
+
+    /// <summary>Waits for the next part of a long answer. A node that hangs, or a machine that is gone, does not close its connections.</summary>
+    /// <exception cref="IOException">The node has fallen silent.</exception>
+    public async Task<T> NextAsync<T>(ValueTask<T> read)
+    {
+        var limit = EventStream.Heartbeat + _timeout;
+        try
+        {
+            return await read.AsTask().WaitAsync(limit);
+        }
+        catch (TimeoutException)
+        {
+            throw new IOException($"the node has sent nothing for {limit.TotalSeconds:0.###} s");
+        }
+    }
+
+    /// <summary>The next request asks <see cref="Preferred"/> last.</summary>
+    public void PreferNext() => _preferred = (_preferred + 1) % _nodes.Count;
 
     public void Dispose() => _http.Dispose();
 

@@ -24,7 +24,7 @@ internal static class WatchCommand
             var path = $"{context.Path}/watch?prefix={Uri.EscapeDataString(context.Parsed.GetValue(prefix)!)}";
             if (context.Parsed.GetValue(position) is { } start)
                 path += $"&after={Uri.EscapeDataString(start)}";
-            await Events.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), change =>
+            await Events.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), areIdsShared: true, change =>
                 !context.Parsed.GetValue(json) ? Answer.Read(() => Line(change)) : context.Keyspace is null ? change.Data : WithPosition(change));
             return ExitCode.Ok;
         }, hasKeyspace: true);

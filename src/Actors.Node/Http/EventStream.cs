@@ -8,7 +8,7 @@ namespace Actors.Node.Http;
 internal static class EventStream
 {
     /// <summary>How often an empty event or a comment is sent, so that both sides notice a broken connection.</summary>
-    private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(5);
 
     /// <summary>How long to wait for an error about events that are no longer kept. After that the answer begins with status 200, and the error comes as an event.</summary>
     private static readonly TimeSpan RefusalNotice = TimeSpan.FromMilliseconds(250);

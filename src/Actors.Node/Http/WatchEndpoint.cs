@@ -5,6 +5,7 @@ using System.Text.Json;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Sharding;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting;
 
@@ -20,7 +21,7 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         var resume = EventStream.ResumeAfter(context.Request, query);
         // Without a position to resume after, the watch starts at the group's present index. So it shows every write that begins after the answer has begun.
         var position = resume ?? await PresentIndexAsync(group, prefix);
-        await StreamAsync(context, end => group.WatchWithPositionsAsync(prefix, position, end), () => Text(position), isResumed: resume is not null, (packet, change) =>
+        await StreamAsync(context, group, prefix, end => group.WatchWithPositionsAsync(prefix, position, end), () => Text(position), isResumed: resume is not null, (packet, change) =>
         {
             position = change.Revision;
             Write(packet, change, Text(position));
@@ -33,7 +34,8 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         var prefix = PrefixOf(query);
         var resume = context.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last ? last : query.Bytes("after") is { Length: > 0 } after ? Encoding.UTF8.GetString(after) : null;
         var position = resume ?? await PresentPositionAsync(keyspace, prefix, context.RequestAborted);
-        await StreamAsync(context, end => keyspace.WatchAsync(prefix, position, end), () => position, isResumed: resume is not null, (packet, change) =>
+        var probed = keyspace is Keyspace known && ShardKey.TryGetCommon(prefix, known.Order.Parts, out _) ? prefix : [];       // a scan for another prefix may read all keys
+        await StreamAsync(context, new KeyValueClient(keyspace.Keys), probed, end => keyspace.WatchAsync(prefix, position, end), () => position, isResumed: resume is not null, (packet, change) =>
         {
             position = change.Position;
             Write(packet, change.Change, position);
@@ -46,11 +48,13 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
 
     private static string Text(long position) => position.ToString(CultureInfo.InvariantCulture);
 
-    private async Task StreamAsync<T>(HttpContext context, Func<CancellationToken, IAsyncEnumerable<T>> changes, Func<string?> place, bool isResumed, Action<ArrayBufferWriter<byte>, T> write)
+    private async Task StreamAsync<T>(
+        HttpContext context, KeyValueClient keys, byte[] prefix, Func<CancellationToken, IAsyncEnumerable<T>> changes, Func<string?> place, bool isResumed, Action<ArrayBufferWriter<byte>, T> write)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         try
         {
+            _ = EndWhenCutOffAsync(keys, prefix, end);
             await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, write, end);
         }
         catch (CompactedException e) when (!context.Response.HasStarted)
@@ -75,8 +79,22 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // The client left, or the node stops. The client can resume at another node.
+            // The client left, or the node stops or is cut off. The client can resume at another node.
         }
+        finally
+        {
+            await end.CancelAsync();
+        }
+    }
+
+    /// <summary>A node that is cut off gets no changes. Its heartbeats would tell the client that there are none.</summary>
+    private static async Task EndWhenCutOffAsync(KeyValueClient keys, byte[] prefix, CancellationTokenSource end)
+    {
+        var ended = end.Token;
+        do
+            await Task.Delay(EventStream.Heartbeat, ended);
+        while ((await keys.ScanAsync(prefix, limit: 1, keysOnly: true).WaitAsync(ended)).Outcome is not (Outcome.Unavailable or Outcome.Unknown));
+        await end.CancelAsync();
     }
 
     private static void Write(ArrayBufferWriter<byte> packet, KeyValueChange change, string id)

@@ -16,7 +16,8 @@ internal sealed class CannedServer : IDisposable
 
     /// <param name="status">The status line, and possibly headers.</param>
     /// <param name="hasTls">True to accept only TLS.</param>
-    public CannedServer(string status, bool hasTls = false)
+    /// <param name="hangsAfter">The beginning of an endless body. The server then sends nothing more, and keeps the connection open.</param>
+    public CannedServer(string status, bool hasTls = false, string? hangsAfter = null)
     {
         if (hasTls)
         {
@@ -25,7 +26,8 @@ internal sealed class CannedServer : IDisposable
         }
 
         _listener.Start();
-        _ = ServeAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{{}}"));
+        var rest = hangsAfter is null ? "Content-Type: application/json\r\nContent-Length: 2\r\n\r\n{}" : $"\r\n{hangsAfter}";
+        _ = ServeAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nConnection: close\r\n{rest}"), hangs: hangsAfter is not null);
     }
 
     public string Host => $"127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}";
@@ -36,7 +38,7 @@ internal sealed class CannedServer : IDisposable
         _certificate?.Dispose();
     }
 
-    private async Task ServeAsync(byte[] answer)
+    private async Task ServeAsync(byte[] answer, bool hangs)
     {
         while (true)
         {
@@ -53,7 +55,8 @@ internal sealed class CannedServer : IDisposable
 
                 _ = await stream.ReadAsync(new byte[65_536]);
                 await stream.WriteAsync(answer);
-                client.Client.Shutdown(SocketShutdown.Send);
+                if (!hangs)
+                    client.Client.Shutdown(SocketShutdown.Send);
                 while (await stream.ReadAsync(new byte[65_536]) > 0)
                 {
                 }

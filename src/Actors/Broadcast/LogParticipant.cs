@@ -30,6 +30,9 @@ internal sealed class LogParticipant : Participant
             ?? throw new ArgumentException($"broadcast group '{settings.Id}' needs a replicated log for its order, and this node has none");
     }
 
+    // The members are fixed. They never meet, so the incarnations of the others are unknown.
+    protected override BroadcastView KnownView => new(1, [.. Settings.Members.Select(node => node == Id.Node ? Id : new ParticipantId(node, 0))], true);
+
     // Does not call the base: members need not know each other.
     protected override void PreStart()
     {

@@ -26,7 +26,7 @@ internal abstract partial class Participant
     /// <summary>True when each member of the view is known to have all messages that the others had when the view began.</summary>
     protected virtual bool IsWhole => true;
 
-    protected sealed override BroadcastView KnownView => new(View?.Number ?? 0, Founders, View is not null && IsWhole);
+    protected override BroadcastView KnownView => new(View?.Number ?? 0, Founders, View is not null && IsWhole);
 
     protected sealed override bool IsOutside => ViewsChange && !IsMember;
 

@@ -107,6 +107,18 @@ public sealed class LogOrderTests
     }
 
     [Fact]
+    public void A_member_names_all_members()
+    {
+        using var story = new BroadcastStory(Log);
+        story.Run(1);
+
+        var view = story.Group.MembersAt(new NodeId("n2"));
+
+        Assert.Equal(["n1", "n2", "n3"], view.Members.Select(member => member.Node.Value));
+        Assert.Equal((1, true), (view.Number, view.IsWhole));
+    }
+
+    [Fact]
     public void The_message_of_a_crashed_sender_is_delivered_by_all_members_or_by_none()
     {
         for (var steps = 0; steps < 12; steps++)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Actors.Hosting.Configuration;
@@ -192,8 +193,7 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
     /// <summary>True when the group has a primary or head. Waits until its nodes have heard of it.</summary>
     private async Task<bool> StartedAsync(GroupId id)
     {
-        var end = TimeProvider.System.GetUtcNow() + StartLimit;
-        while (TimeProvider.System.GetUtcNow() < end)
+        for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < StartLimit;)
         {
             if (_groups.ContainsKey(id) && (await _replication.Value.Handle.StatusAsync(id, Pause).ConfigureAwait(false)).Any(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head))
                 return true;

@@ -28,11 +28,12 @@ internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own,
     private const int JustNow = 3;
 
     private readonly SemaphoreSlim _looking = new(1);
-    private readonly Dictionary<string, Known> _known = [];
+    private readonly Dictionary<string, NodeHistory> _known = [];
     private readonly List<TimeLineRow> _rows = [];
     private IReadOnlyList<Event> _events = [];
     private ClusterPicture? _last;
     private long _lookedAt;
+    private long _second;
 
     /// <summary>The cluster as it is now, or as it was less than <paramref name="age"/> ago.</summary>
     /// <param name="known">A status that the caller has just collected; null for none.</param>
@@ -56,6 +57,13 @@ internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own,
     private async Task<ClusterPicture> CollectAsync(StatusDocument document)
     {
         var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        if (now < _second)      // this node's clock was set back
+        {
+            _known.Clear();
+            _rows.Clear();
+        }
+
+        _second = now;
         var recordings = await Task.WhenAll(document.Nodes.Select(async node => (node.Name, Recording: await RecordingAsync(node, now))));
         var names = document.Nodes.Select(node => node.Name).ToList();
         var since = long.MaxValue;
@@ -113,50 +121,10 @@ internal sealed class ClusterWatch(StatusEndpoint status, RecordingEndpoint own,
         }
     }
 
-    private Known Of(string node)
+    private NodeHistory Of(string node)
     {
         if (!_known.TryGetValue(node, out var known))
-            _known.Add(node, known = new Known());
+            _known.Add(node, known = new NodeHistory());
         return known;
-    }
-
-    /// <summary>What a node has recorded in the last 15 minutes.</summary>
-    private sealed class Known
-    {
-        /// <summary>The names of the project's own groups begin with this.</summary>
-        private const string OwnGroups = "actors.";
-
-        private readonly Queue<Sample> _samples = [];
-        private readonly Queue<Moment> _moments = [];
-
-        public IReadOnlyCollection<Sample> Samples => _samples;
-
-        public IReadOnlyCollection<Moment> Moments => _moments;
-
-        /// <summary>The last second with a sample.</summary>
-        public long Last { get; private set; }
-
-        public bool IsReadFromFile { get; private set; }
-
-        /// <summary>Adds what is new, and returns the first second with a new sample.</summary>
-        public long Add(NodeRecording recording, long now)
-        {
-            IsReadFromFile = recording.Trial is null;
-            var (since, lastMoment) = (long.MaxValue, _moments.Count > 0 ? _moments.Last().At : 0);
-            foreach (var sample in recording.Samples.Where(sample => sample.Second > Last))
-            {
-                since = Math.Min(since, sample.Second);
-                _samples.Enqueue(sample);
-                Last = sample.Second;
-            }
-
-            foreach (var moment in recording.Moments.Where(moment => moment.At > lastMoment && !moment.Group.StartsWith(OwnGroups, StringComparison.Ordinal)))
-                _moments.Enqueue(moment);
-            while (_samples.TryPeek(out var old) && old.Second <= now - SampleFile.Seconds)
-                _samples.Dequeue();
-            while (_moments.TryPeek(out var past) && past.At <= 1000 * (now - SampleFile.Seconds))
-                _moments.Dequeue();
-            return since;
-        }
     }
 }

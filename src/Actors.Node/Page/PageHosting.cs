@@ -14,7 +14,7 @@ internal static class PageHosting
     public static void AddPage(this WebApplicationBuilder builder, NodeInfo node)
     {
         var services = builder.Services;
-        services.AddSingleton(_ => new Recorder(node.Name, SampleFile.PathIn(node.DataDirectory)));
+        services.AddSingleton(_ => new Recorder(node.Name, SampleFile.PathIn(node.DataDirectory), TimeProvider.System));
         services.AddSingleton(_ => new NodeLinks(ClientIdentity.Load(node.TlsFolder, "")));
         services.AddSingleton<RecordingEndpoint>();
         services.AddSingleton<FaultSwitch>();

@@ -1,3 +1,6 @@
+using Actors.Node.Http;
+using Actors.Replication;
+
 namespace Actors.Node.Recording;
 
 /// <summary>A replica has taken a role, or its view has changed.</summary>
@@ -8,4 +11,9 @@ namespace Actors.Node.Recording;
 /// <param name="Leader">The primary or head that it knows; empty when it knows of none.</param>
 /// <param name="Members">The members of the view.</param>
 /// <param name="Silence">How long the replica had not heard from the leader before, in milliseconds. -1 when that is not known.</param>
-internal sealed record Moment(long At, string Group, string Role, long Epoch, string Leader, IReadOnlyList<string> Members, int Silence);
+/// <param name="IsHandedOver">The leader before has asked this replica to take over.</param>
+internal sealed record Moment(long At, string Group, string Role, long Epoch, string Leader, IReadOnlyList<string> Members, int Silence, bool IsHandedOver = false)
+{
+    public static Moment Of(Standing standing, long at, int silence) => new(
+        at, standing.Group.Value, Roles.NameOf(standing.Role), standing.Epoch.Value, standing.Leader.Value, [.. standing.Members.Select(member => member.Value)], silence, standing.IsHandedOver);
+}

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Actors.Membership;
-using Actors.Node.Http;
 using Actors.Replication;
 
 namespace Actors.Node.Recording;
@@ -17,8 +16,9 @@ internal sealed class Recorder : IDisposable
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(5);
 
     private readonly NodeId _node;
+    private readonly TimeProvider _time;
     private readonly MeterListener _listener = new();
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private readonly int[] _latencies = new int[LatencyCounts.Steps];
     private readonly ConcurrentDictionary<string, long> _heardAt = [];      // when each group last heard from its leader, on the stopwatch
     private readonly ConcurrentDictionary<string, bool> _followed = [];     // chains in which this node is not the head: every member reports its commits
@@ -31,8 +31,9 @@ internal sealed class Recorder : IDisposable
 
     /// <param name="node">This node. Others of the process, as in tests, are not recorded.</param>
     /// <param name="path">The file for the samples.</param>
-    public Recorder(NodeId node, string path)
+    public Recorder(NodeId node, string path, TimeProvider time)
     {
+        _time = time;
         _node = node;
         FilePath = path;
         _listener.InstrumentPublished = (instrument, listener) =>
@@ -44,7 +45,7 @@ internal sealed class Recorder : IDisposable
         _listener.SetMeasurementEventCallback<long>(OnCount);
         _listener.Start();
         Standing.Changed += OnStanding;
-        _timer = new Timer(_ => TakeSample(), null, 1000 - DateTimeOffset.UtcNow.Millisecond, 1000);
+        _timer = time.CreateTimer(_ => TakeSample(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
     }
 
     /// <summary>The file with the samples.</summary>
@@ -68,8 +69,8 @@ internal sealed class Recorder : IDisposable
     private void TakeSample()
     {
         // The timer may be early or late. The rest of the interval belongs to the next sample.
-        var second = ((DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + 500) / 1000) - 1;
-        if (second <= _second)
+        var second = ((_time.GetUtcNow().ToUnixTimeMilliseconds() + 500) / 1000) - 1;
+        if (second == _second)
             return;
         _second = second;
         _lag = 0;
@@ -115,8 +116,7 @@ internal sealed class Recorder : IDisposable
         {
             if (_moments.Count == MaxMoments)
                 _moments.Dequeue();
-            _moments.Enqueue(new Moment(
-                DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), group, Roles.NameOf(standing.Role), standing.Epoch.Value, standing.Leader.Value, [.. standing.Members.Select(member => member.Value)], silence));
+            _moments.Enqueue(Moment.Of(standing, _time.GetUtcNow().ToUnixTimeMilliseconds(), silence));
         }
     }
 }

@@ -51,7 +51,7 @@ internal static class Story
             if (moment.Role is not ("primary" or "head"))
                 continue;
             if (leader != node)
-                yield return new Change(moment.At, "leader", node, leader, moment.Group, moment.Role, moment.Silence);
+                yield return new Change(moment.At, "leader", node, leader, moment.Group, moment.Role, moment.Silence, moment.IsHandedOver);
             foreach (var left in members.Except(moment.Members))
                 yield return new Change(moment.At, "left", left, "", moment.Group, moment.Role, -1);
             foreach (var joined in members.Count == 0 ? [] : moment.Members.Except(members))
@@ -72,12 +72,13 @@ internal static class Story
             "left" => $"{first.Node} was left out of {what}.",
             "joined" => $"{first.Node} is a member of {what}.",
             _ when first.Before.Length == 0 => $"{first.Node} became the {first.Role} of {what}.",
+            _ when first.IsHandedOver => $"{first.Node} became the {first.Role} of {what}, because {first.Before} handed over.",
             _ => $"{first.Node} became the {first.Role} of {what} in place of {first.Before}" + (silence < 0 ? "." : string.Create(CultureInfo.InvariantCulture, $", which had been silent for {silence / 1000.0:0.00} s. Writes waited up to that long.")),
         });
     }
 
-    private sealed record Change(long At, string Kind, string Node, string Before, string Group, string Role, int Silence)
+    private sealed record Change(long At, string Kind, string Node, string Before, string Group, string Role, int Silence, bool IsHandedOver = false)
     {
-        public bool IsLike(Change other) => (Kind, Node, Before, Role) == (other.Kind, other.Node, other.Before, other.Role) && other.At - At < Together && Group != other.Group;
+        public bool IsLike(Change other) => (Kind, Node, Before, Role, IsHandedOver) == (other.Kind, other.Node, other.Before, other.Role, other.IsHandedOver) && other.At - At < Together && Group != other.Group;
     }
 }

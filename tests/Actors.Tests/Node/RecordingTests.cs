@@ -1,4 +1,6 @@
+using Actors.Membership;
 using Actors.Node.Recording;
+using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;
 
@@ -91,6 +93,43 @@ public sealed class RecordingTests : IDisposable
     }
 
     [Fact]
+    public void A_hand_over_is_not_told_as_a_silence()
+    {
+        var (group, moments) = (new GroupId("handed-over"), new List<(string, Moment)>());
+        Standing.Changed += Record;
+        using var run = new ReplicationTests.Story(3, settings => settings with { Id = group }).Begin();
+        var (first, second) = (run.Primary, run.Backup);
+
+        Assert.Equal("", run.Transfer(first, second));
+        run.Repeatedly(() => run.Primary == second);
+
+        Standing.Changed -= Record;
+        Assert.Equal($"{second} became the primary of {group}, because {first} handed over.", Story.Of(moments)[^1].Text);
+
+        void Record(Standing standing)
+        {
+            if (standing.Group == group)        // other tests have replicas too
+                moments.Add((standing.Node.Value, Moment.Of(standing, at: moments.Count, silence: 40)));
+        }
+    }
+
+    [Fact]
+    public void The_recording_continues_after_a_clock_that_was_ahead_is_set_right()
+    {
+        var (clock, history) = (new TickingClock(), new NodeHistory());
+        using var recorder = new Recorder(new NodeId("n1"), File, clock);
+
+        foreach (var second in (long[])[Now - 1, Now + 86_400, Now + 1])
+        {
+            clock.Second = second;
+            clock.Tick(null);
+            history.Add(new NodeRecording(SampleFile.Read(File, history.Last, second), [], null), Now);
+        }
+
+        Assert.Equal([Now - 2, Now], history.Samples.Select(sample => sample.Second));
+    }
+
+    [Fact]
     public void A_chain_that_loses_its_middle_is_told()
     {
         var story = Story.Of([("n1", Role(1, "head", 1, "n1", "n1 n2 n3")), ("n3", Role(1, "tail", 1, "n1", "n1 n2 n3")), ("n1", Role(9_000, "sealed", 2, "n1", "n1 n3")), ("n1", Role(9_001, "head", 2, "n1", "n1 n3"))]);
@@ -106,4 +145,17 @@ public sealed class RecordingTests : IDisposable
 
     private static Moment Role(long at, string role, long epoch, string leader, string members, string group = "stock", int silence = -1) =>
         new(at, group, role, epoch, leader, members.Split(' '), silence);
+
+    /// <summary>The test sets the time, and calls the timer.</summary>
+    private sealed class TickingClock : TimeProvider
+    {
+        public long Second { get; set; } = Now;
+
+        public TimerCallback Tick { get; private set; } = null!;
+
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeSeconds(Second);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(Tick = callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 }

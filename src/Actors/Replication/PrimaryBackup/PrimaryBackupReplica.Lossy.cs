@@ -13,6 +13,8 @@ internal sealed partial class PrimaryBackupReplica
     private LogPosition _heardOf;       // the last entry that is known to have been answered, here or elsewhere
     private bool _handedOver;           // the primary has asked this candidate to take over, and answers nothing more
 
+    protected override bool IsHandedOver => _handedOver && _role is ReplicaRole.Primary;
+
     private Epoch _misnamedIn;          // the epoch of a primary that sends to another incarnation of this node and not to this one
 
     // When most members of a lossy group have lost their memory, each primary may know only its own member ids, and none gets a quorum of answers.

@@ -399,10 +399,13 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Context.Parent.Tell(new RoleChanged(_settings.Id, role));
     }
 
+    /// <summary>See <see cref="Standing.IsHandedOver"/>.</summary>
+    protected virtual bool IsHandedOver => false;
+
     protected void ReportStanding()
     {
         if (Standing.IsWatched)
-            new Standing(_settings.Id, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []]).Report();
+            new Standing(_settings.Id, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []]) { IsHandedOver = IsHandedOver }.Report();
     }
 
     private sealed record Saved(long Number) : INoSerializationVerificationNeeded;

@@ -17,5 +17,8 @@ internal sealed record Standing(GroupId Group, NodeId Node, ReplicaRole Role, Ep
     /// <summary>True when a call of <see cref="Report"/> reaches anybody.</summary>
     public static bool IsWatched => Changed is not null;
 
+    /// <summary>True for a primary that the previous primary has asked to take over.</summary>
+    public bool IsHandedOver { get; init; }
+
     public void Report() => Changed?.Invoke(this);
 }

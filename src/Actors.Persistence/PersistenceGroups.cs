@@ -27,7 +27,7 @@ internal sealed class PersistenceGroups : IExtension
         _system = system;
         _journal = new Lazy<IReplicatedGroup[]>(() => [.. JournalGroups.Names(system.Settings.Config).Select(name => Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)))]);
         _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", nameof(PersistenceHosting.WithReplicatedLease)));
-        _news = new Lazy<JournalNews[]>(() => [.. Clients(TimeSpan.FromSeconds(10)).Select(client => new JournalNews(client, EndOf(system)))]);
+        _news = new Lazy<JournalNews[]>(() => [.. Clients(TimeSpan.FromSeconds(10)).Select(client => new JournalNews(client, ReplicationExtension.EndOf(system)))]);
     }
 
     public IReplicatedGroup Leases => _leases.Value;
@@ -41,13 +41,6 @@ internal sealed class PersistenceGroups : IExtension
     public JournalGroups JournalFor(Config plugin) => new([.. Clients(plugin.GetTimeSpan("timeout"))]);
 
     private IEnumerable<JournalClient> Clients(TimeSpan patience) => _journal.Value.Select(group => new JournalClient(group, TimeProvider.System, patience));
-
-    private static CancellationToken EndOf(ActorSystem system)
-    {
-        var end = new CancellationTokenSource();
-        system.RegisterOnTermination(end.Cancel);
-        return end.Token;
-    }
 
     private IReplicatedGroup Start<TMachine>(string name, string call) where TMachine : IStateMachine, new()
     {

@@ -76,7 +76,7 @@ internal sealed record Behavior
             SecondOrigins = second,
             FailOverOn = [.. Among("fail-over-on", FailOverStatuses, FailOverStatuses[^4..]).Select(status => int.Parse(status, CultureInfo.InvariantCulture))],
             OriginTimeout = Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
-            Shield = IsSet("shield") ? ActorsBlock.Word(Of("shield"), "shield", regions) : null,
+            Shield = IsSet("shield") ? Of("shield").Word("shield", regions) : null,
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
             Methods = Among("methods", AllMethods, AllMethods[..2]) is var methods && methods.Contains("GET")
                 ? [.. methods.Union(["HEAD"])]

@@ -45,7 +45,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
             throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");
         var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
-        return new Distribution(hosts, ActorsBlock.Word(block, "when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual]);
+        return new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual]);
     }
 
     public static string HostName(SettingsBlock block, string key, string host) => Host().IsMatch(host) && Uri.CheckHostName(host) is not UriHostNameType.Unknown

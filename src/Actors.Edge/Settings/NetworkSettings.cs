@@ -77,8 +77,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
             Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
-            ExampleOrigin = !block.Has("example-origin") ? null
-                : block.Count("example-origin", 0) is >= 1 and <= 65_535 and var port ? port : throw block.Fault("example-origin", "is not a port: 1 to 65535"),
+            ExampleOrigin = block.Port("example-origin"),
             Listeners = [.. defaults.Edges.SelectMany(edge => new[] { edge.Viewers, edge.Peers, edge.Tls }).Append(node.Http).OfType<NodeAddress>(), .. node.Validated().Nodes.Values],
         };
         if (settings.Listeners.GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } twice)

@@ -73,14 +73,7 @@ internal static class ActorsBlock
             : throw block.Fault("otlp", $"= {text} is not the URL of a collector: write such as \"http://127.0.0.1:4318\"");
     }
 
-    private static NodeAddress Http(SettingsBlock block)
-    {
-        var text = block.Has("host") ? block.Text("host", "") : "127.0.0.1";
-        if (!NodeAddress.TryParseHost(text, out var host, out var error))
-            throw block.Fault("host", $"= {text} {error}");
-        var port = block.Has("port") ? block.Count("port", 0) : throw block.Fault("port", "is missing: the TCP port for HTTP, such as 8081");
-        return port is >= 1 and <= 65_535 ? new NodeAddress(host, port) : throw block.Fault("port", $"= {port} is not a port: 1 to 65535");
-    }
+    private static NodeAddress Http(SettingsBlock block) => new(block.Host("host"), block.Port("port") ?? throw block.Fault("port", "is missing: the TCP port for HTTP, such as 8081"));
 
     /// <summary>Reads one group from <paramref name="block"/>. Errors call the block <c>actors.groups.NAME</c>.</summary>
     /// <exception cref="ConfigurationException">One line that names the setting.</exception>
@@ -136,13 +129,13 @@ internal static class ActorsBlock
     /// <summary>Reads the settings that depend on each other, and checks that they go together.</summary>
     private static GroupSettings Kind(SettingsBlock group, GroupSettings defaults)
     {
-        var protocol = Word(group, "protocol", ["primary-backup", "chain"]) == "chain" ? Protocol.Chain : Protocol.PrimaryBackup;
-        var commit = Word(group, "commit", defaults.Commit is CommitRule.Majority ? ["majority", "all", "one"] : ["all", "majority", "one"]);
-        var isLossy = Word(group, "durability", ["fsync", "memory"]) == "memory";
-        var authority = Word(group, "authority", protocol is Protocol.Chain ? ["directory", "self"] : ["self", "directory"]);
+        var protocol = group.Word("protocol", ["primary-backup", "chain"]) == "chain" ? Protocol.Chain : Protocol.PrimaryBackup;
+        var commit = group.Word("commit", defaults.Commit is CommitRule.Majority ? ["majority", "all", "one"] : ["all", "majority", "one"]);
+        var isLossy = group.Word("durability", ["fsync", "memory"]) == "memory";
+        var authority = group.Word("authority", protocol is Protocol.Chain ? ["directory", "self"] : ["self", "directory"]);
         if (protocol is Protocol.Chain && authority == "self")
             throw group.Fault("authority", "must be directory with protocol = chain: the members of a chain hold no elections");
-        var reads = Word(group, "reads", isLossy ? ["stale", "barrier", "lease", "any"] : ["barrier", "lease", "any", "stale"]);
+        var reads = group.Word("reads", isLossy ? ["stale", "barrier", "lease", "any"] : ["barrier", "lease", "any", "stale"]);
         var settings = defaults with
         {
             Protocol = protocol,
@@ -154,15 +147,6 @@ internal static class ActorsBlock
         return settings.Conflict is var (setting, rule) ? throw group.Fault(setting, rule) : settings;
     }
 
-    /// <summary>One of the words, in any letter case. The first word when the setting is missing.</summary>
-    internal static string Word(SettingsBlock group, string key, string[] words)
-    {
-        var word = group.Has(key) ? group.Text(key, "") : words[0];
-        if (words.FirstOrDefault(known => known.Equals(word, StringComparison.OrdinalIgnoreCase)) is { } found)
-            return found;
-        throw group.Fault(key, $"= {word} is not known; " + (Nearest.To(word, words) is { } nearest ? $"did you mean {nearest}?" : $"known are {string.Join(", ", words)}"));
-    }
-
     private static Func<IStateMachine> StateMachine(SettingsBlock group, IReadOnlyDictionary<string, Func<IStateMachine>> others)
     {
         var name = group.Has("state-machine") ? group.Text("state-machine", "") : KeyValue;
@@ -171,6 +155,6 @@ internal static class ActorsBlock
         if (others.TryGetValue(name, out var make))
             return make;
         string[] known = [KeyValue, .. others.Keys.Order(StringComparer.Ordinal)];
-        throw group.Fault("state-machine", $"= {name} is not registered; " + (Nearest.To(name, known) is { } nearest ? $"did you mean {nearest}?" : $"registered are {string.Join(", ", known)}"));
+        throw group.Fault("state-machine", $"= {name} is not registered; {Nearest.Hint(name, known, "registered are")}");
     }
 }

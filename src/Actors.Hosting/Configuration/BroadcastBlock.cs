@@ -64,7 +64,7 @@ internal static class BroadcastBlock
             name, "reliability", "ordering", "faults", "dissemination", "children", "acknowledgement", "ordered-by", "members", "views", "keys", "max-message-bytes", "window", "max-buffered-bytes",
             "digest-interval", "stability-timeout", "batch-delay", "heartbeat-interval", "election-timeout", "min-retransmit", "delivered-kept");
         var spec = Spec(block);
-        var viewsChange = ActorsBlock.Word(block, "views", Views) == "agreed";
+        var viewsChange = block.Word("views", Views) == "agreed";
         var members = block.Has("members") ? block.List("members").Select(m => new NodeId(m)).ToList() : null;
         var keys = block.Has("keys") ? FolderName.Read(block, "keys", "", Directory.Exists, notes) : null;
         options.AddBroadcast(name, defaults => defaults with
@@ -100,16 +100,16 @@ internal static class BroadcastBlock
 
     private static BroadcastSpec Spec(SettingsBlock block)
     {
-        var way = Ways[ActorsBlock.Word(block, "dissemination", [.. Ways.Keys])];
+        var way = block.Word("dissemination", Ways);
         try
         {
             return new BroadcastSpec(
-                Reliabilities[ActorsBlock.Word(block, "reliability", [.. Reliabilities.Keys])],
-                Orderings[ActorsBlock.Word(block, "ordering", [.. Orderings.Keys])],
-                Faults[ActorsBlock.Word(block, "faults", [.. Faults.Keys])],
+                block.Word("reliability", Reliabilities),
+                block.Word("ordering", Orderings),
+                block.Word("faults", Faults),
                 new Dissemination(way, way is DisseminationKind.Tree ? block.Count("children", 2) : 0),
-                Acknowledgements[ActorsBlock.Word(block, "acknowledgement", [.. Acknowledgements.Keys])],
-                Orderers[ActorsBlock.Word(block, "ordered-by", [.. Orderers.Keys])]);
+                block.Word("acknowledgement", Acknowledgements),
+                block.Word("ordered-by", Orderers));
         }
         catch (ArgumentException e)
         {

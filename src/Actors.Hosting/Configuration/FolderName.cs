@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using Actors.Hosting.Configuration.Hocon;
 using Akka.Configuration;
 
 namespace Actors.Hosting.Configuration;
@@ -44,7 +45,7 @@ internal static partial class FolderName
         if (comment is ['/', '/', not (' ' or '\t'), ..] or ['#', not (' ' or '\t' or '#'), ..])
         {
             var whole = comment[0] == '#' ? folder + comment : $"{folder.TrimEnd('/')}/{comment.TrimStart('/')}";
-            return $"write {Quoted(whole)} for that folder, or {Quoted(folder)} if {comment} is a comment";
+            return $"write {HoconLexer.Quote(whole)} for that folder, or {HoconLexer.Quote(folder)} if {comment} is a comment";
         }
 
         var names = folder.Split('/');
@@ -53,7 +54,7 @@ internal static partial class FolderName
             if (i > 0 && (names[i - 1] == "." || Directory.Exists(string.Join('/', names[..(i + 1)]))))
                 continue;       // marked with ./ or existing, so it is meant
             if (((i == 0 ? Start(names[0], folder) : null) ?? Inside(names[i], folder)) is { } meant)
-                return $"write {meant}, or {Quoted(string.Join('/', [.. names[..i], ".", .. names[i..]]))} for a folder with exactly that name";
+                return $"write {meant}, or {HoconLexer.Quote(string.Join('/', [.. names[..i], ".", .. names[i..]]))} for a folder with exactly that name";
         }
 
         return null;
@@ -62,21 +63,21 @@ internal static partial class FolderName
     private static string? Start(string name, string folder)
     {
         if (name == "~")
-            return $"${{HOME}}{(folder.Length > 1 ? Quoted(folder[1..]) : "")} for the home folder";
+            return $"${{HOME}}{(folder.Length > 1 ? HoconLexer.Quote(folder[1..]) : "")} for the home folder";
         if (name.StartsWith('~'))
-            return $"{Quoted("/home/" + folder[1..])} for the home folder of {name[1..]}";
+            return $"{HoconLexer.Quote("/home/" + folder[1..])} for the home folder of {name[1..]}";
         if (name == "file:")
-            return $"{Quoted("/" + folder["file:".Length..].TrimStart('/'))} for that path";
-        return name.Length > 0 && Quotes.Contains(name[0]) ? $"{Quoted(string.Concat(folder.Where(c => !Quotes.Contains(c))))} without these quotes" : null;
+            return $"{HoconLexer.Quote("/" + folder["file:".Length..].TrimStart('/'))} for that path";
+        return name.Length > 0 && Quotes.Contains(name[0]) ? $"{HoconLexer.Quote(string.Concat(folder.Where(c => !Quotes.Contains(c))))} without these quotes" : null;
     }
 
     private static string? Inside(string name, string folder)
     {
         if (Variable().IsMatch(name))
-            return $"{Variable().Replace(Quoted(folder), "\"${${name}}\"").Replace("\"\"", "", StringComparison.Ordinal)} for the value of the variable";
+            return $"{Variable().Replace(HoconLexer.Quote(folder), "\"${${name}}\"").Replace("\"\"", "", StringComparison.Ordinal)} for the value of the variable";
         if (Path.DirectorySeparatorChar == '/' && name.Contains('\\'))
-            return $"{Quoted(folder.Replace('\\', '/'))} for nested folders";
-        return name.Any(IsInvisible) ? $"{Quoted(string.Concat(folder.Where(c => !IsInvisible(c))))} without its invisible characters (a backslash is written \\\\)" : null;
+            return $"{HoconLexer.Quote(folder.Replace('\\', '/'))} for nested folders";
+        return name.Any(IsInvisible) ? $"{HoconLexer.Quote(string.Concat(folder.Where(c => !IsInvisible(c))))} without its invisible characters (a backslash is written \\\\)" : null;
     }
 
     private static bool IsInvisible(char c) => char.IsControl(c) || (c is not ('\u200C' or '\u200D') && char.GetUnicodeCategory(c) is UnicodeCategory.Format);
@@ -85,8 +86,6 @@ internal static partial class FolderName
     private static IEnumerable<string> Others(string folder) => folder.All(char.IsAscii)
         ? []
         : [Encoding.UTF8.GetString(Windows1252.GetBytes(folder)), folder.Normalize(NormalizationForm.FormC), folder.Normalize(NormalizationForm.FormD)];
-
-    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 
     [GeneratedRegex(@"\$\{\??(?<name>\w+)\}|\$(?<name>[A-Za-z_]\w*)|%(?<name>[A-Za-z_]\w*)%")]
     private static partial Regex Variable();

@@ -23,11 +23,11 @@ internal static class KeyspaceBlock
             var nodes = block.Has("on") ? Tagged(block, tags) : null;
             options.AddKeyspace(name, make, defaults => defaults with
             {
-                IsSorted = ActorsBlock.Word(block, "by", ["hash", "range"]) == "range",
+                IsSorted = block.Word("by", ["hash", "range"]) == "range",
                 ShardKeyParts = block.Count("shard-key", defaults.ShardKeyParts),
                 HasHomes = hasHomes,
-                SurvivesRegion = ActorsBlock.Word(block, "survive", ["zone", "region"]) == "region",
-                SharesNearCopies = ActorsBlock.Word(block, "near-copies", ["node", "region"]) == "region",
+                SurvivesRegion = block.Word("survive", ["zone", "region"]) == "region",
+                SharesNearCopies = block.Word("near-copies", ["node", "region"]) == "region",
                 SplitAboveBytes = block.Bytes("split-above", defaults.SplitAboveBytes),
                 SplitAboveWrites = block.Count("split-above-writes", defaults.SplitAboveWrites),
                 Shards = Given(block, "shards"),

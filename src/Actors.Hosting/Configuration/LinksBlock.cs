@@ -43,9 +43,9 @@ internal static partial class LinksBlock
         var block = SettingsBlock.Of(links, "actors.links", []).Block(name, Keys);
         var settings = code with
         {
-            Guarantee = Word(block, "guarantee", Guarantees, code.Guarantee),
-            Level = Word(block, "level", Levels, code.Level),
-            Overflow = Word(block, "overflow", Overflows, code.Overflow),
+            Guarantee = block.Word("guarantee", Guarantees, code.Guarantee),
+            Level = block.Word("level", Levels, code.Level),
+            Overflow = block.Word("overflow", Overflows, code.Overflow),
             WindowMessages = block.Count("window-messages", code.WindowMessages),
             WindowBytes = block.Bytes("window-bytes", code.WindowBytes),
             MaxBuffered = block.Count("max-buffered", code.MaxBuffered),
@@ -73,12 +73,9 @@ internal static partial class LinksBlock
         foreach (var name in SettingsBlock.Of(links, "actors.links", []).Names)
         {
             if (!names.Contains(name))
-                throw new ConfigurationException($"actors.links.{name} is not a link of this application; {(Nearest.To(name, names) is { } nearest ? $"did you mean {nearest}?" : $"it has {string.Join(", ", names)}")}");
+                throw new ConfigurationException($"actors.links.{name} is not a link of this application; {Nearest.Hint(name, names, "it has")}");
         }
     }
-
-    private static T Word<T>(SettingsBlock block, string key, Dictionary<string, T> words, T otherwise) =>
-        block.Has(key) ? words[ActorsBlock.Word(block, key, [.. words.Keys])] : otherwise;
 
     private static DeliverySettings Validated(DeliverySettings settings, string name)
     {

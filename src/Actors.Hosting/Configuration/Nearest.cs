@@ -16,6 +16,10 @@ internal static class Nearest
             .FirstOrDefault();
     }
 
+    /// <summary>The end of a message about an unknown word: the nearest known word, or all of them.</summary>
+    public static string Hint(string word, IEnumerable<string> known, string beforeAll = "known are") =>
+        To(word, known) is { } nearest ? $"did you mean {nearest}?" : $"{beforeAll} {string.Join(", ", known)}";
+
     /// <summary>How many letters must be inserted, deleted, replaced or swapped with a neighbour to turn one word into the other (optimal string alignment distance).</summary>
     public static int Edits(string a, string b)
     {

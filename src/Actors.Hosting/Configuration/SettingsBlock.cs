@@ -127,6 +127,23 @@ internal sealed class SettingsBlock
             : throw Fault(key, $"= {text} is not a whole number from {int.MinValue} to {int.MaxValue}");
     }
 
+    /// <summary>A TCP port. Null when it is not set.</summary>
+    public int? Port(string key) => !Has(key) ? null : Count(key, 0) is >= 1 and <= 65_535 and var port ? port : throw Fault(key, $"= {Text(key, "")} is not a port: 1 to 65535");
+
+    /// <summary>A host to listen on. Loopback when it is not set.</summary>
+    public string Host(string key) => !Has(key) ? "127.0.0.1" : NodeAddress.TryParseHost(Text(key, ""), out var host, out var error) ? host : throw Fault(key, $"= {Text(key, "")} {error}");
+
+    /// <summary>One of the words, in any letter case. The first word when it is not set.</summary>
+    public string Word(string key, string[] words)
+    {
+        var word = Has(key) ? Text(key, "") : words[0];
+        return Array.Find(words, known => known.Equals(word, StringComparison.OrdinalIgnoreCase)) ?? throw Fault(key, $"= {word} is not known; {Nearest.Hint(word, words)}");
+    }
+
+    /// <summary>The meaning of one of the words. When it is not set: <paramref name="otherwise"/>, or the meaning of the first word.</summary>
+    public T Word<T>(string key, Dictionary<string, T> words, T? otherwise = null) where T : struct =>
+        !Has(key) && otherwise is { } usual ? usual : words[Word(key, [.. words.Keys])];
+
     /// <summary>A part of the whole, from 0 to 1.</summary>
     public double Share(string key, double otherwise)
     {
@@ -173,10 +190,7 @@ internal sealed class SettingsBlock
             throw new ConfigurationException($"{path} is not a block: write {path} {{ ... }}");
         var items = value.GetObject().Items.Where(item => !IsNull(item.Value)).ToDictionary();
         if (known.Length > 0 && items.Keys.Order(StringComparer.Ordinal).FirstOrDefault(k => !known.Contains(k)) is { } unknown)
-        {
-            var nearest = Nearest.To(unknown, known);
-            throw new ConfigurationException($"{path}.{unknown} is not a setting; " + (nearest is null ? $"known are {string.Join(", ", known)}" : $"did you mean {nearest}?"));
-        }
+            throw new ConfigurationException($"{path}.{unknown} is not a setting; {Nearest.Hint(unknown, known)}");
 
         return new SettingsBlock(path, items);
     }

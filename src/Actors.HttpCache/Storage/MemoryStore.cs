@@ -101,7 +101,7 @@ internal sealed class MemoryStore
         }
     }
 
-    /// <summary>Evicts until the memory in use is within the _capacity. False if clients read or receive too much at the moment.</summary>
+    /// <summary>Evicts until the memory in use is within the capacity. False if clients read or receive too much at the moment.</summary>
     public bool HasRoom()
     {
         if (!Use.IsOver)
@@ -146,7 +146,7 @@ internal sealed class MemoryStore
     private static StoredResponse[] ByDate(StoredResponse[] variants) =>
         variants.Length == 1 ? variants : [.. variants.OrderByDescending(variant => variant.Date)];
 
-    /// <summary>Half of the _capacity belongs to stored responses, so that slow clients cannot empty the store.</summary>
+    /// <summary>Half of the capacity belongs to stored responses, so that slow clients cannot empty the store.</summary>
     private void MakeRoom()
     {
         while (Use.IsOver && _storedBytes > _capacity / 2)

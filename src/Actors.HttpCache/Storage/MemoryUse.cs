@@ -5,7 +5,6 @@ internal sealed class MemoryUse(long capacity)
 {
     private long _bytes;
 
-    public long Capacity => capacity;
     public long Bytes => Volatile.Read(ref _bytes);
     public bool IsOver => Bytes > capacity;
 

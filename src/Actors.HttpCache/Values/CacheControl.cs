@@ -71,11 +71,12 @@ internal sealed class CacheControl
 
     private bool Has(string name) => _directives.ContainsKey(name);
 
-    /// <summary>Null without the directive. An unreadable number is zero, so that the response counts as stale; one past 2^31 is 2^31.</summary>
-    private TimeSpan? Seconds(string name)
+    /// <summary>Null without the directive.</summary>
+    private TimeSpan? Seconds(string name) => _directives.TryGetValue(name, out var text) ? DeltaSeconds(text) : null;
+
+    /// <summary>An unreadable number is zero, and a number past 2^31 is 2^31 (RFC 9111, section 1.2.2).</summary>
+    public static TimeSpan DeltaSeconds(string text)
     {
-        if (!_directives.TryGetValue(name, out var text))
-            return null;
         if (text.Length == 0 || !text.All(char.IsAsciiDigit))
             return TimeSpan.Zero;
         return TimeSpan.FromSeconds(long.TryParse(text, CultureInfo.InvariantCulture, out var seconds) ? Math.Min(seconds, 1L << 31) : 1L << 31);

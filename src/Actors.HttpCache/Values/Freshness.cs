@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Values;
@@ -27,7 +26,7 @@ internal readonly record struct Freshness(
     {
         var control = CacheControl.OfResponse(headers);
         var date = HttpDate.Parse(headers.Date) ?? arrived;
-        var age = AgeField(headers);
+        var age = CacheControl.DeltaSeconds(HeaderList.Split(headers.Age).FirstOrDefault(""));
         var stated = control.SharedMaxAge ?? control.MaxAge;
         if (stated is null && !control.IsTargeted && headers.Expires.Count > 0)
             stated = Positive((HttpDate.Parse(headers.Expires) ?? date) - date);
@@ -70,15 +69,6 @@ internal readonly record struct Freshness(
     /// <summary>Without a stated time: a tenth of the time since the last change.</summary>
     private static TimeSpan Guess(int status, IHeaderDictionary headers, CacheControl control, DateTimeOffset date) =>
         (Storability.AllowsGuess(status) || control.Public) && HttpDate.Parse(headers.LastModified) is { } modified ? Positive(date - modified) / 10 : TimeSpan.Zero;
-
-    /// <summary>The first element counts; a value that is not a number of seconds does not.</summary>
-    private static TimeSpan AgeField(IHeaderDictionary headers)
-    {
-        var text = HeaderList.Split(headers.Age).FirstOrDefault("");
-        if (text.Length == 0 || !text.All(char.IsAsciiDigit))
-            return TimeSpan.Zero;
-        return TimeSpan.FromSeconds(long.TryParse(text, CultureInfo.InvariantCulture, out var seconds) ? Math.Min(seconds, 1L << 31) : 1L << 31);
-    }
 
     private static TimeSpan Positive(TimeSpan time) => Max(time, TimeSpan.Zero);
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;

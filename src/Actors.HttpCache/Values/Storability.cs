@@ -6,7 +6,7 @@ namespace Actors.HttpCache.Values;
 /// <summary>Whether a shared cache may keep a response (RFC 9111, section 3).</summary>
 internal static class Storability
 {
-    /// <summary>Statuses that may be kept without a stated lifetime (RFC 9110, section 15.1). 206 is left out: parts are not stored.</summary>
+    /// <summary>Statuses that may be kept without a stated lifetime (RFC 9110, section 15.1). 206 is left out: a part is stored by the rules for its whole object.</summary>
     public static bool AllowsGuess(int status) => status is 200 or 203 or 204 or 300 or 301 or 308 or 404 or 405 or 410 or 414 or 501;
 
     /// <summary>The answer for a request with these headers.</summary>

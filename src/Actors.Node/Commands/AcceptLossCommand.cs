@@ -18,7 +18,7 @@ internal static class AcceptLossCommand
         var description = "Restarts a group that has lost its quorum for good, from the most up-to-date replica that can be reached. Says first what will be lost, and asks";
         return ClientCommand.Create(terminal, "accept-loss", description, [yes, from], async context =>
         {
-            var status = await FullMembership.StatusAsync(context.Client, context.Group);       // also works for reserved groups, such as the directory's
+            var status = await context.Client.StatusAsync(context.Group);       // also works for reserved groups, such as the directory's
             var group = status.Groups.Single();
             var chosen = Choose(group, context.Parsed.GetValue(from));
             await terminal.Error.WriteLineAsync(GivenUp(group, chosen));
@@ -78,12 +78,10 @@ internal static class AcceptLossCommand
     private static async Task AcceptAsync(ClientContext context, NodeEntry node, MemberEntry chosen)
     {
         using var client = context.Client.At(new Uri(node.Http));
-        var answer = await client.SendAsync($"/v1/groups/{context.Group}/accept-loss?epoch={chosen.LastEpoch}&index={chosen.LastIndex}", target => new HttpRequestMessage(HttpMethod.Post, target));
-        if (!answer.IsOk)
-            throw answer.ToException();
+        await client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/accept-loss?epoch={chosen.LastEpoch}&index={chosen.LastIndex}");
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < Patience; await Task.Delay(100))
         {
-            if ((await FullMembership.StatusAsync(client, context.Group)).Groups.Single().Members.Any(member => Roles.Leads(member.Role)))
+            if ((await client.StatusAsync(context.Group)).Groups.Single().Members.Any(member => Roles.Leads(member.Role)))
                 return;
         }
 

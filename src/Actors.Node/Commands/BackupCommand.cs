@@ -49,7 +49,7 @@ internal static class BackupCommand
         await using var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, useAsync: true);
         using var answer = await context.Client.OpenAsync($"/v1/groups/{context.Group}/backup", target => new HttpRequestMessage(HttpMethod.Get, target));
         if (!answer.IsSuccessStatusCode)
-            throw new Answer(answer.StatusCode, answer.Headers, await answer.Content.ReadAsByteArrayAsync()).ToException();
+            throw (await Answer.OfAsync(answer)).ToException();
         var (body, buffer) = (await answer.Content.ReadAsStreamAsync(), new byte[1 << 16]);
         while (await context.Client.NextAsync(body.ReadAsync(buffer)) is > 0 and var length)
             await file.WriteAsync(buffer.AsMemory(0, length));

@@ -14,11 +14,7 @@ internal static class BroadcastCommand
         return ClientCommand.Create(terminal, "broadcast", description, [group, text], async context =>
         {
             var body = Encoding.UTF8.GetBytes(context.Parsed.GetValue(text)!);
-            var answer = await context.Client.SendAsync(
-                $"/v1/broadcast/{Uri.EscapeDataString(context.Parsed.GetValue(group)!)}",
-                target => new HttpRequestMessage(HttpMethod.Post, target) { Content = new ByteArrayContent(body) });
-            if (!answer.IsOk)
-                throw answer.ToException();
+            var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/broadcast/{Uri.EscapeDataString(context.Parsed.GetValue(group)!)}", () => new ByteArrayContent(body));
             await terminal.Text.WriteLineAsync($"{answer.Member("origin")}/{answer.Member("incarnation")}/{answer.Member("sequence")}");
             return ExitCode.Ok;
         }, hasGroup: false);

@@ -62,21 +62,8 @@ internal static class CertsCommand
     {
         var parts = text.Split('=');
         var hosts = parts.Length == 2 ? parts[1].Split(',', StringSplitOptions.TrimEntries) : [];
-        if (!IsName(parts[0]) || hosts.Length == 0 || hosts.Any(host => Uri.CheckHostName(host) is UriHostNameType.Unknown))
+        if (!Name.IsValid(parts[0]) || hosts.Length == 0 || hosts.Any(host => Uri.CheckHostName(host) is UriHostNameType.Unknown))
             throw new CommandException(ExitCode.Usage, $"'{text}' is not a node with its addresses: write for example n1=10.0.0.1 or n1=10.0.0.1,node1.example, without http:// and port");
         return (parts[0], hosts);
-    }
-
-    private static bool IsName(string text)
-    {
-        try
-        {
-            _ = new NodeId(text);
-            return true;
-        }
-        catch (ArgumentException)
-        {
-            return false;
-        }
     }
 }

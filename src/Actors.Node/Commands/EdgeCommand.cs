@@ -78,7 +78,7 @@ internal static class EdgeCommand
         {
             throw new CommandException(ExitCode.Usage, e.Message.Contains($":{settings.Port}:", StringComparison.Ordinal)
                 ? $"port {settings.Port} is in use by another program: name another one by --http-port"
-                : $"port {settings.OperatorPort}, for purges and metrics, is in use by another program: name another --http-port, or edge.management-port in the file of --config");
+                : $"port {settings.ManagementPortInUse}, for purges and metrics, is in use by another program: name another --http-port, or edge.management-port in the file of --config");
         }
         catch (SocketException e)
         {
@@ -112,7 +112,7 @@ internal static class EdgeCommand
             try
             {
                 using var response = await client.PostAsync(new Uri(edge, parsed.GetValue(soft) ? "/purge?soft=true" : "/purge"), body, stop);
-                var answer = new Answer(response.StatusCode, response.Headers, await response.Content.ReadAsByteArrayAsync(stop));
+                var answer = await Answer.OfAsync(response);
                 if (!answer.IsOk)
                     throw answer.ToException();
                 await terminal.Text.WriteLineAsync($"URLs purged: {answer.Member("purged")}");

@@ -16,10 +16,10 @@ internal static class FullMembership
     /// </remarks>
     public static async Task<string?> UntilWholeAsync(NodeClient client, string node)
     {
-        var committed = (await StatusAsync(client)).Groups.ToDictionary(group => group.Name, group => group.Members.Max(member => member.CommitIndex));
+        var committed = (await client.StatusAsync()).Groups.ToDictionary(group => group.Name, group => group.Members.Max(member => member.CommitIndex));
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(100))
         {
-            var status = await StatusAsync(client);
+            var status = await client.StatusAsync();
             var behind = status.Groups.FirstOrDefault(group => group.Members.Any(member => member.Node == node && member.CommitIndex < committed.GetValueOrDefault(group.Name)));
             var trouble = Missing(status) ?? (behind is null ? null : $"{node} has not caught up in group '{behind.Name}'");
             if (trouble is null || clock.Elapsed > Patience)
@@ -33,11 +33,4 @@ internal static class FullMembership
             ? $"{member.Node} is {member.Role} in group '{group.Name}'"
             : group.Members.Any(m => Roles.Leads(m.Role)) ? null : $"group '{group.Name}' has no primary or head")
         .FirstOrDefault(trouble => trouble is not null);
-
-    /// <summary>The status from the first node that answers: of one <paramref name="group"/>, or of all when it is null.</summary>
-    public static async Task<StatusDocument> StatusAsync(NodeClient client, string? group = null)
-    {
-        var answer = await client.SendAsync(group is null ? "/v1/status" : $"/v1/status?group={group}", target => new HttpRequestMessage(HttpMethod.Get, target));
-        return answer.IsOk ? answer.As<StatusDocument>() : throw answer.ToException();
-    }
 }

@@ -20,9 +20,7 @@ internal static class GroupCommand
             if (given.GroupBy(s => s.Key).FirstOrDefault(same => same.Count() > 1) is { } twice)
                 throw new CommandException(ExitCode.Usage, $"{twice.Key} is given twice");
             var group = new NewGroup(context.Parsed.GetValue(name), new Dictionary<string, string>(given));
-            var answer = await context.Client.SendAsync("/v1/groups", target => new HttpRequestMessage(HttpMethod.Post, target) { Content = JsonContent.Create(group) });
-            if (!answer.IsOk)
-                throw answer.ToException();
+            var answer = await context.Client.RequireAsync(HttpMethod.Post, "/v1/groups", () => JsonContent.Create(group));
             await terminal.Error.WriteLineAsync(answer.Status is HttpStatusCode.Accepted ? answer.Member("detail") : $"group {group.Name} is ready: use it with --group {group.Name}");
             return ExitCode.Ok;
         }, hasGroup: false);
@@ -47,13 +45,12 @@ internal static class GroupCommand
             await terminal.Text.WriteLineAsync($"{group.Name}: {group.Protocol}, {(group.Created ? "created" : "configured")}");
             foreach (var (key, value) in group.Settings)
                 await terminal.Text.WriteLineAsync($"{key} = {value}");
-            var status = (await context.ReadAsync("/v1/status")).As<StatusDocument>();
+            var status = await context.Client.StatusAsync();
             if (status.Groups.FirstOrDefault(g => g.Name == wanted) is { Commit: { } commit, Reads: { } reads } now)
                 await terminal.Text.WriteLineAsync($"now: {new ModeEntry(now.Protocol, commit, now.Authority, reads)}");
             if (status.Groups.FirstOrDefault(g => g.Name == wanted) is { } chain && StatusTable.IsChain(chain))
                 await terminal.Text.WriteLineAsync(Drawing(chain));
-            foreach (var line in StatusTable.Lines(status with { Groups = [.. status.Groups.Where(g => g.Name == wanted)] }))
-                await terminal.Text.WriteLineAsync(line);
+            terminal.Print(StatusTable.Lines(status with { Groups = [.. status.Groups.Where(g => g.Name == wanted)] }));
             return ExitCode.Ok;
         }, hasGroup: false);
     }

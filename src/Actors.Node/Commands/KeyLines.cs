@@ -41,7 +41,7 @@ internal sealed class KeyLines(bool isText, bool isEscaped)
     {
         try
         {
-            return Entry.Parse(Encoding.UTF8.GetString(line.Bytes));
+            return EscapedText.Parse(Encoding.UTF8.GetString(line.Bytes));
         }
         catch (FormatException e)
         {

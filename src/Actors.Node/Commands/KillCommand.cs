@@ -7,7 +7,7 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors kill NODE</c>: ends a node as a crash would.</summary>
 internal static class KillCommand
 {
-    public static Command Create(Terminal terminal) => RunCommand.Create(terminal, "kill", "Kills the process of a node (kill -9), to see what happens", async (file, node) =>
+    public static Command Create(Terminal terminal) => UpNodeCommand.Create(terminal, "kill", "Kills the process of a node (kill -9), to see what happens", async (file, node) =>
     {
         if (node.Pid == 0)
             throw new CommandException(ExitCode.Negative, $"{node.Name} is not running ({node.Ended})");
@@ -21,7 +21,7 @@ internal static class KillCommand
             throw new CommandException(ExitCode.Negative, $"{node.Name} is not running any more");
         }
 
-        await RunCommand.WaitAsync(file, node.Name, now => Task.FromResult(now.Pid != node.Pid), $"'actors up' has not noticed the end of {node.Name} (pid {node.Pid}) yet");
+        await UpNodeCommand.WaitAsync(file, node.Name, now => Task.FromResult(now.Pid != node.Pid), $"'actors up' has not noticed the end of {node.Name} (pid {node.Pid}) yet");
         return $"{node.Name} (pid {node.Pid}) is killed; start it again with: {Self.Invocation} start {node.Name}";
     });
 }

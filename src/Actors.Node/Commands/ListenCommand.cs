@@ -17,7 +17,7 @@ internal static class ListenCommand
         return ClientCommand.Create(terminal, "listen", description, [group, after, count, json], async context =>
         {
             var path = $"/v1/broadcast/{Uri.EscapeDataString(context.Parsed.GetValue(group)!)}";
-            await Events.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), areIdsShared: false, item => context.Parsed.GetValue(json) ? item.Data : Answer.Read(() => Line(item)));
+            await EventPrinter.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), areIdsShared: false, item => context.Parsed.GetValue(json) ? item.Data : Answer.Read(() => Line(item)));
             return ExitCode.Ok;
         }, hasGroup: false);
     }
@@ -26,7 +26,7 @@ internal static class ListenCommand
     {
         using var json = JsonDocument.Parse(item.Data);
         var message = json.RootElement;
-        var what = item.EventType == "missed" ? $"{message.GetProperty("missed")} messages before this one are missing on this node" : Entry.Text(message, "text");
+        var what = item.EventType == "missed" ? $"{message.GetProperty("missed")} messages before this one are missing on this node" : EscapedText.Of(message, "text");
         return $"{item.EventId}\t{item.EventType}\t{message.GetProperty("origin").GetString()}\t{message.GetProperty("sequence")}\t{what}";
     }
 }

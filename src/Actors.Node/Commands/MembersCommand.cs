@@ -13,7 +13,7 @@ internal static class MembersCommand
     public static Command Join(Terminal terminal) => Create(
         terminal, "join", "Adds a node to the group. It catches up while the group continues to work, then becomes a member", HttpMethod.Put, async (context, node) =>
         {
-            for (var clock = Stopwatch.StartNew(); !IsMember(await FullMembership.StatusAsync(context.Client), context.Group, node); await Task.Delay(100))
+            for (var clock = Stopwatch.StartNew(); !IsMember(await context.Client.StatusAsync(), context.Group, node); await Task.Delay(100))
             {
                 if (clock.Elapsed > FullMembership.Patience)
                     throw new CommandException(ExitCode.Unavailable, $"{node} belongs to the group now, but is not a member yet after {FullMembership.Patience.TotalSeconds} s; it becomes one when it runs and has caught up");
@@ -34,7 +34,7 @@ internal static class MembersCommand
             var (who, group) = (context.Parsed.GetValue(node)!, context.Parsed.GetValue(broadcast));
             var groups = group is null ? $"/v1/groups/{context.Group}" : $"/v1/broadcast/{Uri.EscapeDataString(group)}";
             var answer = await context.Client.SendAsync($"{groups}/members/{Uri.EscapeDataString(who)}", uri => new HttpRequestMessage(method, uri));
-            if (answer.Status is HttpStatusCode.NotFound && group is null && context.Group == ClientCommand.DefaultGroup && HasShardsInstead(await FullMembership.StatusAsync(context.Client)))
+            if (answer.Status is HttpStatusCode.NotFound && group is null && context.Group == ClientCommand.DefaultGroup && HasShardsInstead(await context.Client.StatusAsync()))
                 return await ChangeShardsAsync(context, who, joins: method == HttpMethod.Put);
             if (!answer.IsOk)
                 throw answer.ToException();

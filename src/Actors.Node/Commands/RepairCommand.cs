@@ -5,7 +5,6 @@ using Actors.Hosting.Configuration;
 using Actors.Node.Http;
 using Actors.Node.Up;
 using Actors.Storage;
-using Akka.Configuration;
 
 namespace Actors.Node.Commands;
 
@@ -18,7 +17,7 @@ internal static class RepairCommand
     {
         var node = new Argument<string?>("NODE") { Description = "The name of a node of 'actors up', such as n2", Arity = ArgumentArity.ZeroOrOne };
         var config = new Option<string?>("--config") { Description = "Instead of NODE: the HOCON file of a stopped node on this machine", HelpName = "FILE" };
-        var at = RunCommand.AtOption();
+        var at = UpNodeCommand.AtOption();
         var command = new Command("repair", "Brings a node back that is out of service. Sets its data aside, so that it joins as an empty machine and gets the state from the others") { node, config, at };
         command.SetAction(async parsed =>
         {
@@ -27,13 +26,14 @@ internal static class RepairCommand
                 throw new CommandException(ExitCode.Usage, "give either the name of a node of 'actors up', or --config FILE of a stopped node");
             if (file is not null)
             {
-                var (folder, aside) = Quarantine(() => NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Options.DataDirectory);
+                var folder = NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Options.DataDirectory;
+                var aside = RocksDbStore.Quarantine(folder);
                 await terminal.Error.WriteLineAsync($"the data of {folder} is now in {aside}; start the node: it joins as an empty machine");
                 return ExitCode.Ok;
             }
 
-            var (run, runFile) = RunCommand.Find(terminal, parsed.GetValue(at));
-            await RepairAsync(terminal, runFile, run, RunCommand.Find(run, name!));
+            var (run, runFile) = UpNodeCommand.Find(terminal, parsed.GetValue(at));
+            await RepairAsync(terminal, runFile, run, UpNodeCommand.Find(run, name!));
             return ExitCode.Ok;
         });
         return command;
@@ -50,7 +50,7 @@ internal static class RepairCommand
         var clock = Stopwatch.StartNew();
         if (node.Pid > 0)
             await StopCommand.StopAsync(file, node.Name);
-        var (_, aside) = Quarantine(() => node.Folder);
+        var aside = RocksDbStore.Quarantine(node.Folder);
         await terminal.Error.WriteLineAsync($"the data of {node.Name} is now in {aside}");
         var now = await StartCommand.StartAsync(file, node.Name);
         if (await FullMembership.UntilWholeAsync(client, node.Name) is { } trouble)
@@ -61,8 +61,8 @@ internal static class RepairCommand
     // The data to set aside must not be the last copy, and must not belong to a member in service.
     private static async Task RequireRepairableAsync(NodeClient client, RunNode node)
     {
-        var status = await FullMembership.StatusAsync(client);
-        for (var clock = Stopwatch.StartNew(); Headless(status, node.Name) is { } headless; status = await FullMembership.StatusAsync(client))
+        var status = await client.StatusAsync();
+        for (var clock = Stopwatch.StartNew(); Headless(status, node.Name) is { } headless; status = await client.StatusAsync())
         {
             if (clock.Elapsed > ViewPatience)
                 throw new CommandException(ExitCode.Negative, $"group '{headless.Name}' has had no other primary or head for {ViewPatience.TotalSeconds} s: the data of {node.Name} may be needed; see 'actors accept-loss --help'");
@@ -75,17 +75,4 @@ internal static class RepairCommand
 
     private static GroupEntry? Headless(StatusDocument status, string without) =>
         status.Groups.FirstOrDefault(group => !group.Members.Any(member => Roles.Leads(member.Role) && member.Node != without));
-
-    private static (string Folder, string Aside) Quarantine(Func<string> folder)
-    {
-        try
-        {
-            var path = folder();
-            return (path, RocksDbStore.Quarantine(path));
-        }
-        catch (Exception e) when (e is DataFolderException or ConfigurationException)
-        {
-            throw new CommandException(ExitCode.Usage, e.Message.ReplaceLineEndings(" "));
-        }
-    }
 }

@@ -13,16 +13,16 @@ internal static class RestartCommand
     {
         var node = new Argument<string?>("NODE") { Description = "The name of the node, such as n2", Arity = ArgumentArity.ZeroOrOne };
         var rolling = new Option<bool>("--rolling") { Description = "Restarts all nodes, one after the other. Nodes with a primary role come last" };
-        var at = RunCommand.AtOption();
+        var at = UpNodeCommand.AtOption();
         var command = new Command("restart", "Restarts nodes while the cluster continues to work. Each node first hands its primary roles over. The command ends when the nodes are members again") { node, rolling, at };
         command.SetAction(async parsed =>
         {
             var name = parsed.GetValue(node);
             if (name is not null == parsed.GetValue(rolling))
                 throw new CommandException(ExitCode.Usage, "give either the name of a node, or --rolling to restart all nodes one after the other");
-            var (run, file) = RunCommand.Find(terminal, parsed.GetValue(at));
+            var (run, file) = UpNodeCommand.Find(terminal, parsed.GetValue(at));
             using var client = new NodeClient([.. run.Nodes.Select(n => new Uri(n.Http))], TimeSpan.FromSeconds(5), ClientIdentity.Load(run.Certs, ""));
-            await RestartAsync(terminal, client, file, run, name is null ? run.Nodes : [RunCommand.Find(run, name)]);
+            await RestartAsync(terminal, client, file, run, name is null ? run.Nodes : [UpNodeCommand.Find(run, name)]);
             return ExitCode.Ok;
         });
         return command;
@@ -32,7 +32,7 @@ internal static class RestartCommand
     {
         if (run.Nodes.FirstOrDefault(node => node.Pid == 0) is { } down)
             throw new CommandException(ExitCode.Negative, $"{down.Name} is not running ({down.Ended}); start it first, because too few nodes may be left during the restart");
-        var before = await FullMembership.StatusAsync(client);
+        var before = await client.StatusAsync();
         if (FullMembership.Missing(before, except: nodes.Count == 1 ? nodes[0].Name : null) is { } missing)
             throw new CommandException(ExitCode.Negative, $"{missing}; restart when all nodes are members, because too few may be left during the restart");
 

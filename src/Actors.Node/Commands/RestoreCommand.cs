@@ -15,9 +15,7 @@ internal static class RestoreCommand
         return ClientCommand.Create(terminal, "restore", description, [file], async context =>
         {
             var path = context.Parsed.GetValue(file)!;
-            var answer = await context.Client.SendAsync($"/v1/groups/{context.Group}/restore", target => new HttpRequestMessage(HttpMethod.Post, target) { Content = new StreamContent(Unpacked(UserPath.Open(path)), 1 << 16) });
-            if (!answer.IsOk)
-                throw answer.ToException();
+            var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/restore", () => new StreamContent(Unpacked(UserPath.Open(path)), 1 << 16));
             await terminal.Error.WriteLineAsync($"restored {answer.Member("keys")} keys, {answer.Member("bytes")} bytes of group '{answer.Member("group")}' of cluster '{answer.Member("cluster")}' as of {answer.Member("time")}");
             return ExitCode.Ok;
         }, timeoutSeconds: DaySeconds);

@@ -41,5 +41,5 @@ internal static class ScanCommand
         }, hasKeyspace: true);
     }
 
-    private static string Line(JsonElement entry, bool keyOnly) => keyOnly ? Entry.Text(entry, "key") : $"{Entry.Text(entry, "key")}\t{Entry.Text(entry, "value")}";
+    private static string Line(JsonElement entry, bool keyOnly) => keyOnly ? EscapedText.Of(entry, "key") : $"{EscapedText.Of(entry, "key")}\t{EscapedText.Of(entry, "value")}";
 }

@@ -27,13 +27,12 @@ internal static class ShardsCommand
             }
 
             var wanted = context.Parsed.GetValue(name);
-            var keyspaces = (await context.ReadAsync("/v1/status")).As<StatusDocument>().Groups.Where(group => group.Keyspace is not null).ToLookup(group => group.Keyspace!);
+            var keyspaces = (await context.Client.StatusAsync()).Groups.Where(group => group.Keyspace is not null).ToLookup(group => group.Keyspace!);
             if (wanted is null ? keyspaces.Count == 0 : !keyspaces.Contains(wanted))
                 throw new CommandException(ExitCode.Usage, $"there is no keyspace{(wanted is null ? "" : $" '{wanted}'")}: {(keyspaces.Count == 0 ? "the configuration has none in actors.keyspaces, or its shards have not begun" : $"there are {string.Join(", ", keyspaces.Select(k => k.Key))}")}");
             foreach (var keyspace in keyspaces.Where(keyspace => wanted is null || keyspace.Key == wanted))
             {
-                foreach (var line in Lines(keyspace.Key, [.. keyspace]).Concat(context.Parsed.GetValue(each) ? LinesOfEach([.. keyspace]) : []))
-                    await terminal.Text.WriteLineAsync(line);
+                terminal.Print(Lines(keyspace.Key, [.. keyspace]).Concat(context.Parsed.GetValue(each) ? LinesOfEach([.. keyspace]) : []));
             }
 
             return ExitCode.Ok;
@@ -52,7 +51,7 @@ internal static class ShardsCommand
         return ClientCommand.Create(terminal, name, description, [shard], async context =>
         {
             var (group, _) = await FindAsync(context, context.Parsed.GetValue(shard)!);
-            await SendAsync(context, HttpMethod.Post, $"/v1/keyspaces/{group.Keyspace}/shards/{group.Name}/{name}");
+            await context.Client.RequireAsync(HttpMethod.Post, $"/v1/keyspaces/{group.Keyspace}/shards/{group.Name}/{name}");
             return ExitCode.Ok;
         }, hasGroup: false, timeoutSeconds: LongestMove);
     }
@@ -70,7 +69,7 @@ internal static class ShardsCommand
                 throw new CommandException(ExitCode.Usage, $"{target} has a copy of {group.Name} already");
             if ((await context.ReadAsync("/v1/balance")).As<BalanceState>().On)
                 throw new CommandException(ExitCode.Usage, "the copies of shards move by themselves now, and may move back: run 'actors balance off' first");
-            await SendAsync(context, HttpMethod.Put, $"/v1/groups/{group.Name}/members/{Uri.EscapeDataString(target)}");
+            await context.Client.RequireAsync(HttpMethod.Put, $"/v1/groups/{group.Name}/members/{Uri.EscapeDataString(target)}");
             for (var start = Stopwatch.GetTimestamp(); !members.Contains(target); (_, members) = await FindAsync(context, group.Name))
             {
                 if (Stopwatch.GetElapsedTime(start).TotalSeconds > LongestMove)
@@ -78,7 +77,7 @@ internal static class ShardsCommand
                 await Task.Delay(Pause);
             }
 
-            await SendAsync(context, HttpMethod.Delete, $"/v1/groups/{group.Name}/members/{Uri.EscapeDataString(source)}");
+            await context.Client.RequireAsync(HttpMethod.Delete, $"/v1/groups/{group.Name}/members/{Uri.EscapeDataString(source)}");
             return ExitCode.Ok;
         }, hasGroup: false, timeoutSeconds: LongestMove);
     }
@@ -86,7 +85,7 @@ internal static class ShardsCommand
     /// <summary>The shard with this name, with or without that of its keyspace, and the nodes that are members.</summary>
     private static async Task<(GroupEntry Group, IReadOnlyList<string> Members)> FindAsync(ClientContext context, string shard)
     {
-        var shards = (await context.ReadAsync("/v1/status")).As<StatusDocument>().Groups.Where(group => group.Keyspace is not null).ToList();
+        var shards = (await context.Client.StatusAsync()).Groups.Where(group => group.Keyspace is not null).ToList();
         return shards.FindAll(group => group.Name == shard || group.Name == $"{group.Keyspace}.{shard}") switch
         {
             [var found] => (found, [.. found.Members.Where(member => Roles.IsMember(member.Role)).Select(member => member.Node)]),
@@ -95,22 +94,15 @@ internal static class ShardsCommand
         };
     }
 
-    private static async Task SendAsync(ClientContext context, HttpMethod method, string path)
-    {
-        var answer = await context.Client.SendAsync(path, uri => new HttpRequestMessage(method, uri));
-        if (!answer.IsOk)
-            throw answer.ToException();
-    }
-
     internal static IEnumerable<string> Lines(string keyspace, IReadOnlyList<GroupEntry> shards)
     {
         yield return $"{keyspace}: {shards.Count} shards";
         var rows = ShardsOfNode.Of(shards).Select(node => (string[])
         [
-            node.Node, StatusTable.Number(node.Led), StatusTable.Number(node.Shards.Count), Megabytes(node.Bytes), Rate(node.EntriesPerSecond),
+            node.Node, TextTable.Number(node.Led), TextTable.Number(node.Shards.Count), Megabytes(node.Bytes), Rate(node.EntriesPerSecond),
             string.Join(' ', node.Shards.Select(shard => $"{ShardsOfNode.NameOf(shard.Shard)}{(shard.IsLed ? "*" : "")}")),
         ]);
-        foreach (var line in StatusTable.Lines([["node", "leads", "holds", "MB", "entries/s", "shards"], .. rows]))
+        foreach (var line in TextTable.Lines([["node", "leads", "holds", "MB", "entries/s", "shards"], .. rows]))
             yield return line;
         foreach (var shard in shards.Where(shard => !shard.Members.Any(member => Roles.Leads(member.Role))))
             yield return $"{shard.Name} has no primary";
@@ -124,7 +116,7 @@ internal static class ShardsCommand
             ShardsOfNode.NameOf(shard), Megabytes(shard.StateBytes), Rate(shard.EntriesPerSecond),
             string.Join(' ', shard.Members.Where(member => Roles.IsMember(member.Role)).Select(member => $"{member.Node}{(Roles.Leads(member.Role) ? "*" : "")}")),
         ]);
-        return StatusTable.Lines([["shard", "MB", "entries/s", "nodes"], .. rows]);
+        return TextTable.Lines([["shard", "MB", "entries/s", "nodes"], .. rows]);
     }
 
     private static string Megabytes(long bytes) => (bytes / 1e6).ToString("F1", CultureInfo.InvariantCulture);

@@ -6,7 +6,7 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors start NODE</c>: asks <c>up</c> to start a node again, and waits until the node answers.</summary>
 internal static class StartCommand
 {
-    public static Command Create(Terminal terminal) => RunCommand.Create(terminal, "start", "Starts a node that has ended again, with the same data", async (file, node) =>
+    public static Command Create(Terminal terminal) => UpNodeCommand.Create(terminal, "start", "Starts a node that has ended again, with the same data", async (file, node) =>
     {
         if (node.Pid != 0)
             throw new CommandException(ExitCode.Negative, $"{node.Name} is already running (pid {node.Pid})");
@@ -21,7 +21,7 @@ internal static class StartCommand
         var request = ClusterRun.StartRequest(file, node);
         await File.WriteAllBytesAsync(request, []);
         using var http = new HttpClient(ClientIdentity.Load(ClusterRun.Read(file)?.Certs ?? "", "").Handler()) { Timeout = TimeSpan.FromSeconds(1) };
-        var now = await RunCommand.WaitAsync(file, node, async now => !File.Exists(request) && (now.Pid == 0 || await IsLiveAsync(http, now)), $"{node} does not answer yet: see its log");
+        var now = await UpNodeCommand.WaitAsync(file, node, async now => !File.Exists(request) && (now.Pid == 0 || await IsLiveAsync(http, now)), $"{node} does not answer yet: see its log");
         return now.Pid > 0 ? now : throw new CommandException(ExitCode.Unavailable, $"{node} did not start ({now.Ended}): see its log");
     }
 

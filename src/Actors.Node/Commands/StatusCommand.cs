@@ -24,10 +24,8 @@ internal static class StatusCommand
             var status = answer.As<StatusDocument>();
             if (isForOne)
                 status = status with { Groups = [.. status.Groups.Select(group => group with { Keyspace = null })] };      // a shard that is asked for by name is shown like any group
-            foreach (var line in StatusTable.Lines(status))
-                await terminal.Text.WriteLineAsync(line);
-            foreach (var line in status.Groups.SelectMany(Losses))
-                await terminal.Text.WriteLineAsync(line);
+            terminal.Print(StatusTable.Lines(status));
+            terminal.Print(status.Groups.SelectMany(Losses));
             foreach (var node in status.Nodes.Where(node => node.CertificateUntil - TimeProvider.System.GetUtcNow() < NodeIdentity.ReportedBefore))
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))

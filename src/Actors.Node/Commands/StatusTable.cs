@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Node.Http;
 
 namespace Actors.Node.Commands;
@@ -37,29 +36,20 @@ internal static class StatusTable
         group.Members.Select((member, i) => Row(group.Name, WithPlace(member, i + 1), status.Nodes.FirstOrDefault(node => node.Name == member.Node)));
 
     // The roles head and tail show the place in the chain. A middle member gets a number for its place.
-    private static MemberEntry WithPlace(MemberEntry member, int place) => member.Role == "middle" ? member with { Role = $"middle {Number(place)}" } : member;
+    private static MemberEntry WithPlace(MemberEntry member, int place) => member.Role == "middle" ? member with { Role = $"middle {TextTable.Number(place)}" } : member;
 
     /// <summary>The table in plain text, with aligned columns.</summary>
-    public static IEnumerable<string> Lines(StatusDocument status) => Lines([Header, .. Rows(status)]);
-
-    /// <summary>Aligns the columns of rows with the same number of cells.</summary>
-    public static IEnumerable<string> Lines(IReadOnlyList<string[]> rows)
-    {
-        var widths = rows[0].Select((_, column) => rows.Max(row => row[column].Length)).ToArray();
-        return rows.Select(row => string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column]))).TrimEnd());
-    }
+    public static IEnumerable<string> Lines(StatusDocument status) => TextTable.Lines([Header, .. Rows(status)]);
 
     private static string[] Row(string group, MemberEntry member, NodeEntry? node) =>
     [
         group,
         member.Node,
-        node is null or { Pid: 0 } or { Reachable: false } ? "-" : Number(node.Pid),
+        node is null or { Pid: 0 } or { Reachable: false } ? "-" : TextTable.Number(node.Pid),
         member.Fault.Length > 0 ? $"{member.Role}: {member.Fault}" : member.Role,
-        Number(member.Epoch),
-        Number(member.CommitIndex),
-        Number(member.LastIndex),
+        TextTable.Number(member.Epoch),
+        TextTable.Number(member.CommitIndex),
+        TextTable.Number(member.LastIndex),
         node?.Http ?? "",
     ];
-
-    public static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -6,7 +6,7 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors stop NODE</c>: asks <c>up</c> to stop a node. The node first hands its primary roles over.</summary>
 internal static class StopCommand
 {
-    public static Command Create(Terminal terminal) => RunCommand.Create(terminal, "stop", "Stops a node. It first hands its primary roles over", async (file, node) =>
+    public static Command Create(Terminal terminal) => UpNodeCommand.Create(terminal, "stop", "Stops a node. It first hands its primary roles over", async (file, node) =>
     {
         if (node.Pid == 0)
             throw new CommandException(ExitCode.Negative, $"{node.Name} is not running ({node.Ended})");
@@ -18,6 +18,6 @@ internal static class StopCommand
     public static async Task StopAsync(string file, string node)
     {
         await File.WriteAllBytesAsync(ClusterRun.StopRequest(file, node), []);
-        await RunCommand.WaitAsync(file, node, now => Task.FromResult(now.Pid == 0), $"'actors up' has not stopped {node} yet");
+        await UpNodeCommand.WaitAsync(file, node, now => Task.FromResult(now.Pid == 0), $"'actors up' has not stopped {node} yet");
     }
 }

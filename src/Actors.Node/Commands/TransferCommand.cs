@@ -11,10 +11,7 @@ internal static class TransferCommand
         return ClientCommand.Create(terminal, "transfer", "Makes a node the primary", [node], async context =>
         {
             var target = context.Parsed.GetValue(node)!;
-            var answer = await context.Client.SendAsync(
-                $"/v1/groups/{context.Group}/transfer?to={Uri.EscapeDataString(target)}", uri => new HttpRequestMessage(HttpMethod.Post, uri));
-            if (!answer.IsOk)
-                throw answer.ToException();
+            await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/transfer?to={Uri.EscapeDataString(target)}");
             await terminal.Error.WriteLineAsync($"{target} is the primary now");
             return ExitCode.Ok;
         });

@@ -17,9 +17,7 @@ internal static class VerifyCommand
         var description = "Makes every replica check its log and state at one index, and compares the results. The exit code is 1 when they differ";
         return ClientCommand.Create(terminal, "verify", description, [json], async context =>
         {
-            var answer = await context.Client.SendAsync($"/v1/groups/{context.Group}/verify", target => new HttpRequestMessage(HttpMethod.Post, target));
-            if (!answer.IsOk)
-                throw answer.ToException();
+            var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/verify");
             var check = answer.As<CheckDocument>();
             if (context.Parsed.GetValue(json))
             {
@@ -27,8 +25,7 @@ internal static class VerifyCommand
             }
             else
             {
-                foreach (var line in StatusTable.Lines([Header, .. check.Replicas.Select(Row)]))
-                    await terminal.Text.WriteLineAsync(line);
+                terminal.Print(TextTable.Lines([Header, .. check.Replicas.Select(Row)]));
             }
 
             var (exitCode, verdict) = Verdict(check);
@@ -41,12 +38,12 @@ internal static class VerifyCommand
     [
         entry.Node,
         entry.Fault.Length > 0 ? $"{entry.Role}: {entry.Fault}" : entry.Role,
-        StatusTable.Number(entry.Index),
+        TextTable.Number(entry.Index),
         Short(entry.LogHash),
         Short(entry.StateHash),
-        StatusTable.Number(entry.Entries),
-        StatusTable.Number(entry.Keys),
-        StatusTable.Number(entry.Bytes),
+        TextTable.Number(entry.Entries),
+        TextTable.Number(entry.Keys),
+        TextTable.Number(entry.Bytes),
     ];
 
     private static string Short(string hash) => hash.Length > 0 ? hash[..ShownDigits] : "-";

@@ -24,7 +24,7 @@ internal static class WatchCommand
             var path = $"{context.Path}/watch?prefix={Uri.EscapeDataString(context.Parsed.GetValue(prefix)!)}";
             if (context.Parsed.GetValue(position) is { } start)
                 path += $"&after={Uri.EscapeDataString(start)}";
-            await Events.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), areIdsShared: true, change =>
+            await EventPrinter.FollowAsync(context, path, context.Parsed.GetValue(after), context.Parsed.GetValue(count), areIdsShared: true, change =>
                 !context.Parsed.GetValue(json) ? Answer.Read(() => Line(change)) : context.Keyspace is null ? change.Data : WithPosition(change));
             return ExitCode.Ok;
         }, hasKeyspace: true);
@@ -35,7 +35,7 @@ internal static class WatchCommand
     private static string Line(SseItem<string> change)
     {
         using var json = JsonDocument.Parse(change.Data);
-        var line = $"{json.RootElement.GetProperty("revision")}\t{change.EventType}\t{Entry.Text(json.RootElement, "key")}";
-        return change.EventType == "put" ? $"{line}\t{Entry.Text(json.RootElement, "value")}" : line;
+        var line = $"{json.RootElement.GetProperty("revision")}\t{change.EventType}\t{EscapedText.Of(json.RootElement, "key")}";
+        return change.EventType == "put" ? $"{line}\t{EscapedText.Of(json.RootElement, "value")}" : line;
     }
 }

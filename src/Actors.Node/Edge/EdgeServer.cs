@@ -30,7 +30,7 @@ internal static class EdgeServer
     /// <exception cref="CommandException">The disk folder is not for this edge; one line.</exception>
     public static WebApplication Build(EdgeSettings settings)
     {
-        var management = settings.OperatorPort;
+        var management = settings.ManagementPortInUse;
         settings.Cache.DiskOwner = settings.Origin!.AbsoluteUri;
         var builder = CacheServer.CreateBuilder(settings.Cache, server => Configure(server, settings, management));
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddSimpleConsole(console => console.SingleLine = true);

@@ -31,8 +31,7 @@ internal sealed class EdgeSettings
     /// <summary>For purges and metrics, on the loopback interface. By default the one after <see cref="Port"/>.</summary>
     public int? ManagementPort { get; set; }
 
-    /// <summary>The one in use.</summary>
-    public int OperatorPort => ManagementPort ?? Port + 1;
+    public int ManagementPortInUse => ManagementPort ?? Port + 1;
 
     public HttpCacheOptions Cache { get; } = new();
 
@@ -49,13 +48,11 @@ internal sealed class EdgeSettings
         if (edge.Has("origin"))
             settings.Origin = TryParseOrigin(edge.Text("origin", ""), out var origin) ? origin : throw edge.Fault("origin", $"= {edge.Text("origin", "")} is not the URL of a server: write such as \"http://127.0.0.1:9000\"");
         var http = edge.Block("http", "host", "port", "certificate", "key");
-        if (http.Has("host"))
-            settings.Host = NodeAddress.TryParseHost(http.Text("host", ""), out var host, out var error) ? host : throw http.Fault("host", $"= {http.Text("host", "")} {error}");
-        settings.Port = ReadPort(http, "port", settings.Port);
+        (settings.Host, settings.Port) = (http.Host("host"), http.Port("port") ?? settings.Port);
         if (http.Has("certificate") || http.Has("key"))
             settings.Certificate = CertificateFile.Read(http.Text("certificate", "the PEM file with the certificate for clients"), http.Text("key", "the PEM file with the key of the certificate"));
         settings.Hosts = edge.Has("hosts") ? edge.List("hosts") : [];
-        settings.ManagementPort = edge.Has("management-port") ? ReadPort(edge, "management-port", 0) : null;
+        settings.ManagementPort = edge.Port("management-port");
 
         var cache = settings.Cache;
         cache.MemoryBytes = Positive(edge, "memory", edge.Bytes("memory", cache.MemoryBytes));
@@ -116,9 +113,6 @@ internal sealed class EdgeSettings
         if (block.Has("connections"))
             limits.MaxConcurrentConnections = Positive(block, "connections", block.Count("connections", 0));
     }
-
-    private static int ReadPort(SettingsBlock block, string key, int otherwise) =>
-        block.Count(key, otherwise) is >= 1 and <= 65_535 and var port ? port : throw block.Fault(key, $"= {block.Text(key, "")} is not a port: 1 to 65535");
 
     private static long Positive(SettingsBlock block, string key, long value) =>
         value > 0 ? value : throw block.Fault(key, string.Create(CultureInfo.InvariantCulture, $"= {value} must be above 0"));

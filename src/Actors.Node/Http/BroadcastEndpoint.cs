@@ -41,13 +41,9 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
                 Write(packet, delivered);
             }, end);
         }
-        catch (NotKeptException e) when (!context.Response.HasStarted)
-        {
-            throw new ProblemException(new Problem(410, "compacted", e.Message));
-        }
         catch (NotKeptException e)
         {
-            await EventStream.WriteAsync(context.Response, $"event: compacted\ndata: {e.Message}\n\n", context.RequestAborted);
+            await EventStream.EndCompactedAsync(context.Response, e.Message);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -78,7 +74,7 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
     private static void Write(ArrayBufferWriter<byte> packet, Delivered delivered)
     {
         packet.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"id: {delivered.Position}\nevent: {(delivered.Missed > 0 ? "missed" : "message")}\ndata: ")));
-        using (var json = new Utf8JsonWriter(packet, ScanEndpoint.Readable))
+        using (var json = new Utf8JsonWriter(packet, TextOrBase64.Readable))
         {
             json.WriteStartObject();
             json.WriteString("origin", delivered.Id.Origin.Node.Value);

@@ -27,9 +27,7 @@ internal static class EventStream
         {
             if (isResumed && await Task.WhenAny(next, Task.Delay(RefusalNotice, end.Token)) == next && next.IsFaulted)
                 await next;
-            response.ContentType = "text/event-stream";
-            response.Headers.CacheControl = "no-store";
-            response.Headers["X-Accel-Buffering"] = "no";       // without this header, nginx holds events back until its buffer is full
+            SetHeaders(response);
             if (HttpMethods.IsHead(response.HttpContext.Request.Method))
                 return;
             await WriteAsync(response, EmptyEvent(place()), end.Token);
@@ -54,7 +52,19 @@ internal static class EventStream
         }
     }
 
-    public static async Task WriteAsync(HttpResponse response, string text, CancellationToken end)
+    public static void SetHeaders(HttpResponse response)
+    {
+        response.ContentType = "text/event-stream";
+        response.Headers.CacheControl = "no-store";
+        response.Headers["X-Accel-Buffering"] = "no";       // without this header, nginx holds events back until its buffer is full
+    }
+
+    /// <summary>Tells the client that its next events are no longer kept.</summary>
+    public static Task EndCompactedAsync(HttpResponse response, string reason) => response.HasStarted
+        ? WriteAsync(response, $"event: compacted\ndata: {reason}\n\n", response.HttpContext.RequestAborted)
+        : throw new ProblemException(new Problem(410, "compacted", reason));
+
+    private static async Task WriteAsync(HttpResponse response, string text, CancellationToken end)
     {
         await response.WriteAsync(text, end);
         await response.Body.FlushAsync(end);

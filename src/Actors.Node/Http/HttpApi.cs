@@ -9,6 +9,7 @@ using Actors.Node.Page;
 using Actors.Node.Trials;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -211,6 +212,7 @@ internal static class HttpApi
             var problem = e switch
             {
                 ProblemException refused => refused.Problem,
+                OperationFailedException failed => Problem.Of(failed.Outcome, failed.Message),
                 Microsoft.AspNetCore.Http.BadHttpRequestException bad => new Problem(bad.StatusCode, "bad-request", bad.Message),
                 _ => new Problem(500, "internal-error", "an internal error of the node: see its log") { Write = WriteFate.Unknown },
             };

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Node.Http;
@@ -86,10 +85,6 @@ internal sealed class OperationEndpoints(IReplication replication, NodeInfo self
         catch (InvalidDataException e)
         {
             throw new ProblemException(new Problem(422, "bad-backup", e.Message));
-        }
-        catch (OperationFailedException e)
-        {
-            throw new ProblemException(Problem.Of(e.Outcome, e.Message));
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
     // The same list as in docs/http-api.md.
     private static readonly string[] Codes =
     [
-        "bad-parameter", "bad-request", "no-token", "foreign-origin", "foreign-host", "key-not-found", "group-not-found", "no-such-path", "method-not-allowed", "refused", "not-transferred", "not-joined", "not-removed",
+        "bad-parameter", "bad-request", "no-token", "foreign-origin", "foreign-host", "key-not-found", "group-not-found", "keyspace-not-found", "node-not-found", "no-such-path", "method-not-allowed", "refused", "not-transferred", "not-joined", "not-removed",
         "not-accepted", "not-a-member", "group-exists", "compacted", "condition-failed", "bad-backup", "too-large", "token-reused", "overloaded", "internal-error", "unavailable", "session-expired", "not-live", "not-ready",
         "no-answer", "not-implemented", "not-changed", "keyspace-not-found", "node-not-found",
     ];
@@ -82,7 +82,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         response.ContentType = "application/problem+json";
         if (RetryAfter is { } seconds)
             response.Headers.RetryAfter = seconds.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        await using var json = new Utf8JsonWriter(response.BodyWriter, ScanEndpoint.Readable);
+        await using var json = new Utf8JsonWriter(response.BodyWriter, TextOrBase64.Readable);
         json.WriteStartObject();
         json.WriteString("type", "urn:actors:problem:" + Code);
         json.WriteString("title", ReasonPhrases.GetReasonPhrase(Status));

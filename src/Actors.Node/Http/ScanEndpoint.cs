@@ -1,4 +1,3 @@
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Actors.Replication.KeyValue;
 using Microsoft.AspNetCore.Http;
@@ -8,9 +7,6 @@ namespace Actors.Node.Http;
 /// <summary><c>GET .../keys?prefix=&amp;after=&amp;limit=&amp;values=&amp;read=</c>: one page of entries, sorted by key. Each page is linearizable, but several pages together are not.</summary>
 internal static class ScanEndpoint
 {
-    /// <summary>Writes text without HTML escapes, because no answer is part of a web page.</summary>
-    internal static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     private const int DefaultLimit = 100;
 
     public static async Task GetAsync(HttpContext context, KeyValueClient group)
@@ -26,7 +22,7 @@ internal static class ScanEndpoint
         KeysEndpoints.ThrowUnlessOk(page);
 
         context.Response.ContentType = "application/json";
-        await using var json = new Utf8JsonWriter(context.Response.BodyWriter, Readable);
+        await using var json = new Utf8JsonWriter(context.Response.BodyWriter, TextOrBase64.Readable);
         json.WriteStartObject();
         json.WriteNumber("index", page.Index);
         json.WriteStartArray("entries");

@@ -1,7 +1,6 @@
 using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Node.Http;
@@ -30,15 +29,7 @@ internal static class ShardsEndpoint
     {
         _ = new Query(context);
         var shard = Find(context, keyspace);
-        try
-        {
-            await reshape(shard, context.RequestAborted);
-        }
-        catch (OperationFailedException e)
-        {
-            throw new ProblemException(Problem.Of(e.Outcome, e.Message));
-        }
-
+        await reshape(shard, context.RequestAborted);
         await context.Response.WriteAsJsonAsync(new { keyspace = keyspace.Name, shards = keyspace.Shards.Count }, context.RequestAborted);
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 
@@ -8,6 +9,9 @@ namespace Actors.Node.Http;
 internal static class TextOrBase64
 {
     private const string Suffix = "Base64";
+
+    /// <summary>Writes text without HTML escapes, because no answer is part of a web page.</summary>
+    public static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static void WriteBytes(this Utf8JsonWriter json, string name, ReadOnlySpan<byte> bytes)
     {

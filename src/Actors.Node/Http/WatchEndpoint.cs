@@ -33,7 +33,7 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         var query = new Query(context, "prefix", "after");
         var prefix = PrefixOf(query);
         var resume = context.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last ? last : query.Bytes("after") is { Length: > 0 } after ? Encoding.UTF8.GetString(after) : null;
-        var position = resume ?? await PresentPositionAsync(keyspace, prefix, context.RequestAborted);
+        var position = resume ?? await keyspace.PositionAsync(prefix, context.RequestAborted);
         var probed = keyspace is Keyspace known && ShardKey.TryGetCommon(prefix, known.Order.Parts, out _) ? prefix : [];       // a scan for another prefix may read all keys
         await StreamAsync(context, new KeyValueClient(keyspace.Keys), probed, end => keyspace.WatchAsync(prefix, position, end), () => position, isResumed: resume is not null, (packet, change) =>
         {
@@ -57,23 +57,15 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
             _ = EndWhenCutOffAsync(keys, prefix, end);
             await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, write, end);
         }
-        catch (CompactedException e) when (!context.Response.HasStarted)
-        {
-            throw new ProblemException(new Problem(410, "compacted", e.Message));
-        }
         catch (CompactedException e)
         {
-            await EventStream.WriteAsync(context.Response, $"event: compacted\ndata: {e.Message}\n\n", context.RequestAborted);
+            await EventStream.EndCompactedAsync(context.Response, e.Message);
         }
         catch (ArgumentException e) when (!context.Response.HasStarted)
         {
             throw new ProblemException(Problem.BadParameter("after", e.Message.Split(" (Parameter")[0]));
         }
-        catch (OperationFailedException e) when (!context.Response.HasStarted)
-        {
-            throw new ProblemException(Problem.Of(e.Outcome, e.Message));
-        }
-        catch (OperationFailedException)
+        catch (OperationFailedException) when (context.Response.HasStarted)
         {
             // It is unknown whether the group has reached the index. The client must ask again.
         }
@@ -103,7 +95,7 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         if (!change.IsPosition)
         {
             packet.Write(change.Deleted ? "event: delete\ndata: "u8 : "event: put\ndata: "u8);
-            using var json = new Utf8JsonWriter(packet, ScanEndpoint.Readable);
+            using var json = new Utf8JsonWriter(packet, TextOrBase64.Readable);
             json.WriteStartObject();
             json.WriteBytes("key", change.Key.Span);
             json.WriteNumber("revision", change.Revision);
@@ -115,18 +107,6 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         }
 
         packet.Write("\n"u8);
-    }
-
-    private static async Task<string> PresentPositionAsync(IKeyspace keyspace, byte[] prefix, CancellationToken cancellation)
-    {
-        try
-        {
-            return await keyspace.PositionAsync(prefix, cancellation);
-        }
-        catch (OperationFailedException e)
-        {
-            throw new ProblemException(Problem.Of(e.Outcome, e.Message));
-        }
     }
 
     private static async Task<long> PresentIndexAsync(KeyValueClient group, byte[] prefix)

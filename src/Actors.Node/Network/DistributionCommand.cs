@@ -61,7 +61,7 @@ internal static class DistributionCommand
         }, hasGroup: false);
     }
 
-    private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints all distributions", [], async context => terminal.Print(StatusTable.Lines(
+    private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints all distributions", [], async context => terminal.Print(TextTable.Lines(
     [
         ["id", "host", "other hosts", "origin", "roll-out"],
         .. (await context.ReadAsync("/v1/distributions")).As<DistributionList>().Distributions.Select(each => (string[])

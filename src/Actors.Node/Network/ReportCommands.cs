@@ -14,7 +14,7 @@ internal static class ReportCommands
         {
             var status = (await context.ReadAsync("/v1/edges")).As<NetworkStatus>();
             string[][] more = [["revision", "near"], .. InOrder(status).Select(edge => (string[])[$"{edge.Revision}", string.Join(' ', edge.Near)])];
-            terminal.Print(StatusTable.Lines([.. Rows(status).Zip(more, (row, rest) => (string[])[.. row, .. rest])]));
+            terminal.Print(TextTable.Lines([.. Rows(status).Zip(more, (row, rest) => (string[])[.. row, .. rest])]));
             terminal.Print(Distances(status));
             return terminal.Print(status.Edges.SelectMany(edge => edge.Warnings.Select(warning => $"{edge.Name} {warning}")));
         }, hasGroup: false),
@@ -22,7 +22,7 @@ internal static class ReportCommands
 
     public static Command Budget(Terminal terminal) => ClientCommand.Create(terminal, "budget", "Prints what each origin with a budget has sent today (UTC), and may still send", [], async context =>
         terminal.Print((await context.ReadAsync("/v1/budgets")).As<BudgetList>().Budgets is [_, ..] budgets
-            ? StatusTable.Lines(
+            ? TextTable.Lines(
             [
                 ["origin", "budget", "sent today", "may still send", "of that held by edges"],
                 .. budgets.Select(each => (string[])[each.Origin, Size(each.Budget), Size(each.Sent), Size(Math.Max(each.Budget, each.Granted) - each.Sent), Size(each.Granted - each.Sent)]),
@@ -32,7 +32,7 @@ internal static class ReportCommands
     public static Command Logs(Terminal terminal) => ClientCommand.Create(terminal, "logs", "Sums up the requests at the edges since their start, and proposes cache times", [], async context =>
     {
         var paths = (await context.ReadAsync("/v1/edges/log")).As<PathList>().Paths;
-        terminal.Print(StatusTable.Lines(
+        terminal.Print(TextTable.Lines(
         [
             ["distribution", "path", "requests", "hits", "errors", "fetched again", "unchanged"],
             .. paths.Select(each => (string[])[each.Distribution, each.Path, $"{each.Requests}", Share(each.Hits, each.Requests), $"{each.Errors}", $"{each.Unchanged + each.Changed}", $"{each.Unchanged}"]),

@@ -62,7 +62,7 @@ internal static class SigningCommands
         }, hasGroup: false);
     }
 
-    private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints all keys with their groups", [], async context => terminal.Print(StatusTable.Lines(
+    private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints all keys with their groups", [], async context => terminal.Print(TextTable.Lines(
         [["key", "group", "state"], .. (await context.ReadAsync("/v1/signing-keys")).As<KeyList>().Keys.Select(key => (string[])[key.Id, key.Group, key.PublicKey is null ? "withdrawn" : "valid"])])), hasGroup: false);
 
     private static Command Withdraw(Terminal terminal)

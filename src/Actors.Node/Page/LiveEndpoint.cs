@@ -26,9 +26,7 @@ internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IH
     {
         _ = new Query(context);
         var response = context.Response;
-        response.ContentType = "text/event-stream";
-        response.Headers.CacheControl = "no-store";
-        response.Headers["X-Accel-Buffering"] = "no";
+        EventStream.SetHeaders(response);
         if (HttpMethods.IsHead(context.Request.Method))
             return;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
@@ -86,7 +84,7 @@ internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IH
 
         public void Add<T>(string name, T data) => Add(name, "", JsonSerializer.SerializeToUtf8Bytes(data, JsonSerializerOptions.Web));
 
-        /// <summary>Adds one event with all items that have changed.</summary>
+        /// <summary>Adds an event for each item that has changed.</summary>
         public void AddChanged<T>(string name, IEnumerable<T> items, Func<T, string> key)
         {
             foreach (var item in items)

@@ -35,7 +35,6 @@ internal sealed class PageFiles(NodeInfo self)
         {
             ".html" => "text/html; charset=utf-8",
             ".css" => "text/css; charset=utf-8",
-            ".svg" => "image/svg+xml",
             _ => "text/javascript; charset=utf-8",
         };
         return context.Response.Body.WriteAsync(content, context.RequestAborted).AsTask();

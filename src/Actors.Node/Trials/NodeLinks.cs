@@ -43,6 +43,6 @@ internal sealed class NodeLinks(ClientIdentity identity) : IDisposable
         using var request = new HttpRequestMessage(method, node + path);
         identity.Sign(request);
         using var response = await _http.SendAsync(request);
-        return new Answer(response.StatusCode, response.Headers, await response.Content.ReadAsByteArrayAsync());
+        return await Answer.OfAsync(response);
     }
 }

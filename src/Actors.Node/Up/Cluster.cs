@@ -99,7 +99,7 @@ internal sealed class Cluster : IAsyncDisposable
                 using var request = new HttpRequestMessage(HttpMethod.Get, process.Node.Url + path);
                 _identity.Sign(request);
                 using var answer = (await _http.SendAsync(request)).EnsureSuccessStatusCode();
-                return new Answer(answer.StatusCode, answer.Headers, await answer.Content.ReadAsByteArrayAsync()).As<T>();
+                return (await Answer.OfAsync(answer)).As<T>();
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException or CommandException)
             {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Actors.Edge.Settings;
 using Actors.Hosting;
+using Actors.Hosting.Configuration.Hocon;
 using Actors.Node.Example;
 using Akka.Configuration;
 
@@ -102,17 +103,17 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
     {
         var text = new StringBuilder();
         text.AppendLine(CultureInfo.InvariantCulture, $"# 'actors up' writes this file at each start. Change settings in the included file instead.");
-        text.AppendLine(CultureInfo.InvariantCulture, $"include {Quote(ConfigFile)}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"include {HoconLexer.Quote(ConfigFile)}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.node = {node.Name}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"actors.data-directory = {Quote(node.Folder)}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"actors.http.host = {Quote(node.Http.Host)}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"actors.data-directory = {HoconLexer.Quote(node.Folder)}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"actors.http.host = {HoconLexer.Quote(node.Http.Host)}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.http.port = {node.Http.Port}");
         if (IsInsecure)
             text.AppendLine("actors.insecure = on");
         text.AppendLine("actors.nodes = replaced    # removes the nodes of the included file; the block below would only add to them");
         text.AppendLine("actors.nodes {");
         foreach (var other in Nodes)
-            text.AppendLine(CultureInfo.InvariantCulture, $"  {Key(other.Name)} = {Quote(other.Remoting.ToString())}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"  {Key(other.Name)} = {HoconLexer.Quote(other.Remoting.ToString())}");
         text.AppendLine("}");
         if (!Keys(config, "actors.nodes").ToHashSet().SetEquals(Nodes.Select(n => n.Name)))
         {
@@ -133,7 +134,5 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
         : [];
 
     /// <summary>A name as a part of a path. A name with dots needs quotes.</summary>
-    private static string Key(string name) => name.Contains('.') ? Quote(name) : name;
-
-    private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+    private static string Key(string name) => name.Contains('.') ? HoconLexer.Quote(name) : name;
 }

@@ -37,7 +37,7 @@ internal sealed class ClusterView(TextWriter output, string page, Func<string, s
         {
             if (processes.FirstOrDefault(process => process.Name == row[1]) is not { } process)
                 continue;
-            row[2] = process.Pid > 0 ? StatusTable.Number(process.Pid) : "-";
+            row[2] = process.Pid > 0 ? TextTable.Number(process.Pid) : "-";
             row[Role] = process.Pid > 0 ? row[Role] : process.Ended;
             row[^1] = process.Http;
         }

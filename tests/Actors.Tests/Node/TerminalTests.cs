@@ -26,9 +26,9 @@ public sealed class TerminalTests : CommandTest
     public void Every_printed_text_can_be_read_back() => Gen.String.Sample(text =>
     {
         var clean = new string([.. text.Where(c => !char.IsSurrogate(c))]);
-        var printed = Terminal.Visible(Entry.Escape(clean));
+        var printed = Terminal.Visible(EscapedText.Escape(clean));
         Assert.DoesNotContain(printed, IsSteering);
-        Assert.Equal(clean, System.Text.Encoding.UTF8.GetString(Entry.Parse(printed)));
+        Assert.Equal(clean, System.Text.Encoding.UTF8.GetString(EscapedText.Parse(printed)));
     });
 
     [Theory]

@@ -67,6 +67,9 @@ internal sealed class HoconLexer
         return tokens;
     }
 
+    /// <summary>Writes a text as one token.</summary>
+    public static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
     private Token Next()
     {
         var start = _at;

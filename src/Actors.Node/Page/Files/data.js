@@ -2,7 +2,7 @@
 
 import { send } from "/page/api.js";
 import { byId, html, isConfirmed, keyed, say } from "/page/dom.js";
-import { cluster, leads, serves } from "/page/model.js";
+import { leads, serves } from "/page/model.js";
 import { choose, shardsOf } from "/page/groups.js";
 import { bytes, rate } from "/page/words.js";
 

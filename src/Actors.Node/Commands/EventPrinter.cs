@@ -4,7 +4,7 @@ using System.Net.ServerSentEvents;
 namespace Actors.Node.Commands;
 
 /// <summary>Prints one line for each server-sent event of a node. Connects again when the connection breaks or the node falls silent.</summary>
-internal static class Events
+internal static class EventPrinter
 {
     /// <summary>Prints the <paramref name="line"/> of each event: <paramref name="count"/> events, or without an end.</summary>
     /// <param name="areIdsShared">True when an id means the same at all nodes. After a break, another node is then asked first.</param>
@@ -72,6 +72,6 @@ internal static class Events
         if (answer is { IsSuccessStatusCode: true, Content.Headers.ContentType.MediaType: "text/event-stream" })
             return answer;
         using (answer)
-            throw new Answer(answer.StatusCode, answer.Headers, await answer.Content.ReadAsByteArrayAsync()).ToException();
+            throw (await Answer.OfAsync(answer)).ToException();
     }
 }

@@ -4,7 +4,7 @@ using Actors.Node.Up;
 namespace Actors.Node.Commands;
 
 /// <summary>The common part of <c>kill</c>, <c>stop</c>, <c>start</c> and <c>restart</c>: they work with a node of this user's <c>actors up</c>.</summary>
-internal static class RunCommand
+internal static class UpNodeCommand
 {
     /// <summary>How long <c>up</c> may take to notice a request or the end of a node.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

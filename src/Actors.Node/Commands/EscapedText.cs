@@ -6,12 +6,12 @@ using Actors.Node.Http;
 namespace Actors.Node.Commands;
 
 /// <summary>Prints each key or value in one line, with tabs between the fields. Characters that would break this format are escaped. <see cref="Terminal.Visible"/> also escapes characters that would control a terminal.</summary>
-internal static class Entry
+internal static class EscapedText
 {
     private const string Base64 = "base64:";
 
     /// <summary>The bytes of a JSON member as one line of text. Tab, line feed, carriage return and backslash become <c>\t \n \r \\</c>. Bytes that are not UTF-8 become base64 after <c>base64:</c>.</summary>
-    public static string Text(JsonElement json, string name) => json.TryGetProperty(name, out var text)
+    public static string Of(JsonElement json, string name) => json.TryGetProperty(name, out var text)
         ? Escape(text.GetString()!)
         : Base64 + Convert.ToBase64String(json.ReadBytes(name));
 

@@ -65,6 +65,7 @@ internal static class EventPrinter
         var answer = await client.OpenAsync(path, target =>
         {
             var request = new HttpRequestMessage(HttpMethod.Get, target);
+            request.Headers.Add(Http.WatchEndpoint.RequireLeader, "true");
             if (lastId is not null)
                 request.Headers.Add("Last-Event-ID", lastId);
             return request;

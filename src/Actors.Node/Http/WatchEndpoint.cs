@@ -14,6 +14,9 @@ namespace Actors.Node.Http;
 /// <summary><c>GET .../watch?prefix=&amp;after=</c> of a group or keyspace: the changes as server-sent events. The event id is the position, and <c>Last-Event-ID</c> resumes after it.</summary>
 internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
 {
+    /// <summary>The header of a client that can resume at another node. Any other watch waits until its node reaches the group again.</summary>
+    public const string RequireLeader = "Actors-Require-Leader";
+
     public async Task GetAsync(HttpContext context, KeyValueClient group)
     {
         var query = new Query(context, "prefix", "after");
@@ -54,7 +57,8 @@ internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         try
         {
-            _ = EndWhenCutOffAsync(keys, prefix, end);
+            if (context.Request.Headers[RequireLeader] == "true")
+                _ = EndWhenCutOffAsync(keys, prefix, end);
             await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, write, end);
         }
         catch (CompactedException e)

@@ -1,22 +1,9 @@
-using System.Collections.Concurrent;
-using System.Globalization;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
-
 namespace Actors.Cluster.Tests;
 
 /// <summary>A delivery network of real processes with many viewers.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class EdgeLoadTests(ITestOutputHelper output)
 {
-    private readonly ConcurrentDictionary<string, int> _confirmed = [];
-    private readonly ConcurrentQueue<(string Edge, DateTimeOffset From, int Version)> _promised = [];
-    private readonly ConcurrentQueue<string> _contradictions = [];
-    private volatile int _version;
-    private int _answers;
-
     [LongFact]
     public Task Six_hundred_viewers_at_twelve_edges_cause_one_request_for_a_film_and_for_each_live_part() => RealEdges.WithAsync(output, 12, "actors { edges.peer-timeout = 60 s, broadcast.edges.dissemination = plumtree }", async (network, _) =>
     {
@@ -39,16 +26,15 @@ public sealed class EdgeLoadTests(ITestOutputHelper output)
     {
         var seed = int.TryParse(Environment.GetEnvironmentVariable("SEED"), out var given) ? given : Random.Shared.Next();
         output.WriteLine($"SEED={seed}");
-        await using var origin = await StartOriginAsync();
-        await network.RunAsync("distribution", "create", "--origin", origin.Urls.Single(), "hosts=site.test", "shield=eu", "when-cut-off=ask");
+        await using var site = await ChangingSite.StartAsync();
+        await network.RunAsync("distribution", "create", "--origin", site.Origin, $"hosts={ChangingSite.Host}", "shield=eu", "when-cut-off=ask");
 
         var faults = BreakAsync(network, new Random(seed));
-        await Task.WhenAll([faults, ChangeAsync(network, faults), .. network.Edges.Select(edge => ReadAsync(network, edge, faults))]);
+        await Task.WhenAll([faults, ChangeAsync(network, site, faults), .. network.Edges.Select(edge => ReadAsync(network, site, edge, faults))]);
 
-        output.WriteLine($"{_answers} answers, {_version} invalidations, {_promised.Count} times an edge was missing");
-        Assert.Empty(_contradictions);
-        Assert.NotEmpty(_promised);
-        Assert.True(_answers > _version && _confirmed.Count == 4);
+        output.WriteLine($"{site}");
+        site.Check(edges: 4);
+        Assert.NotEqual(0, site.Promises);
     });
 
     private static async Task BreakAsync(RealEdges network, Random random)
@@ -64,53 +50,21 @@ public sealed class EdgeLoadTests(ITestOutputHelper output)
         }
     }
 
-    private async Task ChangeAsync(RealEdges network, Task faults)
+    private static async Task ChangeAsync(RealEdges network, ChangingSite site, Task faults)
     {
         for (; !faults.IsCompleted; await Task.Delay(300))
         {
-            var version = Interlocked.Increment(ref _version);
-            var edges = (await network.PostAsync("/v1/distributions/site.test/invalidations?wait=edges", version % 2 == 0 ? "/*" : "tag:all"))["edges"]!;
-            foreach (var edge in edges["confirmed"]!.AsArray())
-                _confirmed[(string)edge!] = version;
-            foreach (var edge in edges["missing"]!.AsArray())
-                _promised.Enqueue(((string)edge!["name"]!, (DateTimeOffset)edge["holdsFrom"]!, version));
+            var (version, target) = site.Change();
+            site.Invalidated(version, await network.PostAsync(ChangingSite.Invalidations, target));
         }
     }
 
     /// <summary>20 requests a second, whether the edge answers or not.</summary>
-    private async Task ReadAsync(RealEdges network, int edge, Task faults)
+    private static async Task ReadAsync(RealEdges network, ChangingSite site, int edge, Task faults)
     {
         var reads = new List<Task>();
         for (; !faults.IsCompleted; await Task.Delay(50))
-            reads.Add(ReadOnceAsync($"/{reads.Count % 3}"));
+            reads.Add(site.ReadAsync($"e{edge}", $"/{reads.Count % 3}", path => network.GetAsync(edge, $"http://{ChangingSite.Host}{path}")));
         await Task.WhenAll(reads);
-
-        async Task ReadOnceAsync(string path)
-        {
-            var least = _promised.Where(each => each.Edge == $"e{edge}" && each.From <= DateTimeOffset.UtcNow).Select(each => each.Version).Append(_confirmed.GetValueOrDefault($"e{edge}")).Max();
-            if (await Task.WhenAny([network.GetAsync(edge, $"http://site.test{path}")]) is not { IsCompletedSuccessfully: true } read || await read is not ['v', .. var version])
-                return;
-            Interlocked.Increment(ref _answers);
-            if (int.Parse(version, CultureInfo.InvariantCulture) < least)
-                _contradictions.Enqueue($"e{edge} answered {path} with version {version} after {least}");
-        }
-    }
-
-    /// <summary>The origin is slow, so that fetches overlap invalidations.</summary>
-    private async Task<WebApplication> StartOriginAsync()
-    {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        var origin = builder.Build();
-        origin.Run(async context =>
-        {
-            var content = $"v{_version}";
-            await Task.Delay(100);
-            context.Response.Headers["Cache-Tag"] = "all";
-            await context.Response.WriteAsync(content);
-        });
-        await origin.StartAsync();
-        return origin;
     }
 }

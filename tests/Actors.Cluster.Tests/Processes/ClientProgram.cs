@@ -7,7 +7,7 @@ using Akka.Configuration;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The program that this assembly runs as a separate process: an application with a client, as in the documentation of <see cref="ReplicationClient"/>.</summary>
+/// <summary>A program that this assembly runs as a separate process: an application with a client, as in the documentation of <see cref="ReplicationClient"/>.</summary>
 internal static class ClientProgram
 {
     /// <summary>The line that it prints for each request that was answered.</summary>
@@ -16,9 +16,9 @@ internal static class ClientProgram
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>How it is called: its own address, and the nodes as <c>n1=10.0.0.1:4051</c>.</summary>
-    public static IReadOnlyList<string> CommandLine(string host, IEnumerable<string> nodes) => [NodeProgram.DotNet, "exec", typeof(ClientProgram).Assembly.Location, host, .. nodes];
+    public static IReadOnlyList<string> CommandLine(string host, IEnumerable<string> nodes) => [.. Program.CommandLine, "client", host, .. nodes];
 
-    private static async Task Main(string[] args)
+    public static async Task RunAsync(string[] args)
     {
         using var system = ActorSystem.Create("demo", ConfigurationFactory
             .ParseString($$"""akka { loglevel = WARNING, actor.provider = remote, remote.dot-netty.tcp { hostname = {{args[0]}}, port = 0 } }""")

@@ -26,6 +26,9 @@ internal sealed record Answer(int Status, string Body, string ETag, int? RetryAf
     /// <summary>How old the answer may be.</summary>
     public TimeSpan Age { get; init; }
 
+    /// <summary>The wall clock of the node.</summary>
+    public DateTimeOffset? Date { get; init; }
+
     /// <summary>The end of the problem document's type, such as <c>key-not-found</c>.</summary>
     public string Code => Member("type").Split(':')[^1];
 
@@ -118,6 +121,9 @@ internal sealed class HttpNode : IDisposable
         return answer.Status == 200 ? JsonSerializer.Deserialize<ClusterStatus>(answer.Body, JsonSerializerOptions.Web) : null;
     }
 
+    /// <summary>Opens an event stream of a node without a token.</summary>
+    public Task<Stream> OpenAsync(string path) => _http.GetStreamAsync(new Uri(Url + path));
+
     public async Task<Answer> SendAsync(HttpMethod method, string path, string? body = null, params (string Name, string Value)[] headers)
     {
         // The request always has a body, even an empty one, and its own connection. Otherwise HttpClient repeats it by itself when the node crashes after
@@ -135,6 +141,7 @@ internal sealed class HttpNode : IDisposable
             var text = await response.Content.ReadAsStringAsync();
             return new Answer((int)response.StatusCode, text, response.Headers.ETag?.Tag ?? "", (int?)response.Headers.RetryAfter?.Delta?.TotalSeconds, Stopwatch.GetElapsedTime(sent))
             {
+                Date = response.Headers.Date,
                 Age = response.Headers.TryGetValues("Actors-Age-Ms", out var age) ? TimeSpan.FromMilliseconds(long.Parse(age.Single(), CultureInfo.InvariantCulture)) : default,
             };
         }

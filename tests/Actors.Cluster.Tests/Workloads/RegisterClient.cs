@@ -10,21 +10,18 @@ namespace Actors.Cluster.Tests;
 /// <param name="random">Chooses the operations.</param>
 internal sealed class RegisterClient(int id, HttpNode node, History<KeyValueOperation, KeyValueResult> history, Random random)
 {
-    private static readonly TimeSpan AfterRefusal = TimeSpan.FromMilliseconds(30);
-    private const int MaxPauseMs = 30;
-
     private int _values;
     private readonly Dictionary<string, string> _seen = [];     // what a compare-and-set will expect
 
     /// <summary>The keys of all such clients.</summary>
     public static IReadOnlyList<string> Keys { get; } = ["r0", "r1", "r2", "r3"];
 
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(TimeSpan longestPause, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             var answer = await DoAsync(Next());
-            await Task.Delay(answer.Status is >= 200 and < 500 ? TimeSpan.FromMilliseconds(random.Next(MaxPauseMs)) : AfterRefusal, CancellationToken.None);
+            await Task.Delay(answer.Status is >= 200 and < 500 ? random.NextDouble() * longestPause : longestPause, CancellationToken.None);
         }
     }
 

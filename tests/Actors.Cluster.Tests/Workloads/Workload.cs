@@ -23,6 +23,7 @@ internal sealed class Workload : IDisposable
 
     private readonly IReadOnlyList<HttpNode> _nodes;
     private readonly ITestOutputHelper _output;
+    private readonly TimeSpan _pause;
     private readonly CancellationTokenSource _stop = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Task _clients;
@@ -32,14 +33,16 @@ internal sealed class Workload : IDisposable
     private int _repeats;
     private int _nextClient = 1000;
 
-    private Workload(IReadOnlyList<HttpNode> nodes, ITestOutputHelper output, int seed)
+    /// <summary>Starts the clients.</summary>
+    /// <param name="pause">The mean time between two requests of a client.</param>
+    public Workload(IReadOnlyList<HttpNode> nodes, ITestOutputHelper output, int seed, TimeSpan pause)
     {
-        (_nodes, _output) = (nodes, output);
+        (_nodes, _output, _pause) = (nodes, output, pause);
         output.WriteLine($"seed {seed}");
         History = new History<KeyValueOperation, KeyValueResult>(() => _clock.Elapsed);
         var random = new Random(seed);
         var registers = nodes.SelectMany((node, n) => Enumerable.Range(1, RegisterClientsPerNode)
-            .Select(c => new RegisterClient(10 * (n + 1) + c, node, History, new Random(random.Next())).RunAsync(_stop.Token)));
+            .Select(c => new RegisterClient(10 * (n + 1) + c, node, History, new Random(random.Next())).RunAsync(2 * pause, _stop.Token)));
         var counters = nodes.Select((_, n) => CountAsync(n));
         var writers = nodes.Select((node, n) => WriteKeysAsync(node, n));
         _clients = Task.WhenAll([.. registers, .. counters, .. writers]);
@@ -64,7 +67,7 @@ internal sealed class Workload : IDisposable
     /// <summary>As the other one, on nodes that run already.</summary>
     public static async Task RunAsync(ITestOutputHelper output, IReadOnlyList<HttpNode> nodes, Func<Workload, Task> test)
     {
-        using var work = new Workload(nodes, output, Random.Shared.Next());
+        using var work = new Workload(nodes, output, Random.Shared.Next(), Pause);
         await work.ProgressAsync();
         await test(work);
         await work.ProgressAsync();
@@ -91,7 +94,7 @@ internal sealed class Workload : IDisposable
     public void Dispose() => _stop.Dispose();
 
     /// <summary>Stops the clients and checks their answers.</summary>
-    private async Task FinishAsync()
+    public async Task FinishAsync()
     {
         await _stop.CancelAsync();
         await _clients.WaitAsync(FinishLimit);
@@ -147,10 +150,10 @@ internal sealed class Workload : IDisposable
                 Assert.True(answer.Status is 429 or 503 or 504 or Answer.NotSent or Answer.Broken, $"step {token} was answered {answer}");
                 Interlocked.Increment(ref _repeats);
                 node = (node + 1) % _nodes.Count;    // with the same token
-                await Task.Delay(Pause);
+                await Task.Delay(_pause);
             }
 
-            await Task.Delay(Pause);
+            await Task.Delay(_pause);
         }
     }
 
@@ -162,7 +165,7 @@ internal sealed class Workload : IDisposable
             _attempted[key] = value;
             if ((await node.PutAsync(key, value)).Status == 204)
                 _written[key] = value;
-            await Task.Delay(Pause);
+            await Task.Delay(_pause);
         }
     }
 }

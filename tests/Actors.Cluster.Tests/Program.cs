@@ -1,0 +1,30 @@
+using System.Globalization;
+using Actors.Cluster.Tests.Soak;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>The programs of this assembly: the soak run, and two applications that are started as processes.</summary>
+internal static class Program
+{
+    public static IReadOnlyList<string> CommandLine => [NodeProgram.DotNet, "exec", typeof(Program).Assembly.Location];
+
+    private static async Task<int> Main(string[] args)
+    {
+        switch (args)
+        {
+            case ["client", .. var addresses]:
+                await ClientProgram.RunAsync(addresses);
+                return 0;
+            case ["shop", var node, var folder]:
+                await ShopProgram.RunAsync(node, folder);
+                return 0;
+            case ["soak", "--minutes", var first, "--seed", var second] when Number(first) is > 0 and var minutes && Number(second) is { } seed:
+                return await SoakRun.RunAsync(minutes, seed) ? 0 : 1;
+            default:
+                await Console.Error.WriteLineAsync("write: soak --minutes 30 --seed 1");
+                return 2;
+        }
+    }
+
+    private static int? Number(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+}

@@ -1,0 +1,71 @@
+using Actors.Carts;
+using Actors.Hosting;
+using Actors.Membership;
+using Actors.Persistence;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using OpenTelemetry;
+using OpenTelemetry.Metrics;
+
+namespace Actors.Cluster.Tests.Soak;
+
+/// <summary>A web application with the sample's persistent carts under sharding, a health check and metrics.</summary>
+internal static class ShopProgram
+{
+    private const int Port = 4051;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    public static async Task RunAsync(string node, string folder)
+    {
+        var hosts = Deployment.ShopNames.ToDictionary(name => name, name => Network.Address(Deployment.NumberOf(name)));
+        using var metrics = Sdk.CreateMeterProviderBuilder().AddMeter("Actors").AddPrometheusExporter().Build();
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
+        builder.Services.AddSingleton(metrics).AddReplication().AddHealthChecks();
+        builder.Services.AddAkka("shop", akka => akka
+            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
+            .AddHocon("akka { log-dead-letters = off, cluster.retry-unsuccessful-join-after = 1 s }", HoconAddMode.Prepend)
+            .WithRemoting(hosts[node], Port)
+            .WithClustering(new ClusterOptions { SeedNodes = [.. hosts.Values.Select(host => $"akka.tcp://shop@{host}:{Port}")] })
+            .WithReplication(options =>
+            {
+                (options.Cluster, options.Node, options.DataDirectory, options.Insecure) = ("shop", node, folder, true);
+                foreach (var (name, host) in hosts)
+                    options.Nodes[name] = $"{host}:{Port}";
+                options.AddGroup("default", () => new KeyValueMachine(), group => group with { LogLimitBytes = 8 << 20 });
+            })
+            .WithReplicatedPersistence()
+            .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), new ShardOptions { RememberEntities = true }));
+
+        await using var shop = builder.Build();
+        shop.UseOpenTelemetryPrometheusScrapingEndpoint();
+        shop.MapHealthChecks("/healthz/ready");
+        shop.MapGet("/carts/{id}", (IRequiredActor<Cart> carts, string id) => AskAsync(carts, new Cart.Show(id)));
+        shop.MapPost("/carts/{id}/{item}", (IRequiredActor<Cart> carts, string id, string item) => AskAsync(carts, new Cart.Add(id, item)));
+        shop.MapPut(Faults.BallastPath, async (IReplication replication) =>
+        {
+            await new KeyValueClient(replication.Group(new GroupId("default"))).PutAsync("ballast"u8.ToArray(), new byte[Faults.BallastBytes]);
+        });
+        await await Task.WhenAny(shop.RunAsync($"http://{hosts[node]}:{Machine.HttpPort}"), Task.Run(Console.In.ReadToEnd));      // the input ends with the run
+    }
+
+    private static async Task<IResult> AskAsync(IRequiredActor<Cart> carts, Cart.ToCart message)
+    {
+        try
+        {
+            return Results.Text(string.Join(' ', (await carts.ActorRef.Ask<Cart.Contents>(message, Patience)).Items));
+        }
+        catch (AskTimeoutException)
+        {
+            return Results.StatusCode(504);
+        }
+    }
+}

@@ -1,0 +1,157 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Actors.Cluster.Tests.Soak;
+
+/// <summary>Runs all features together under random faults, and upgrades the nodes from the first release on the way. See docs/testing.md.</summary>
+internal sealed class SoakRun(Deployment machines, Prometheus prometheus, ChangingSite site, int seed, CancellationToken cancel)
+{
+    /// <summary>In a shorter run, faults during the upgrade would leave too little time for the new features.</summary>
+    private const int MinutesForFaultsInUpgrade = 15;
+
+    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(5);
+    private static readonly Report Report = new("run");
+
+    private readonly Faults _faults = new(machines, seed);
+    private readonly List<Load> _loads = [];
+
+    /// <summary>True when all checks have passed.</summary>
+    public static async Task<bool> RunAsync(int minutes, int seed)
+    {
+        if (!Environment.IsPrivilegedProcess || !NodeProgram.OnPath("ip") || !NodeProgram.OnPath("prometheus") || WallClock.Library is null)
+        {
+            await Console.Error.WriteLineAsync("the soak run needs root, and Debian's packages iproute2, prometheus and libfaketime");
+            return false;
+        }
+
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.First);
+        var folder = Directory.CreateTempSubdirectory("actors-soak-").FullName;
+        Report.WriteLine($"seed {seed}, {minutes} minutes; the logs are in {folder}");
+        using var cancel = new CancellationTokenSource();
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Cancel);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Cancel);
+        using var machines = new Deployment(folder);
+        using var prometheus = new Prometheus(machines, folder);
+        await using var site = await ChangingSite.StartAsync(machines.Network);
+
+        var run = new SoakRun(machines, prometheus, site, seed, cancel.Token);
+        var hasPassed = await PassesAsync(Report, run.DisturbAsync(released, minutes));
+        if (cancel.IsCancellationRequested)
+            return false;
+        hasPassed &= await run.CheckAsync(folder);
+        if (!hasPassed)
+            await machines.KeepEvidenceAsync();
+        Report.WriteLine(hasPassed ? "passed" : $"FAILED with seed {seed}; logs and data are in {folder}");
+        return hasPassed;
+
+        void Cancel(PosixSignalContext signal)
+        {
+            signal.Cancel = true;
+            cancel.Cancel();
+        }
+    }
+
+    private async Task DisturbAsync(NodeBuild released, int minutes)
+    {
+        await StartReleaseAsync(released);
+        var clock = Stopwatch.StartNew();
+        foreach (var node in machines.Nodes)
+        {
+            if (minutes >= MinutesForFaultsInUpgrade)
+                await RoundAsync();
+            _faults.Note(FaultKind.Start, node);
+            Assert.Equal(0, await node.StopAsync());
+            Deployment.Install(node, NodeBuild.Current, "current.conf");
+            await RecoverAsync();
+        }
+
+        await StartNewFeaturesAsync();
+        while (clock.Elapsed.TotalMinutes < minutes)
+            await RoundAsync();
+
+        // So the last checks see only data that comes from the disks.
+        _faults.Note(FaultKind.Kill, machines.Installed);
+        Array.ForEach(machines.Installed, machine => machine.Kill());
+        Array.ForEach(machines.Installed, machine => machine.Restart());
+        await RecoverAsync();
+    }
+
+    private async Task StartReleaseAsync(NodeBuild released)
+    {
+        var nodes = machines.Nodes;
+        _faults.Note(FaultKind.Start, nodes);
+        foreach (var node in nodes)
+            Deployment.Install(node, released, "released.conf");
+        await machines.ReadyAsync().WaitAsync(cancel);
+        _loads.Add(new KeysLoad("groups", "default", [nodes[0], nodes[2], nodes[4]], seed + 1));
+        _loads.Add(new KeysLoad("groups", "chain", [nodes[1], nodes[3], nodes[5]], seed + 2));
+        _loads.Add(new KeysLoad("groups", "leased", [nodes[2], nodes[4], nodes[5]], seed + 3));
+        _loads.Add(new BroadcastLoad("news", nodes, isLogged: false));
+        _loads.Add(new BroadcastLoad("ledger", nodes, isLogged: true));
+        await RecoverAsync();
+    }
+
+    private async Task StartNewFeaturesAsync()
+    {
+        var nodes = machines.Nodes;
+        _faults.Note(FaultKind.Start, [.. machines.Edges, .. machines.Shops]);
+        foreach (var edge in machines.Edges)
+            Deployment.Install(edge, NodeBuild.Current, "edge.conf");
+        foreach (var shop in machines.Shops)
+            shop.Install([.. Program.CommandLine, "shop", shop.Name, shop.DataFolder]);
+        await machines.ReadyAsync().WaitAsync(cancel);
+        _loads.Add(new KeysLoad("keyspaces", "orders", [nodes[0], nodes[3], nodes[5]], seed + 4));
+        _loads.Add(new KeysLoad("keyspaces", "articles", [nodes[0], nodes[1], nodes[3]], seed + 5));
+        _loads.Add(new CartsLoad(machines.Shops));
+        _loads.Add(await PagesLoad.StartAsync(machines, site));
+        await RecoverAsync();
+    }
+
+    private async Task RoundAsync()
+    {
+        await _faults.RoundAsync(cancel);
+        await RecoverAsync();
+        await Task.Delay(Calm, cancel);
+    }
+
+    /// <summary>Waits until all features work.</summary>
+    private async Task RecoverAsync()
+    {
+        var clock = Stopwatch.StartNew();
+        await machines.SuperviseShopsAsync(WorksAsync().WaitAsync(cancel));
+        foreach (var fault in _faults.History)
+            fault.Recovered ??= DateTime.UtcNow;
+        Report.WriteLine($"all features work after {clock.Elapsed.TotalSeconds:f0} s");
+
+        async Task WorksAsync()
+        {
+            await machines.ReadyAsync();
+            await Task.WhenAll([.. _loads.Select(load => load.ProgressAsync()), prometheus.SeesAsync(machines.Installed.Length)]);
+        }
+    }
+
+    private async Task<bool> CheckAsync(string folder)
+    {
+        Report.WriteLine($"faults: {_faults}");
+        var alarms = new Report("alarms");
+        var checks = await Task.WhenAll(_loads.Select(load => PassesAsync(load.Report, load.FinishAsync())));
+        return await PassesAsync(alarms, CheckAlarmsAsync()) && !checks.Contains(false);
+
+        async Task CheckAlarmsAsync() => AlarmCauses.Check(await prometheus.AlarmsAsync(), _faults.History, Path.Combine(folder, "alarms.txt"), alarms);
+    }
+
+    /// <summary>Reports a failure, so that the other checks still run.</summary>
+    private static async Task<bool> PassesAsync(Report report, Task check)
+    {
+        try
+        {
+            await check;
+            return true;
+        }
+        catch (Exception e)
+        {
+            report.WriteLine($"FAILED: {e}");
+            return false;
+        }
+    }
+}

@@ -524,6 +524,26 @@ public sealed class PrimaryBackupStoryTests
     }
 
     [Fact]
+    public void An_old_primary_that_votes_for_the_new_one_stays_in_the_view_while_the_third_member_is_dead()
+    {
+        var replaced = 0;
+        for (var seconds = 2; seconds < 10; seconds++)      // chance decides the winner of the election
+        {
+            using var story = new Story(3).Begin();
+            var (old, backups) = (story.Primary, story.Backups);
+            story.Node(backups[0]).Crash();
+            using (new Ending(story.Simulation.Network.Isolate(old)))
+                story.Simulation.RunFor(Seconds(seconds));
+            story.Simulation.RunFor(Seconds(5));
+
+            Assert.Equal(Outcome.Ok, story.Ended(story.Put(backups[1], "key", "value")).Outcome);
+            replaced += story.Primary == old ? 0 : 1;
+        }
+
+        Assert.NotEqual(0, replaced);
+    }
+
+    [Fact]
     public void A_wrong_membership_event_does_not_replace_a_primary_that_is_heard()
     {
         using var story = new Story(3).Begin();

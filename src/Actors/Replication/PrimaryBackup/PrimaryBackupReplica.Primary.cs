@@ -33,7 +33,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         Timers.Cancel(ElectionTick.Instance);
         var silent = _primary.IsSuspected || SilenceSince(_primary.AliveAt) >= ElectionTimeout;
-        var deposed = silent && !_primary.Last.IsNone ? _views.Newest.Members.FirstOrDefault(m => m.Node == _primary.Last && m != Id) : default;
+        var deposed = silent && !_primary.Last.IsNone ? _views.Newest.Members.FirstOrDefault(m => m.Node == _primary.Last && m != Id && !_candidacy.Has(SeatOf(m))) : default;     // a voter is alive, and the quorum may need it
         _leadsSince = Now;
         _lease = new Timing.Lease(_settings.LeaseDuration);
         _quorumLost = false;

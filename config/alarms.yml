@@ -84,7 +84,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The disk of {{ $labels.instance }} is slow enough to cost elections" }
       - alert: ActorsRefusedMessages
-        expr: rate(actors_broadcast_refused_total[10m]) > 0.1 or rate(actors_delivery_refused_total[10m]) > 0.1
+        expr: rate(actors_broadcast_refused_total[2m]) > 0.1 or rate(actors_delivery_refused_total[2m]) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} keeps refusing messages ({{ $labels.reason }}): a node with another configuration, or a sender that does not belong here" }

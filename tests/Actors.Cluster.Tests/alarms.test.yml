@@ -92,3 +92,11 @@ tests:
         values: '0 0 7 7 7'
     alert_rule_test:
       - { eval_time: 1m, alertname: ActorsBroadcastMissed, exp_alerts: [] }
+
+  - name: refusals during a rolling restart raise no alarm after they have ended
+    interval: 15s
+    input_series:
+      - series: 'actors_broadcast_refused_total{reason="an unknown group"}'
+        values: '0+75x20 1500x40'
+    alert_rule_test:
+      - { eval_time: 12m, alertname: ActorsRefusedMessages, exp_alerts: [] }

@@ -95,7 +95,7 @@ internal static class PageRun
         double without;
         await using (new Timer(_ => { }, null, 0, 1000))    // a node's timer and pool threads are awake anyway
             without = await OwnCpuAsync();
-        using var recorder = new Recorder(new NodeId("n1"), SampleFile.PathIn(folder));
+        using var recorder = new Recorder(new NodeId("n1"), SampleFile.PathIn(folder), TimeProvider.System);
         var idle = await OwnCpuAsync() - without;
         var clock = Stopwatch.StartNew();
         for (var write = 0; write < RecordedWrites; write++)

@@ -524,14 +524,15 @@ public sealed class PrimaryBackupStoryTests
     }
 
     [Fact]
-    public void An_old_primary_that_votes_for_the_new_one_stays_in_the_view_while_the_third_member_is_dead()
+    public void An_old_primary_that_votes_for_the_new_one_stays_in_the_view_while_the_third_member_is_cut_off()
     {
         var replaced = 0;
         for (var seconds = 2; seconds < 10; seconds++)      // chance decides the winner of the election
         {
             using var story = new Story(3).Begin();
             var (old, backups) = (story.Primary, story.Backups);
-            story.Node(backups[0]).Crash();
+            story.Simulation.RunFor(Seconds(1));        // the levels rise, so the logs stay equal from now on
+            story.Simulation.Network.Isolate(backups[0]);
             using (new Ending(story.Simulation.Network.Isolate(old)))
                 story.Simulation.RunFor(Seconds(seconds));
             story.Simulation.RunFor(Seconds(5));

@@ -379,7 +379,8 @@ public sealed class UpTests : IDisposable
             {
                 while (!Volatile.Read(ref isOver))
                     Thread.SpinWait(1_000);
-            }) { IsBackground = true }.Start();
+            })
+            { IsBackground = true }.Start();
         var hasWaited = SpinWait.SpinUntil(() => ProcessorDelay.Of(Environment.ProcessId) > before, TimeSpan.FromSeconds(30));
         Volatile.Write(ref isOver, true);
         Assert.True(hasWaited);

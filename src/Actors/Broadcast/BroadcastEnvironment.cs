@@ -27,6 +27,6 @@ public sealed record BroadcastEnvironment
     /// <summary>Creates the connection to the replicated log of a group that a log orders. Null when this node has no log.</summary>
     internal Func<BroadcastSettings, IOrderer>? Orderer { get; init; }
 
-    /// <summary>The register that holds the members of groups whose members may change. Null when this node has none.</summary>
+    /// <summary>The register with the members of each group that can change them. Null when this node has none.</summary>
     internal IRegister? Views { get; init; }
 }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>An origin whose pages show a version. Checks that no edge serves a version after its invalidation.</summary>
+/// <summary>An origin with a version on each page. Checks that no edge serves a version after its invalidation.</summary>
 internal sealed class ChangingSite(WebApplication origin) : IAsyncDisposable
 {
     public const string Host = "site.test";

@@ -7,7 +7,7 @@ namespace Actors.Replication;
 public sealed partial class ReplicationNode
 {
     private static readonly TimeSpan DoubtInterval = TimeSpan.FromSeconds(10);
-    private readonly SortedSet<GroupId> _readers = [];      // the chains whose link on this node reads by a lease
+    private readonly SortedSet<GroupId> _readers = [];      // this node reads by a lease in these chains
 
     private bool HasDirectory => _groups.ContainsKey(GroupSettings.Directory) && _environment.ViewAuthority is not null;
 

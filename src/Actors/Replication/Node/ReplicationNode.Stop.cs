@@ -20,7 +20,7 @@ public sealed partial class ReplicationNode
         StopWhenNothingIsLed();
     }
 
-    /// <summary>The groups that this node leads and can hand over. A group whose views come from the directory has no hand-over.</summary>
+    /// <summary>The groups that this node leads and can hand over. A group under the directory has no hand-over.</summary>
     private IEnumerable<GroupId> Led => _roles.Where(r => r.Value is ReplicaRole.Primary && _groups[r.Key].Authority is ViewAuthority.Self).Select(r => r.Key);
 
     private void StopWhenNothingIsLed()

@@ -10,10 +10,13 @@ internal static class GetCommand
         var key = new Argument<string>("KEY") { Description = "The key" };
         var stale = new Option<bool>("--stale") { Description = "Reads from the node itself, without asking others; the value may be old. Prints its index and age to standard error" };
         var near = new Option<bool>("--near") { Description = "Reads the node's own copy, which the first read fetches from the key's region. Prints its index and age to standard error" };
-        return ClientCommand.Create(terminal, "get", "Prints the value of a key", [key, stale, near], async context =>
+        var atLeast = new Option<long?>("--at-least") { Description = "With --near or --stale: the revision of a write that the answer must include", HelpName = "REVISION" };
+        var maxAge = new Option<int?>("--max-age-ms") { Description = "With --near or --stale: the highest age of the answer", HelpName = "MS" };
+        return ClientCommand.Create(terminal, "get", "Prints the value of a key", [key, stale, near, atLeast, maxAge], async context =>
         {
             var (isStale, isNear) = (context.Parsed.GetValue(stale), context.Parsed.GetValue(near));
-            var answer = await context.ReadAsync(context.KeyPath(context.Parsed.GetValue(key)!) + (isNear ? "?read=near" : isStale ? "?read=stale" : ""));
+            var bounds = (context.Parsed.GetValue(atLeast) is { } revision ? $"&at-least={revision}" : "") + (context.Parsed.GetValue(maxAge) is { } age ? $"&max-age-ms={age}" : "");
+            var answer = await context.ReadAsync(context.KeyPath(context.Parsed.GetValue(key)!) + (isNear ? $"?read=near{bounds}" : isStale ? $"?read=stale{bounds}" : ""));
             if (isNear)
                 await terminal.Error.WriteLineAsync($"index {Header(answer, "Actors-Index")}, at most {Header(answer, "Actors-Age-Ms")} ms old");
             else if (isStale)

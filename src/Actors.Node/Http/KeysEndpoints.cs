@@ -17,9 +17,12 @@ internal static class KeysEndpoints
 
     public static async Task GetAsync(HttpContext context, KeyValueClient group)
     {
-        var mode = ReadModeOf(new Query(context, "read"));
-        var conditions = new Conditions(context.Request);
-        var result = await group.GetAsync(KeyOf(context), mode);
+        var query = new Query(context, "read", "at-least", "max-age-ms");
+        var (mode, conditions) = (ReadModeOf(query), new Conditions(context.Request));
+        var (atLeast, maxAge) = (query.Number("at-least", 0, long.MaxValue, 0), TimeSpan.FromMilliseconds(query.Number("max-age-ms", 0, int.MaxValue, 0)));
+        var result = mode is ReadMode.Stale or ReadMode.Near
+            ? await group.GetRecentAsync(KeyOf(context), mode, atLeast, query.Has("max-age-ms") ? maxAge : null)
+            : await group.GetAsync(KeyOf(context), mode);
         Describe(context.Response, result, mode);
         ThrowUnlessOk(result);
         if (!result.Found)

@@ -25,6 +25,7 @@ internal sealed class NearCopies(Keyspace keyspace, ReadOnlyMemory<byte> prefix 
 
     private readonly ConcurrentDictionary<byte[], long> _readAt = new(BytesComparer.Instance);      // when each key was read last, also after its copy was removed
     private readonly ReadGaps _gaps = new(keyspace.Order.HasHomes ? 2 : 1);
+    private readonly SharedFetches _fetches = new(keyspace.Time);
     private int _isBusy;
     private volatile Copies? _copies;       // null while no changes reach them
     private long _refetchAfter;             // a shard that did not answer is not asked again before
@@ -41,22 +42,28 @@ internal sealed class NearCopies(Keyspace keyspace, ReadOnlyMemory<byte> prefix 
     {
         if (Interlocked.Exchange(ref _isBusy, 1) == 0)
             _ = FollowAsync();
-        var asked = Time.GetTimestamp();
         if (_copies is not { } copies)
-            return await fetch(timeout).ConfigureAwait(false) with { Age = Time.GetElapsedTime(asked) };
-        Note(key, asked);
+            return await _fetches.GetAsync(key, timeout, () => fetch(timeout)).ConfigureAwait(false);
+        Note(key, Time.GetTimestamp());
         var confirmed = Volatile.Read(ref copies.ConfirmedAt);          // before the copy is read, because both may change meanwhile
         var copy = copies.Keys.GetOrAdd(key, _ => new Copy());          // before the fetch, so that a change that comes meanwhile is not lost
         var old = copy.Value;
         if (old is not null && (Time.GetElapsedTime(confirmed) <= MaxAge || Time.GetTimestamp() < Volatile.Read(ref _refetchAfter)))
             return Answer(old.Value, confirmed);
-        var fetched = await fetch(old is null || timeout < ConfirmInterval ? timeout : ConfirmInterval).ConfigureAwait(false);
+        var fetched = await FetchAsync(key, copy, fetch, old is null || timeout < ConfirmInterval ? timeout : ConfirmInterval).ConfigureAwait(false);
+        return fetched.Outcome is not Outcome.Ok && old is not null ? Answer(old.Value, confirmed) : fetched;
+    }
+
+    // Only the reader that begins a fetch stores the answer. An earlier fetch may lack a change that came before the copy existed.
+    private Task<GroupReply> FetchAsync(byte[] key, Copy copy, Func<TimeSpan?, Task<GroupReply>> fetch, TimeSpan? timeout) => _fetches.GetAsync(key, timeout, async () =>
+    {
+        var fetched = await fetch(timeout).ConfigureAwait(false);
         if (fetched.Outcome is Outcome.Ok)
             copy.Put(fetched.Payload, fetched.Index);
         else
             Volatile.Write(ref _refetchAfter, Time.GetTimestamp() + Time.TimestampFrequency);
-        return fetched.Outcome is not Outcome.Ok && old is not null ? Answer(old.Value, confirmed) : fetched with { Age = Time.GetElapsedTime(asked) };
-    }
+        return fetched;
+    });
 
     private GroupReply Answer((ReadOnlyMemory<byte> Payload, long Index) copy, long confirmed) => new(Outcome.Ok, copy.Payload, copy.Index, Time.GetElapsedTime(confirmed), "");
 

@@ -53,6 +53,31 @@ public sealed class NearCopiesTests
         Assert.Equal(fetches, _fetches);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task First_reads_of_a_key_share_one_fetch_and_count_their_age_from_its_beginning(bool isFollowed)
+    {
+        var other = Encoding.UTF8.GetBytes("paper/8");
+        await Keys.PutAsync(other, "1"u8.ToArray());
+        if (isFollowed)
+            await FollowedAsync();
+        var (far, fetches) = (new TaskCompletionSource(), _fetches);
+        var first = _copies.GetAsync(other, LateAsync, null);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        var later = Enumerable.Range(0, 50).Select(_ => _copies.GetAsync(other, LateAsync, null)).ToList();
+        far.SetResult();
+        Assert.All(await Task.WhenAll([first, .. later]), reply => Assert.True(KeyValueCodec.ReadGetReply(reply).Value.ToText() == "1" && reply.Age >= TimeSpan.FromSeconds(2)));
+        Assert.Equal(fetches + 1, _fetches);
+
+        async Task<GroupReply> LateAsync(TimeSpan? timeout)
+        {
+            var reply = await FetchAsync(other);
+            await far.Task;
+            return reply;
+        }
+    }
+
     [Fact]
     public async Task A_fetch_that_ends_late_does_not_replace_a_newer_copy()
     {
@@ -66,7 +91,7 @@ public sealed class NearCopiesTests
             var old = await FetchAsync(other);
             await late.Task;
             return old;
-        }, null);
+        }, TimeSpan.FromMinutes(1));       // the other reads have another time-out, so they do not wait for this fetch
         await Keys.PutAsync(other, "new"u8.ToArray());
         await UntilAsync("new", other);
         late.SetResult();

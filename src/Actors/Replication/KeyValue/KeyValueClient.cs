@@ -59,6 +59,18 @@ public sealed class KeyValueClient(IReplicatedGroup group)
         return KeyValueResult.From(reply, Outcome.Failed, r => new GetResult(r), KeyValueCodec.ReadGetReply);
     }
 
+    /// <summary>Reads a key from a near replica or copy. When that answer is too old, a linearizable read follows, which fails while the group cannot be reached.</summary>
+    /// <param name="key">1 to 1024 bytes.</param>
+    /// <param name="mode"><see cref="ReadMode.Stale"/> or <see cref="ReadMode.Near"/>.</param>
+    /// <param name="atLeast">The revision of a write that the answer must include. In a keyspace, the write must have the same shard key.</param>
+    /// <param name="maxAge">The highest <see cref="KeyValueResult.Age"/> of the answer; null for any age.</param>
+    /// <param name="timeout">For each of the two reads; null for the configured request time-out.</param>
+    public async Task<GetResult> GetRecentAsync(ReadOnlyMemory<byte> key, ReadMode mode, long atLeast = 0, TimeSpan? maxAge = null, TimeSpan? timeout = null)
+    {
+        var near = await GetAsync(key, mode, timeout).ConfigureAwait(false);
+        return near.Outcome is Outcome.Ok && (near.Index < atLeast || near.Age > maxAge) ? await GetAsync(key, ReadMode.Linearizable, timeout).ConfigureAwait(false) : near;
+    }
+
     /// <summary>Reads one page of the keys that begin with <paramref name="prefix"/>, in ascending order.</summary>
     /// <remarks>
     /// A page is linearizable: it shows all its keys at one index. Several pages together are not. A key that exists

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Client;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Wire;
@@ -8,8 +8,7 @@ using Akka.Event;
 
 namespace Actors.Hosting;
 
-/// <summary>Carries out the <see cref="Placement"/> of all keyspaces. It runs on every node, and acts on the node that leads the group with their maps.</summary>
-/// <remarks>Two balancers at once do no harm: the groups decide on their members, and the next look shows what they have decided.</remarks>
+/// <summary>Lets the <see cref="CopyPlacer"/> and the <see cref="ShardReshaper"/> work on all keyspaces. It runs on every node, and acts on the node that leads the group with their maps.</summary>
 /// <param name="replication">The groups of this node.</param>
 /// <param name="keyspaces">The keyspaces.</param>
 /// <param name="movers">By keyspace, what can confirm the range of a shard.</param>
@@ -19,12 +18,8 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IntervalPerShard = TimeSpan.FromMilliseconds(5);     // the balancer asks every node about every shard
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan JoinLimit = TimeSpan.FromMinutes(1);       // a node that has not begun to fetch the data by then cannot join at present
 
-    private readonly Dictionary<NodeId, long> _seen = [];                       // when each node last answered
-    private readonly Dictionary<GroupId, (NodeId Node, long At)> _joining = []; // the nodes that were asked to join
+    private readonly CopyPlacer _placer = new(id => (GroupHandle)replication.Group(id), TimeProvider.System, replaceAfter);
     private readonly Dictionary<string, ShardReshaper> _reshapers = keyspaces.ToDictionary(settings => settings.Name, settings => new ShardReshaper(settings, (Keyspace)replication.Keyspace(settings.Name), log));
 
     public async Task RunAsync(CancellationToken end)
@@ -50,8 +45,7 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
     {
         if (!await LeadsMapsAsync(replication).ConfigureAwait(false))
         {
-            lock (_seen)
-                _seen.Clear();      // another node may have acted meanwhile
+            _placer.Rest();
             return 0;
         }
 
@@ -59,12 +53,13 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
         foreach (var keyspace in keyspaces)
         {
             await RecoverAsync((Keyspace)replication.Keyspace(keyspace.Name)).ConfigureAwait(false);
-            var (homes, looks) = await SurveyAsync(keyspace).ConfigureAwait(false);
+            var survey = await SurveyAsync(keyspace).ConfigureAwait(false);
+            var looks = survey.Looks;
             count += looks.Count;
             await Task.WhenAll(looks.Where(shard => shard.IsInDoubt).Select(shard => ConfirmAsync(movers[keyspace.Name], shard.Shard.Group))).ConfigureAwait(false);
             if (!isOn)
                 continue;
-            var steps = homes.SelectMany(home => home.Placement.Plan(home.Shards)).ToList();
+            var steps = survey.Plan();
             await Task.WhenAll(steps.Select(TakeAsync)).ConfigureAwait(false);
             if (steps.Count == 0 && !looks.Any(shard => shard.Shard.IsChanging))
                 _reshapers[keyspace.Name].Continue(looks.ToDictionary(look => look.Shard.Group, look => (look.Bytes, look.Shard.EntriesPerSecond)));
@@ -95,29 +90,13 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
     {
         if (await BalanceSwitch.IsOnAsync(replication).ConfigureAwait(false) is false)
             return "balancing is off ('actors balance on')";
-        var (homes, _) = await SurveyAsync(keyspaces.First(settings => settings.Name == keyspace)).ConfigureAwait(false);
-        var (placement, shards) = homes.First(home => home.Shards.Any(placed => placed.Group == shard));
-        return placement.Why(shard, shards);
+        return (await SurveyAsync(keyspaces.First(settings => settings.Name == keyspace)).ConfigureAwait(false)).Why(shard);
     }
 
-    /// <summary>Looks at all shards. Those of one home share its nodes.</summary>
-    private async Task<(IReadOnlyList<(Placement Placement, IReadOnlyList<PlacedShard> Shards)> Homes, IReadOnlyList<ShardLook> Looks)> SurveyAsync(KeyspaceSettings keyspace)
+    private async Task<ShardSurvey> SurveyAsync(KeyspaceSettings keyspace)
     {
-        var homeOf = ((Keyspace)replication.Keyspace(keyspace.Name)).Map?.Groups.ToDictionary(shard => shard.Group, shard => shard.Home) ?? [];
-        var shards = await Task.WhenAll(homeOf.Keys.Select(LookAtAsync)).ConfigureAwait(false);
         var drained = await BalanceSwitch.DrainedAsync(replication).ConfigureAwait(false) ?? throw new OperationFailedException(Outcome.Unavailable, $"group '{ShardMaps.Group}' does not answer");
-        lock (_seen)
-        {
-            var now = Stopwatch.GetTimestamp();
-            foreach (var node in keyspace.Nodes)
-                _seen.TryAdd(node, now);
-            var up = shards.SelectMany(shard => shard.Answered).ToHashSet();
-            var unused = _seen.Where(node => Stopwatch.GetElapsedTime(node.Value) > replaceAfter).Select(node => node.Key).Concat(drained.Select(node => new NodeId(node))).ToHashSet();
-            return ([.. shards.GroupBy(shard => homeOf[shard.Shard.Group], shard => shard.Shard).Select(home => (PlacementOf(keyspace.NodesOf(home.Key), home), (IReadOnlyList<PlacedShard>)[.. home]))], shards);
-
-            Placement PlacementOf(IReadOnlyList<NodeId> nodes, IEnumerable<PlacedShard> held)
-                => new(keyspace.CopiesWanted, nodes.Where(up.Contains).ToHashSet(), unused.Concat(held.SelectMany(shard => shard.Nodes).Except(nodes)).ToHashSet(), keyspace.ZoneOf);
-        }
+        return await _placer.SurveyAsync(keyspace, ((Keyspace)replication.Keyspace(keyspace.Name)).Map, drained.Select(node => new NodeId(node))).ConfigureAwait(false);
     }
 
     private async Task ConfirmAsync(RangeMover mover, GroupId shard)
@@ -134,45 +113,13 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
 
     /// <summary>True on the node that leads the group with the maps.</summary>
     public static async Task<bool> LeadsMapsAsync(IReplication replication)
-        => (await replication.StatusAsync(ShardMaps.Group, Patience).ConfigureAwait(false)).FirstOrDefault(replica => replica.Node == replication.Node)?.Role is ReplicaRole.Primary;
-
-    private async Task<ShardLook> LookAtAsync(GroupId group)
-    {
-        var replicas = await replication.StatusAsync(group, Patience).ConfigureAwait(false);
-        var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch);
-        IReadOnlyList<NodeId> members = primary?.Members ?? [];
-        lock (_seen)
-        {
-            foreach (var replica in replicas)
-                _seen[replica.Node] = Stopwatch.GetTimestamp();
-            if (_joining.TryGetValue(group, out var joining) && (members.Contains(joining.Node) || Stopwatch.GetElapsedTime(joining.At) > JoinLimit))
-                _joining.Remove(group);
-            var placed = new PlacedShard(group, primary?.Node ?? default, members, primary?.Nodes is { Count: > 0 } nodes ? nodes : members, primary?.Learners.Count > 0 || _joining.ContainsKey(group)) { EntriesPerSecond = primary?.EntriesPerSecond ?? 0 };
-            return new ShardLook(placed, [.. replicas.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
-        }
-    }
+        => (await replication.StatusAsync(ShardMaps.Group, CopyPlacer.Patience).ConfigureAwait(false)).FirstOrDefault(replica => replica.Node == replication.Node)?.Role is ReplicaRole.Primary;
 
     private async Task TakeAsync(PlacementStep step)
     {
-        var (what, refusal) = step.Action switch
-        {
-            PlacementAction.Join => ("joins", await replication.JoinAsync(step.Group, step.Node, StepLimit).ConfigureAwait(false)),
-            PlacementAction.Remove => ("leaves", await replication.RemoveAsync(step.Group, step.Node, StepLimit).ConfigureAwait(false)),
-            _ => ("leads", await replication.TransferAsync(step.Group, step.Node, StepLimit).ConfigureAwait(false)),
-        };
-        if (refusal.Length > 0)
-        {
+        if (await _placer.TakeAsync(step).ConfigureAwait(false) is { Length: > 0 } refusal)
             log.Warning("balance: {0} does not change: {1}", step.Group, refusal);
-            return;
-        }
-
-        log.Info("balance: {0} {1} {2}", step.Node, what, step.Group);
-        if (step.Action is not PlacementAction.Join)
-            return;
-        lock (_seen)
-            _joining[step.Group] = (step.Node, Stopwatch.GetTimestamp());
+        else
+            log.Info("balance: {0} {1} {2}", step.Node, step.Action switch { PlacementAction.Join => "joins", PlacementAction.Remove => "leaves", _ => "leads" }, step.Group);
     }
-
-    /// <summary>What the replicas of a shard say about it.</summary>
-    private sealed record ShardLook(PlacedShard Shard, IReadOnlyList<NodeId> Answered, bool IsInDoubt, long Bytes);
 }

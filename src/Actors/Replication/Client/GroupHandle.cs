@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Actors.Membership;
@@ -15,7 +14,15 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     /// <summary>The number of changes that may wait for a slow watcher before its watch ends.</summary>
     private const int WatchBuffer = 10_000;
 
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
     public GroupId Id => id;
+
+    /// <summary>Measures the time-outs of hand-overs and changes.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>How a caller continues after a status, a hand-over or a change. In a simulation it continues at once, on the only thread.</summary>
+    public TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
 
     /// <summary>An operator's requests.</summary>
     public GroupOperations Operations => new(this, client, replica);
@@ -79,7 +86,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
 
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout)
     {
-        var done = new TaskCompletionSource<IReadOnlyList<ReplicaStatus>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource<IReadOnlyList<ReplicaStatus>>(Continuations);
         client(new CollectStatus(timeout, statuses => done.TrySetResult(statuses)));
         return done.Task;
     }
@@ -87,9 +94,9 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     /// <summary>Asks the primary to hand over, and waits until the new primary serves. Returns an empty text, or the reason why it did not.</summary>
     public async Task<string> TransferAsync(NodeId target, TimeSpan timeout)
     {
-        var start = Stopwatch.GetTimestamp();
+        var start = Time.GetTimestamp();
         var asked = false;
-        while (Stopwatch.GetElapsedTime(start) < timeout)
+        while (Time.GetElapsedTime(start) < timeout)
         {
             var primary = await LeaderAsync().ConfigureAwait(false);
             if (primary == target)
@@ -103,7 +110,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
                 asked = true;
             }
 
-            await Task.Delay(20).ConfigureAwait(false);
+            await Task.Delay(Pause, Time).ConfigureAwait(false);
         }
 
         return $"{target} did not become primary of group '{id}' within {timeout.TotalSeconds} s";
@@ -125,7 +132,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
 
     private async Task<string> ChangeAsync(Func<NodeId, Action<string>, object> request, TimeSpan timeout)
     {
-        for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < timeout; await Task.Delay(20).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); Time.GetElapsedTime(start) < timeout; await Task.Delay(Pause, Time).ConfigureAwait(false))
         {
             var leader = await LeaderAsync().ConfigureAwait(false);
             if (!leader.IsNone)
@@ -147,8 +154,8 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     /// <summary>Sends an operator's request to the leader. Returns the refusal, which is empty when the leader has accepted. Returns null when no answer came.</summary>
     private async Task<string?> AskLeaderAsync(Func<Action<string>, object> request, TimeSpan timeout)
     {
-        var done = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource<string>(Continuations);
         client(request(refusal => done.TrySetResult(refusal)));
-        return await Task.WhenAny(done.Task, Task.Delay(timeout)).ConfigureAwait(false) == done.Task ? await done.Task.ConfigureAwait(false) : null;
+        return await Task.WhenAny(done.Task, Task.Delay(timeout, Time)).ConfigureAwait(false) == done.Task ? await done.Task.ConfigureAwait(false) : null;
     }
 }

@@ -1,0 +1,106 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Client;
+
+namespace Actors.Sharding;
+
+/// <summary>The report of a shard's replicas.</summary>
+internal sealed record ShardLook(PlacedShard Shard, IReadOnlyList<NodeId> Answered, bool IsInDoubt, long Bytes);
+
+/// <summary>All shards of a keyspace at about one moment.</summary>
+/// <param name="Homes">The shards of one home share its nodes.</param>
+internal sealed record ShardSurvey(IReadOnlyList<(Placement Placement, IReadOnlyList<PlacedShard> Shards)> Homes, IReadOnlyList<ShardLook> Looks)
+{
+    /// <summary>See <see cref="Placement.Plan"/>.</summary>
+    public IReadOnlyList<PlacementStep> Plan() => [.. Homes.SelectMany(home => home.Placement.Plan(home.Shards))];
+
+    /// <summary>See <see cref="Placement.Why"/>.</summary>
+    public string Why(GroupId shard)
+    {
+        var (placement, shards) = Homes.First(home => home.Shards.Any(placed => placed.Group == shard));
+        return placement.Why(shard, shards);
+    }
+}
+
+/// <summary>Finds out where the copies of shards are, and takes the steps of a <see cref="Placement"/>.</summary>
+/// <remarks>Two placers at once do no harm: the groups decide on their members, and the next survey shows their decisions.</remarks>
+/// <param name="group">The client of a group.</param>
+/// <param name="time">Measures how long a node is silent.</param>
+/// <param name="replaceAfter">How long a node must be down before other nodes take its place.</param>
+internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider time, TimeSpan replaceAfter)
+{
+    /// <summary>How long a survey waits for the status of a replica.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan StepLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan JoinLimit = TimeSpan.FromMinutes(1);       // a node that has not begun to fetch the data by then cannot join at present
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, long> _seen = [];                       // when each node last answered
+    private readonly Dictionary<GroupId, (NodeId Node, long At)> _joining = []; // the nodes that were asked to join
+
+    /// <summary>Forgets how long the nodes have been silent, because another placer has taken over.</summary>
+    public void Rest()
+    {
+        lock (_lock)
+            _seen.Clear();
+    }
+
+    /// <summary>Asks all replicas of all groups in <paramref name="map"/>.</summary>
+    /// <param name="keyspace">The settings.</param>
+    /// <param name="map">The map; null when this node knows none.</param>
+    /// <param name="drained">The nodes that should hold no copies.</param>
+    public async Task<ShardSurvey> SurveyAsync(KeyspaceSettings keyspace, ShardMap? map, IEnumerable<NodeId> drained)
+    {
+        var homeOf = map?.Groups.ToDictionary(shard => shard.Group, shard => shard.Home) ?? [];
+        var looks = await Task.WhenAll(homeOf.Keys.Select(LookAtAsync)).ConfigureAwait(false);
+        var up = looks.SelectMany(look => look.Answered).ToHashSet();
+        var unused = SilentOf(keyspace.Nodes).Concat(drained).ToList();
+        return new ShardSurvey([.. looks.GroupBy(look => homeOf[look.Shard.Group], look => look.Shard).Select(home => (PlacementOf(keyspace.NodesOf(home.Key), home), (IReadOnlyList<PlacedShard>)[.. home]))], looks);
+
+        Placement PlacementOf(IReadOnlyList<NodeId> nodes, IEnumerable<PlacedShard> held)
+            => new(keyspace.CopiesWanted, nodes.Where(up.Contains).ToHashSet(), unused.Concat(held.SelectMany(shard => shard.Nodes).Except(nodes)).ToHashSet(), keyspace.ZoneOf);
+    }
+
+    /// <summary>Takes a step. Returns an empty text, or the reason why the group does not change.</summary>
+    public async Task<string> TakeAsync(PlacementStep step)
+    {
+        if (step.Action is PlacementAction.Lead)
+            return await group(step.Group).TransferAsync(step.Node, StepLimit).ConfigureAwait(false);
+        var refusal = await group(step.Group).ChangeMembersAsync(step.Node, step.Action is PlacementAction.Join, StepLimit).ConfigureAwait(false);
+        if (refusal.Length == 0 && step.Action is PlacementAction.Join)
+        {
+            lock (_lock)
+                _joining[step.Group] = (step.Node, time.GetTimestamp());
+        }
+
+        return refusal;
+    }
+
+    /// <summary>The nodes that have been silent for so long that other nodes take their place.</summary>
+    private List<NodeId> SilentOf(IReadOnlyList<NodeId> nodes)
+    {
+        lock (_lock)
+        {
+            foreach (var node in nodes)
+                _seen.TryAdd(node, time.GetTimestamp());
+            return [.. _seen.Where(node => time.GetElapsedTime(node.Value) > replaceAfter).Select(node => node.Key)];
+        }
+    }
+
+    private async Task<ShardLook> LookAtAsync(GroupId id)
+    {
+        var replicas = await group(id).StatusAsync(Patience).ConfigureAwait(false);
+        var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch);
+        IReadOnlyList<NodeId> members = primary?.Members ?? [];
+        lock (_lock)
+        {
+            foreach (var replica in replicas)
+                _seen[replica.Node] = time.GetTimestamp();
+            if (_joining.TryGetValue(id, out var joining) && (members.Contains(joining.Node) || time.GetElapsedTime(joining.At) > JoinLimit))
+                _joining.Remove(id);
+            var placed = new PlacedShard(id, primary?.Node ?? default, members, primary?.Nodes is { Count: > 0 } nodes ? nodes : members, primary?.Learners.Count > 0 || _joining.ContainsKey(id)) { EntriesPerSecond = primary?.EntriesPerSecond ?? 0 };
+            return new ShardLook(placed, [.. replicas.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
+        }
+    }
+}

@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 
@@ -6,11 +7,11 @@ namespace Actors.TestKit;
 
 /// <summary>What must come true in a keyspace after all faults have ended.</summary>
 /// <param name="simulation">The run.</param>
-/// <param name="keyspace">The client of the keyspace on a node without shards.</param>
-/// <param name="table">The map.</param>
+/// <param name="outside">A node without shards.</param>
+/// <param name="history">The true changes.</param>
 /// <param name="load">The work of the clients.</param>
 /// <param name="reader">The client on the same node that reads copies, scans and watches.</param>
-internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, ShardMapTable table, KeyValueLoad load, KeyspaceReader reader)
+internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, ShardHistory history, KeyValueLoad load, KeyspaceReader reader)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -19,7 +20,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
     /// <exception cref="SimulationFailedException">One did not.</exception>
     public void Run()
     {
-        Require("Every Move Ends", async () => (await table.ReadAsync().ConfigureAwait(false)).Moves.All(move => !move.IsUnderWay));
+        Require("Every Move Ends", async () => (await outside.Table.ReadAsync().ConfigureAwait(false)).Moves.All(move => !move.IsUnderWay));
         Require("Every Operation Ends", () => Task.FromResult(load.IsDone));
         Require("One Owner", ServeAsTheMapSaysAsync);
         Require("Same Reply", AnswerRepeatedWritesAsync);
@@ -27,7 +28,17 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
         Require("Copies Follow", reader.AllFollowAsync);
     }
 
-    private void Require(string property, Func<Task<bool>> condition)
+    /// <summary>Runs until each group serves its range, and each key has its last value.</summary>
+    /// <exception cref="SimulationFailedException">That did not come true.</exception>
+    public void RequireAllInPlace()
+    {
+        Require("One Owner", ServeAsTheMapSaysAsync);
+        Require("Answers Survive", HaveTheirLastValuesAsync);
+    }
+
+    /// <summary>Runs until <paramref name="condition"/> is true.</summary>
+    /// <exception cref="SimulationFailedException">It did not come true.</exception>
+    public void Require(string property, Func<Task<bool>> condition)
     {
         var holds = UntilAsync(condition);
         var end = simulation.Now + Limit;
@@ -39,7 +50,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
 
     private async Task UntilAsync(Func<Task<bool>> condition)
     {
-        for (var holds = false; !holds; await Task.Delay(holds ? TimeSpan.Zero : Pause, keyspace.Time).ConfigureAwait(false))
+        for (var holds = false; !holds; await Task.Delay(holds ? TimeSpan.Zero : Pause, outside.Time).ConfigureAwait(false))
         {
             try
             {
@@ -55,11 +66,11 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
     /// <summary>True when each group serves exactly the places that the map gives it.</summary>
     private async Task<bool> ServeAsTheMapSaysAsync()
     {
-        var map = await table.ReadAsync().ConfigureAwait(false);
-        keyspace.Open(map);
+        var map = await outside.Table.ReadAsync().ConfigureAwait(false);
+        outside.Keyspace.Open(map);
         foreach (var group in map.Groups)
         {
-            var (owner, _) = await RangeRead.OwnerAsync(keyspace.Group(group.Group)).ConfigureAwait(false);
+            var (owner, _) = await RangeRead.OwnerAsync(outside.Keyspace.Group(group.Group)).ConfigureAwait(false);
             if (owner.Move is not null || owner.Served != map.RangeOf(group.Group))
                 return false;
         }
@@ -67,12 +78,20 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
         return true;
     }
 
+    private async Task<bool> HaveTheirLastValuesAsync()
+    {
+        var client = new KeyValueClient(outside.Keyspace.Keys);
+        var haveThem = await Task.WhenAll(history.Keys.ToList().Select(async key
+            => await client.GetAsync(key).ConfigureAwait(false) is { Outcome: Outcome.Ok } got && got.Revision == history.ChangesOf(key)[^1].Revision)).ConfigureAwait(false);
+        return !haveThem.Contains(false);
+    }
+
     /// <summary>Repeats the writes that had a token. An answered write must get the same answer. A refused write must be answered in the end.</summary>
     private async Task<bool> AnswerRepeatedWritesAsync()
     {
         var replies = await Task.WhenAll(load.Tokens.Select(async write =>
         {
-            var reply = await keyspace.Keys.SubmitAsync(KeyValueWorkload.Command(write.Operation), write.Token, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+            var reply = await outside.Keyspace.Keys.SubmitAsync(KeyValueWorkload.Command(write.Operation), write.Token, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
             load.OnRepeated(write, reply);
             return reply;
         })).ConfigureAwait(false);

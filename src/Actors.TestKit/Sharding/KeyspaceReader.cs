@@ -14,6 +14,8 @@ namespace Actors.TestKit;
 /// <param name="context">The node.</param>
 internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history, Keyspace keyspace, IReadOnlyList<string> keys, SimNodeContext context)
 {
+    private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(2);
+
     private readonly KeyValueClient _client = new(keyspace.Keys);
     private readonly Dictionary<string, int> _seen = [];     // the number of changes of each key up to the last one that the watch has passed on
     private TimeSpan _watchedSince = TimeSpan.MaxValue;
@@ -32,8 +34,10 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
             begin(ScanAsync);
         if (context.Random.Next(2) == 0)
             begin(WatchAsync);
-        if (HasCopies)
-            begin(ReadNearAsync);
+        if (!HasCopies)
+            return;
+        begin(ReadNearAsync);
+        begin(ReadRecentAsync);
     }
 
     // ---- Near reads ----
@@ -42,6 +46,20 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
     {
         for (var longest = context.Random.Next(5, 500); ; await PauseAsync(longest).ConfigureAwait(false))
             _ = await ReadNearAsync(keys[context.Random.Next(keys.Count)]).ConfigureAwait(false);
+    }
+
+    /// <summary>Asks for the last write of a key, as the author of that write would. Some of these reads share a fetch with the other near reads.</summary>
+    private async Task ReadRecentAsync()
+    {
+        for (; ; await PauseAsync(500).ConfigureAwait(false))
+        {
+            var key = keys[context.Random.Next(keys.Count)];
+            if (history.ChangesOf(key) is not [.., var last])
+                continue;
+            var got = await _client.GetRecentAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, last.Index, timeout: ReadLimit).ConfigureAwait(false);
+            var isSeen = got.Outcome is not Outcome.Ok || history.ChangesOf(key).Any(change => change.Index >= last.Index && change.Revision == got.Revision);
+            simulation.World.Require(isSeen, "Own Writes Are Seen", $"{key} had revision {got.Revision} in an answer that had to include revision {last.Index}");
+        }
     }
 
     /// <summary>True when every key has a copy that answers with the latest value. A copy on this node answers at once.</summary>
@@ -59,7 +77,7 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
 
     private async Task<long?> ReadNearAsync(string key)
     {
-        var got = await _client.GetAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+        var got = await _client.GetAsync(Encoding.UTF8.GetBytes(key), ReadMode.Near, ReadLimit).ConfigureAwait(false);
         if (got.Outcome is not Outcome.Ok)
             return null;
         var since = simulation.Now - got.Age;

@@ -9,8 +9,8 @@ using Akka.Actor;
 namespace Actors.TestKit;
 
 /// <summary>
-/// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. Every node may carry out the hand-overs, often several at a time. The history of
-/// every key must be linearizable across the groups that held it.
+/// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. Every node may carry out the hand-overs, often several at a time.
+/// In some runs the copies of the shards move too, or a shard loses a part of its log. The history of every key must be linearizable across the groups that held it.
 /// </summary>
 internal sealed class KeyspaceSwarm
 {
@@ -41,9 +41,14 @@ internal sealed class KeyspaceSwarm
     private readonly int _lookMs;           // a node looks for hand-overs within this time
     private readonly double _lateSteps;     // the share of steps of a hand-over that begin late, or whose answer is handled late, because the process is busy
     private readonly double _lateCopies;    // the share of requests of which another copy arrives, up to seconds later
-    private readonly bool _hasOutages;      // the first node restarts during copies; the only mover is on the node outside, so that its copy continues
+    private readonly bool _hasOutages;      // all nodes restart during copies; the only mover is on the node outside, so that its copy continues
     private readonly bool _isToAndFro;      // the same range leaves a group and comes back, again and again
+    private readonly bool _hasSleepyMover;
+    private readonly bool _isBalanced;
+    private readonly bool _endsWithLoss;
     private bool _isCalm;                   // no new hand-over begins
+    private OutsideNode? _outside;
+    private KeyspaceBalance? _balance;
     private KeyspaceEnd? _end;
 
     private KeyspaceSwarm(Simulation simulation)
@@ -61,6 +66,9 @@ internal sealed class KeyspaceSwarm
         _isToAndFro = !_hasOutages && simulation.RandomFor("shape").Chance(0.1);
         if (_isToAndFro)
             (_settings, _pause, _lookMs, _lateSteps) = (_settings with { Shards = 2 }, TimeSpan.FromMilliseconds(300), 200, 0);
+        var more = simulation.RandomFor("operators");
+        (_hasSleepyMover, _isBalanced) = (more.Chance(0.3), more.Chance(0.15));
+        _endsWithLoss = !_isBalanced && _settings.Copies >= 3 && more.Chance(0.15);
         _history = new ShardHistory(simulation.World, ShardMap.Found(_settings)) { OnChangeDuringCopy = () => simulation.Moment(ChangeDuringCopy, Client) };
         _chunkBytes = _load.LongestValue == 0 && random.Chance(0.8) ? 20 + random.Next(200) : 50_000;
         _hosts = [.. _settings.Nodes.Where(_ => random.Chance(0.5))];
@@ -69,6 +77,8 @@ internal sealed class KeyspaceSwarm
         simulation.Sometimes(Moved);
         simulation.Sometimes(GivenUp);
         simulation.Sometimes(Emptied);
+        simulation.Sometimes(KeyspaceBalance.CopyMoved);
+        simulation.Sometimes(KeyspaceLoss.Forgotten);
     }
 
     private IReadOnlyList<NodeId> Outside => _settings.SharesNearCopies ? [Client, Neighbour] : [Client];
@@ -107,6 +117,11 @@ internal sealed class KeyspaceSwarm
             _isCalm = true;
             _load.Think = TimeSpan.FromMilliseconds(5);
             _end!.Run();
+            if (_balance is not null)
+                _end.Require("Balancing Ends", _balance.HasEndedAsync);
+            if (_endsWithLoss)
+                new KeyspaceLoss(_simulation, _outside!, _history, _end).Run(_settings.Copies);
+            _end.RequireAllInPlace();
             var check = Linearizability.Check(new KeyValueModel(), _load.History, MaxStates);
             if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
                 _simulation.Fail("Linearizability", check.Explanation);
@@ -136,11 +151,15 @@ internal sealed class KeyspaceSwarm
         return random.Chance(_settings.Copies == 1 ? 0.8 : 0.3) ? plan with { Events = [.. plan.Events.Concat(DrawRestarts(random)).OrderBy(item => item.At)] } : plan;
     }
 
-    /// <summary>The first node restarts soon after a source has noted a change, because a crash hits only its first target. The change is stored by then, and the note on that node is lost.</summary>
+    /// <summary>All nodes restart soon after a source has noted a change. The change is stored by then, and its note is lost.</summary>
     private IEnumerable<FaultEvent> DrawOutages(SeededRandom random)
     {
         for (var at = TimeSpan.Zero; at < Duration; at += random.Between(Duration / 10, Duration / 4))
-            yield return new FaultEvent(at, FaultKind.Crash, _settings.Nodes, TimeSpan.FromMilliseconds(1 + random.Next(50))) { Upon = new FaultMoment(ChangeDuringCopy, TimeSpan.FromMilliseconds(60 + random.Next(600))) };
+        {
+            var upon = new FaultMoment(ChangeDuringCopy, TimeSpan.FromMilliseconds(60 + random.Next(600)));
+            foreach (var node in _settings.Nodes)
+                yield return new FaultEvent(at, FaultKind.Crash, [node], TimeSpan.FromMilliseconds(1 + random.Next(50))) { Upon = upon };
+        }
     }
 
     /// <summary>Nodes that restart quickly, so that the requests of a hand-over only wait.</summary>
@@ -246,6 +265,7 @@ internal sealed class KeyspaceSwarm
 
     private void Note(ShardMap map)
     {
+        _history.RequireWhole(map);
         if (map.Moves.Any(move => move.State is MoveState.Ended))
             _simulation.Reached(Moved);
         if (map.Moves.Any(move => move.State is MoveState.GivenUp))
@@ -257,57 +277,37 @@ internal sealed class KeyspaceSwarm
     /// <summary>Starts users on a node without replicas.</summary>
     private void StartClient(SimNodeContext context)
     {
-        var (keyspace, table, group) = Connect(context);
+        var outside = _outside = Connect(context);
         for (var user = 1; user <= _users; user++)
-            KeyValueWorkload.Start(context, _load, user, Requests(keyspace));
+            KeyValueWorkload.Start(context, _load, user, Requests(outside.Keyspace));
         if (_hasOutages)
-            Begin(() => MoveAsync(table, id => new LateGroup(group(id), () => DelayMs(context, share: 1, 100), keyspace.Time), context, keyspace.Time));
-        var reader = new KeyspaceReader(_simulation, _history, keyspace, _load.KeyNames, context);
+            Begin(() => MoveAsync(outside.Table, id => new LateGroup(outside.Group(id), () => DelayMs(context, share: 1, 100), outside.Time), context, outside.Time));
+        if (_hasSleepyMover)
+            StartSleepyMover(context, outside);
+        if (_isBalanced)
+            Begin(() => (_balance = new KeyspaceBalance(_simulation, _settings, outside)).RunAsync(() => _isCalm));
+        var reader = new KeyspaceReader(_simulation, _history, outside.Keyspace, _load.KeyNames, context);
         reader.Start(Begin);
-        _end = new KeyspaceEnd(_simulation, keyspace, table, _load, reader);
+        _end = new KeyspaceEnd(_simulation, outside, _history, _load, reader);
+    }
+
+    private void StartSleepyMover(SimNodeContext context, OutsideNode outside)
+    {
+        var mover = new SleepyMover(_simulation.RandomFor("sleepy mover"));
+        _history.OnStep += mover.Note;
+        _history.OnServesOthers += group => context.After(TimeSpan.Zero, () => mover.Wake(outside.Group(group)));
     }
 
     /// <summary>Opens the keyspace on a node without replicas.</summary>
-    private (Keyspace Keyspace, ShardMapTable Table, Func<GroupId, IReplicatedGroup> Group) Connect(SimNodeContext context)
+    private OutsideNode Connect(SimNodeContext context)
     {
-        var peers = new EchoingPeers(context);
-        _history.OnServesOthers += peers.Echo;
-        var clients = new Dictionary<GroupId, IReplicatedGroup>();
-        var table = new ShardMapTable(Group(ShardMaps.Group), Name);
-        var hasCopies = context.Random.Next(2) == 0 || _settings.SharesNearCopies;
-        var time = new SimTime(context);
-        var keyspace = new Keyspace(Name, _settings.Order, id => new LateGroup(Group(id), () => DelayMs(context, _lateSteps / 4, 500), time), TimeSpan.FromSeconds(10)) { Time = time, Holds = _ => !hasCopies };
-        keyspace.Refresh = () => Begin(OpenAsync);
+        var outside = new OutsideNode(_simulation, context, _settings, hasCopies: context.Random.Next(2) == 0 || _settings.SharesNearCopies, () => DelayMs(context, _lateSteps / 4, 500));
+        _history.OnServesOthers += outside.Peers.Echo;
+        outside.Keyspace.Refresh = () => Begin(outside.ReadMapAsync);
         if (_settings.SharesNearCopies)
-            SimNearHolders.Start(context, keyspace, Outside);
-        Begin(LookAsync);
-        return (keyspace, table, Group);
-
-        async Task LookAsync()
-        {
-            for (var pause = TimeSpan.FromMilliseconds(300 + context.Random.Next(5_000)); ; await Task.Delay(keyspace.Map is null ? pause / 10 : pause, keyspace.Time).ConfigureAwait(false))
-                await OpenAsync().ConfigureAwait(false);
-        }
-
-        async Task OpenAsync()
-        {
-            try
-            {
-                keyspace.Open(await table.ReadAsync().ConfigureAwait(false));
-            }
-            catch (OperationFailedException e)
-            {
-                _simulation.Note($"the client cannot read the map: {e.Message}");
-            }
-        }
-
-        IReplicatedGroup Group(GroupId id)
-        {
-            if (clients.TryGetValue(id, out var known))
-                return known;
-            var client = context.ActorOf(GroupClient.Props(id, _settings.Nodes, default, peers, context.Clock, new ClientSettings()), $"c-{id}");
-            return clients[id] = new SimGroupClient(id, message => client.Tell(peers.Watched(message), ActorRefs.NoSender));
-        }
+            SimNearHolders.Start(context, outside.Keyspace, Outside);
+        Begin(outside.FollowMapAsync);
+        return outside;
     }
 
     /// <summary>How long a busy process leaves a task alone; usually 0.</summary>

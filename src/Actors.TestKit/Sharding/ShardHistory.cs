@@ -1,10 +1,13 @@
 using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
+using Actors.Storage;
 
 namespace Actors.TestKit;
 
@@ -15,6 +18,10 @@ internal sealed class ShardHistory(World world, ShardMap founded)
 {
     private readonly Dictionary<GroupId, Progress> _shards = founded.Groups.ToDictionary(shard => shard.Group, shard => new Progress { Served = founded.RangeOf(shard.Group) });
     private readonly Dictionary<string, List<Change>> _changes = [];
+    private readonly Dictionary<long, byte[]> _maps = [];      // by version
+
+    /// <summary>Called with each step of a hand-over that a group has applied.</summary>
+    public Action<GroupId, byte[]>? OnStep { get; set; }
 
     /// <summary>Called when a group has begun to serve other places than before.</summary>
     public Action<GroupId>? OnServesOthers { get; set; }
@@ -45,19 +52,38 @@ internal sealed class ShardHistory(World world, ShardMap founded)
         return (i < 0 ? 0 : changes[i].Revision) == revision;
     }
 
+    /// <summary>Checks a map that a node has read: its ranges follow each other, each group is there once, and no other map has its version.</summary>
+    public void RequireWhole(ShardMap map)
+    {
+        var isInOrder = map.Shards[0].From.Length == 0 && map.Shards.Zip(map.Shards.Skip(1)).All(pair => BytesComparer.Instance.Compare(pair.First.From, pair.Second.From) < 0);
+        world.Require(isInOrder && map.Groups.CountBy(shard => shard.Group).All(group => group.Value == 1), "The Map Is Whole", $"version {map.Version} has a gap or an overlap");
+        world.Require(_maps.TryAdd(map.Version, map.Encode()) || _maps[map.Version].SequenceEqual(map.Encode()), "The Map Is Whole", $"two maps have version {map.Version}");
+    }
+
     /// <summary>Another replica may have applied the entry before. Only the first one counts.</summary>
-    private void OnApplied(GroupId group, long index, IReadOnlyList<GroupEvent> published, Func<RangeOwner>? owner)
+    private bool OnApplied(GroupId group, long index, IReadOnlyList<GroupEvent> published)
     {
         var shard = _shards[group];
         if (index <= shard.Index)
-            return;
+            return false;
         shard.Index = index;
         foreach (var change in published)
             Add(group, change);
         if (shard.Given is { } given && published.Any(change => given.Contains(change.Key.Span)))
             OnChangeDuringCopy?.Invoke();
-        if (owner?.Invoke() is not { } owned)
-            return;
+        return true;
+    }
+
+    /// <summary>The log of the group continues from an earlier entry.</summary>
+    private void OnLoss(GroupId group, long index, RangeOwner owned)
+    {
+        _shards[group].Index = index;
+        OnOwned(group, owned);
+    }
+
+    private void OnOwned(GroupId group, RangeOwner owned)
+    {
+        var shard = _shards[group];
         if (owned.Served != shard.Served)
             OnServesOthers?.Invoke(group);
         (shard.Served, shard.Given) = (owned.Served, owned.Move is { IsIncoming: false } move ? move.Range : null);
@@ -67,7 +93,9 @@ internal sealed class ShardHistory(World world, ShardMap founded)
 
     private void Add(GroupId group, in GroupEvent change)
     {
-        var key = Encoding.UTF8.GetString(change.Key.Span[founded.Order.LengthIn(change.Key.Span)..]);
+        var name = change.Key.Span[ShardKey.HashBytes..];
+        var key = Encoding.UTF8.GetString(name);
+        world.Require(BinaryPrimitives.ReadUInt64BigEndian(change.Key.Span) == XxHash3.HashToUInt64(name), "Every Process Finds A Key", $"{key} is not stored under its XXH3 hash");
         if (!_changes.TryGetValue(key, out var changes))
             _changes.Add(key, changes = []);
         var last = changes.Count > 0 ? changes[^1].Index : 0;
@@ -103,7 +131,10 @@ internal sealed class ShardHistory(World world, ShardMap founded)
         {
             var (index, watched) = (context.Index, new WatchedContext(context));
             shard.Apply(command, watched, reply);
-            history.OnApplied(group, index, watched.Published, command[0] is ShardRequest.InSpace ? null : () => OwnerIn(context.State));
+            if (!history.OnApplied(group, index, watched.Published) || command[0] is ShardRequest.InSpace)
+                return;
+            history.OnOwned(group, OwnerIn(context.State));
+            history.OnStep?.Invoke(group, command.ToArray());
         }
 
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply) => shard.Query(query, state, reply);
@@ -112,7 +143,11 @@ internal sealed class ShardHistory(World world, ShardMap founded)
 
         public byte[]? PartOf(ReadOnlySpan<byte> command, IStateReader state) => shard.PartOf(command, state);
 
-        public void OnAcceptedLoss(ApplyContext context) => shard.OnAcceptedLoss(context);
+        public void OnAcceptedLoss(ApplyContext context)
+        {
+            shard.OnAcceptedLoss(context);
+            history.OnLoss(group, context.Index, OwnerIn(context.State));
+        }
 
         public void OnRestored(ApplyContext context) => shard.OnRestored(context);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Actors.Tests.DeliveryTests;
 using Actors.Tests.ReplicationTests;
@@ -13,6 +14,10 @@ internal static class TestHost
 
     /// <summary>Runs the swarm of primary-backup for each given seed, and prints one line for each.</summary>
     public const string RunSwarm = "run-swarm";
+
+    /// <summary>Starts this assembly as a separate process. The caller must read its standard output.</summary>
+    public static Process Start(IEnumerable<string> args) =>
+        Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(TestHost).Assembly.Location, .. args]) { RedirectStandardOutput = true })!;
 
     private static int Main(string[] args)
     {

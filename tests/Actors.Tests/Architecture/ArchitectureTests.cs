@@ -41,7 +41,7 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void The_library_uses_of_Akka_only_its_core()
+    public void The_library_references_only_the_core_of_Akka()
     {
         var akka = Library.GetReferencedAssemblies().Select(a => a.Name!).Where(a => a.StartsWith("Akka", StringComparison.Ordinal));
         Assert.Equal(["Akka"], akka);
@@ -49,7 +49,7 @@ public sealed class ArchitectureTests
 
     /// <summary>Nothing may make a run depend on anything but its seed, or make an actor wait. The simulation could not repeat such a run.</summary>
     [Fact]
-    public void Nothing_in_the_library_asks_pipes_forks_or_looks_at_the_wall_clock_or_the_shared_random_source()
+    public void The_library_uses_no_Ask_no_PipeTo_no_thread_no_wall_clock_and_no_unseeded_random_source()
     {
         var wrong = from type in OwnTypes()
                     where type != typeof(Timing.SystemClock)        // the one place that reads the machine's clocks

@@ -1,6 +1,7 @@
 using Actors.Broadcast;
 using Actors.Membership;
 using Xunit.Abstractions;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 
@@ -59,7 +60,7 @@ public sealed class BroadcastCostTests(ITestOutputHelper output)
                 sent++;
         };
         story.Run(1);
-        var from = Enumerable.Range(1, members).First(i => BroadcastStory.N(i) != primary);
+        var from = Enumerable.Range(1, members).First(i => N(i) != primary);
         story.Broadcast(from);      // opens the session
         story.Run(1);
         sent = 0;
@@ -102,7 +103,6 @@ public sealed class BroadcastCostTests(ITestOutputHelper output)
         var random = story.Simulation.RandomFor("load");
         long sent = 0;
         story.OnSend = _ => sent++;
-        var times = new SortedDictionary<TimeSpan, int>();
         for (var i = 0; i < Seconds * BroadcastsPerSecond; i++)
         {
             story.Broadcast(1 + random.Next(25));

@@ -1,5 +1,5 @@
 using Actors.Broadcast;
-using static Actors.Tests.BroadcastTests.BroadcastStory;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 

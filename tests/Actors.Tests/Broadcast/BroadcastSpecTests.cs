@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Actors.Broadcast;
 using Actors.Membership;
 
@@ -122,21 +121,13 @@ public sealed class BroadcastSpecTests
     [Fact]
     public void Refused_specifications_and_settings_are_counted()
     {
-        var refused = new System.Collections.Concurrent.ConcurrentBag<string>();       // other tests add to it
-        using var meters = new MeterListener();
-        meters.InstrumentPublished = (instrument, listener) =>
-        {
-            if (instrument.Name == "actors.broadcast.refused")
-                listener.EnableMeasurementEvents(instrument);
-        };
-        meters.SetMeasurementEventCallback<long>((_, _, tags, _) => refused.Add($"{tags[0].Value}: {tags[1].Value}"));
-        meters.Start();
+        using var withoutGroup = new Refusals(Refusals.OfBroadcast, group: "");
+        using var ofGroup = new Refusals(Refusals.OfBroadcast, "counted");
 
         Refusal(() => new BroadcastSpec(Reliability.BestEffort, Ordering.Causal));
         Refusal(new BroadcastSettings { Id = new GroupId("counted"), Members = [] }.Validated);
 
-        Assert.Contains(": a specification that cannot be kept", refused);
-        Assert.Contains("counted: a setting", refused);
+        Assert.Equal((1, 1), (withoutGroup["a specification that cannot be kept"], ofGroup["a setting"]));
     }
 
     private static string Refusal(Func<object> make) => Assert.ThrowsAny<ArgumentException>(make).Message;

@@ -1,7 +1,7 @@
-using System.Diagnostics.Metrics;
 using Actors.Broadcast;
 using Actors.Membership;
 using Actors.TestKit;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 
@@ -9,8 +9,6 @@ namespace Actors.Tests.BroadcastTests;
 internal sealed class BroadcastStory : IDisposable
 {
     private static int Stories;
-
-    private readonly MeterListener _meters = new();
 
     public BroadcastStory(BroadcastSpec spec, int nodes = 3, Func<BroadcastSettings, BroadcastSettings>? change = null, TimeSpan? latency = null, int liars = 0)
     {
@@ -22,13 +20,13 @@ internal sealed class BroadcastStory : IDisposable
         var settings = new BroadcastSettings
         {
             Id = new GroupId($"story-{Interlocked.Increment(ref Stories)}"),
-            Members = [.. Enumerable.Range(1, nodes).Select(i => new NodeId($"n{i}"))],
+            Members = [.. Enumerable.Range(1, nodes).Select(N)],
             Spec = spec,
             StabilityTimeout = TimeSpan.FromHours(1),
         };
         Group = new SimBroadcast(Simulation, change?.Invoke(settings) ?? settings, wiring);
         Group.Sent = m => OnSend?.Invoke(m);
-        Listen();
+        Refused = new Refusals(Refusals.OfBroadcast, Group.Settings.Id.Value);
         Simulation.RunFor(TimeSpan.FromSeconds(2));
     }
 
@@ -42,12 +40,13 @@ internal sealed class BroadcastStory : IDisposable
     /// <summary>Sees each message as it leaves.</summary>
     public Action<BroadcastMessage>? OnSend { get; set; }
 
-    /// <summary>What was refused, by reason.</summary>
-    public Dictionary<string, long> Refused { get; } = [];
+    /// <summary>The refusals of this group, by reason.</summary>
+    public Refusals Refused { get; }
 
     public IEnumerable<NodeId> Up => Simulation.Nodes.Where(node => node.IsUp).Select(node => node.Id);
 
-    public static NodeId N(int i) => new($"n{i}");
+    /// <summary>Marks a group as one with a state. The simulation replaces this factory with its own.</summary>
+    public static IBroadcastState SomeState() => throw new InvalidOperationException("the simulation has its own state");
 
     public string Broadcast(int node, int bytes = 0) => Group.Broadcast(N(node), bytes)!;
 
@@ -92,31 +91,7 @@ internal sealed class BroadcastStory : IDisposable
 
     public void Dispose()
     {
-        _meters.Dispose();
+        Refused.Dispose();
         Simulation.Dispose();
-    }
-
-    private void Listen()
-    {
-        _meters.InstrumentPublished = (instrument, listener) =>
-        {
-            if (instrument.Name == "actors.broadcast.refused")
-                listener.EnableMeasurementEvents(instrument);
-        };
-        _meters.SetMeasurementEventCallback<long>((_, count, tags, _) =>
-        {
-            string? group = null, reason = null;
-            foreach (var (key, value) in tags)
-            {
-                if (key == "group")
-                    group = (string?)value;
-                else if (key == "reason")
-                    reason = (string?)value;
-            }
-
-            if (group == Group.Settings.Id.Value)
-                Refused[reason!] = Refused.GetValueOrDefault(reason!) + count;
-        });
-        _meters.Start();
     }
 }

@@ -1,11 +1,10 @@
 using Actors.Broadcast;
 using Actors.Membership;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.BroadcastTests;
 
-/// <summary>The shipped participants under seeded faults, all legal specifications in turn. SEEDS=5000 runs more seeds, SEED=17 one of them again.</summary>
+/// <summary>The shipped participants under seeded faults, all legal specifications in turn. SEEDS=5000 runs more seeds, and SEED=17 repeats one of them.</summary>
 public sealed class BroadcastSwarmTests
 {
     private const int SweptSeeds = 312;
@@ -16,15 +15,9 @@ public sealed class BroadcastSwarmTests
     [InlineData("plumtree", 60)]
     public async Task Every_property_holds_on_all_seeds_and_the_sweep_covers_all_cases(string protocol, int count)
     {
-        var seeds = SeedsAttribute.Swept(count);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Find(protocol)!, StopsAtFirst = true };
+        var sweep = await Sweeps.RunAsync(Swarm.Find(protocol)!, count);
 
-        await sweep.RunAsync();
-
-        if (sweep.Violations is [var violation, ..])
-            Assert.Fail($"{(sweep.Swarm == Swarm.Broadcast ? BroadcastSwarm.SpecOf(violation.Seed) : protocol)}: {violation.Failure!.Message}\na smaller plan that also fails:\n{sweep.Smaller(violation)}\nto repeat: SEED={violation.Seed} dotnet test");
-        if (seeds.Count >= count)
-            Assert.Empty(sweep.NeverSeen);
+        sweep.ShouldCoverAllCases(count);
     }
 
     [Fact]

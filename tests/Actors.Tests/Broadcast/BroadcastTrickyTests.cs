@@ -3,6 +3,7 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Actors.TestKit;
 using static Actors.Tests.BroadcastTests.BroadcastStory;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 
@@ -107,7 +108,7 @@ public sealed class BroadcastTrickyTests
     }
 
     [Fact]
-    public void After_a_restart_a_member_learns_who_has_the_messages_behind_a_gap()
+    public void After_a_restart_a_member_learns_which_members_have_the_messages_behind_a_gap()
     {
         using var story = new BroadcastStory(new BroadcastSpec(Reliability.UniformReliable, Ordering.None));
         var cut = story.Simulation.Network.Isolate(N(3));
@@ -262,7 +263,7 @@ public sealed class BroadcastTrickyTests
             story.Run(0.02);
         }
 
-        story.Inject(2, first! with { From = first!.From });
+        story.Inject(2, first!);
         story.Run(1);
 
         Assert.Equal(200, story.DeliveredBy(2).Count);
@@ -321,7 +322,7 @@ public sealed class BroadcastTrickyTests
     }
 
     [Fact]
-    public void After_a_partition_each_side_gets_what_the_other_sent()
+    public void After_a_partition_each_side_gets_the_messages_of_the_other_side()
     {
         using var story = new BroadcastStory(Causal, nodes: 5);
         var cut = story.Simulation.Network.Partition(N(1), N(2));
@@ -606,9 +607,9 @@ public sealed class BroadcastTrickyTests
         GC.Collect();
         Assert.InRange(injected.Count(bytes => bytes.IsAlive), 0, FloodWindow);
         if (reason == MoreLives)
-            Assert.InRange(story.Refused.GetValueOrDefault(reason), FloodCount - MessageStreams.LivesKept, long.MaxValue);
+            Assert.InRange(story.Refused[reason], FloodCount - MessageStreams.LivesKept, long.MaxValue);
         else if (reason is not null)
-            Assert.Equal(FloodCount, story.Refused.GetValueOrDefault(reason));
+            Assert.Equal(FloodCount, story.Refused[reason]);
         var text = story.Broadcast(2);
         story.Run(5);
         Assert.Contains(text, story.DeliveredBy(1));
@@ -623,24 +624,12 @@ public sealed class BroadcastTrickyTests
         story.OnSend = m => from = m.From;
         story.Broadcast(1);
         story.Run(1);
-        var counted = 0L;
-        using var meters = new System.Diagnostics.Metrics.MeterListener();
-        meters.InstrumentPublished = (instrument, listener) =>
-        {
-            if (instrument.Name == "actors.broadcast.refused")
-                listener.EnableMeasurementEvents(instrument);
-        };
-        meters.SetMeasurementEventCallback<long>((_, count, tags, _) =>
-        {
-            foreach (var (key, value) in tags)
-                counted += key == "reason" && (string?)value == "an unknown group" ? count : 0;
-        });
-        meters.Start();
+        using var refused = new Refusals(Refusals.OfBroadcast);
 
         story.Inject(2, new Data(new GroupId("elsewhere"), from, false, []));
         story.Run(0.1);
 
-        Assert.Equal(1, counted);
+        Assert.Equal(1, refused["an unknown group"]);
     }
 
     /// <summary>Keeps the third member away for longer than the others keep messages for it, and then brings it back.</summary>
@@ -658,6 +647,4 @@ public sealed class BroadcastTrickyTests
         cut.End();
         story.Run(20);
     }
-
-    private static IBroadcastState SomeState() => throw new InvalidOperationException("the simulation has its own");
 }

@@ -1,7 +1,5 @@
-using System.Text;
 using Actors.Broadcast;
 using Actors.Membership;
-using Actors.Wire;
 using CsCheck;
 
 namespace Actors.Tests.BroadcastTests;
@@ -155,56 +153,8 @@ public sealed class BroadcastValuesTests
 
         Assert.True(order.Next() is { IsLost: true, Id.Sequence: 1 });
         Assert.Equal(new MessageId(B, 1), order.Next()!.Id);
-        Assert.Equal([new MessageId(B, 1)], order.TakeDependencies(C));      // nobody needs to wait for what is lost
+        Assert.Equal([new MessageId(B, 1)], order.TakeDependencies(C));      // no member needs to wait for a lost message
     }
-
-    [Fact]
-    public void Every_message_is_equal_after_encoding_and_decoding()
-    {
-        var (group, epoch, position) = (new GroupId("g"), new Epoch(3), new LogPosition(new Epoch(2), 7));
-        var item = new Item(new MessageId(A, 5), [new MessageId(B, 2), new MessageId(C, 9)], Encoding.UTF8.GetBytes("payload"));
-        BroadcastMessage[] messages =
-        [
-            new Hello(group, A, true, GroupView.Found(2, [A, B]) with { After = position }, [], default), new Hello(group, A, true, null, [A, B], position), new Present(group, A, true, false, [new Extent(B, 3, 5)], [item.Id]) { InView = 3 }, new Data(group, A, true, [item]), new Received(group, A, [item.Id]), new Digest(group, A, true, [new Extent(B, 3, 5)]),
-            new Pull(group, A, B, [1, 2]), new Cut(group, A, 3, [new Extent(B, 4, 4)]), new Lacking(group, A, B, [1, 2], [A, C]), new Submit(group, A, epoch, [item]),
-            new Ordered(group, A, epoch, position, 6, 5, [new Place(epoch, item), new Place(epoch, null)]), new Resume(group, A, epoch, position, [new Extent(B, 3, 3)]),
-            new OrderAck(group, A, epoch, true, 7, 6), new Propose(group, A, epoch, position), new Promised(group, A, epoch, true),
-            new AskState(group, A, 2, 100), new StatePart(group, A, 2, position, [new Extent(B, 3, 3)], 300, 100, Encoding.UTF8.GetBytes("state")),
-            new LinkOffer(group, A, true, new byte[32], new byte[64]), new Authenticated(group, A, item.Payload, new byte[32]), new Repeat(group, A, B, 4),
-            new Echo(group, A, [new BodyVote(item.Id, BodyHash.Of("a"u8))]), new Ready(group, A, [new BodyVote(item.Id, BodyHash.Of("b"u8))]),
-            new JoinOverlay(group, A), new ForwardJoin(group, A, B.Node, 3), new Neighbor(group, A, true, false), new Disconnect(group, A), new Shuffle(group, A, B.Node, 2, [C.Node]), new ShuffleReply(group, A, [B.Node]),
-            new Gossip(group, A, item.Id, 3, true, false, [item.Payload]), new IHave(group, A, true, [new Announcement(item.Id, 3)]), new Graft(group, A, B, 4), new Prune(group, A, B),
-        ];
-        Assert.Equal(typeof(BroadcastMessage).Assembly.GetTypes().Count(type => type.IsSubclassOf(typeof(BroadcastMessage)) && !type.IsAbstract), messages.DistinctBy(message => message.GetType()).Count());
-
-        foreach (var message in messages)
-        {
-            var manifest = BroadcastCodec.Manifest(message);
-            var bytes = BroadcastCodec.Encode(message);
-            var back = BroadcastCodec.Decode(manifest, bytes);
-            Assert.Equal(message.GetType(), back.GetType());
-            Assert.Equal(bytes, BroadcastCodec.Encode(back));
-            for (var length = 0; length < bytes.Length; length++)
-                Assert.Throws<MalformedException>(() => BroadcastCodec.Decode(manifest, bytes.AsMemory(0, length)));
-        }
-    }
-
-    [Fact]
-    public void Garbage_is_refused_before_anything_is_allocated_for_it() =>
-        Gen.Byte.Array[0, 100].Sample(bytes =>
-        {
-            foreach (var manifest in new[] { "h", "D", "r", "g", "p", "c", "l", "q", "s", "S", "O", "R", "a", "V", "v", "k", "A", "E", "Y", "t", "j", "J", "n", "d", "U", "u", "G", "i", "f", "P", "?" })
-            {
-                try
-                {
-                    BroadcastCodec.Decode(manifest, bytes);
-                }
-                catch (MalformedException)
-                {
-                    // That is the refusal.
-                }
-            }
-        });
 
     private static Place Place(long epoch, ParticipantId origin, long sequence) => new(new Epoch(epoch), new Item(new MessageId(origin, sequence), [], new byte[10]));
 }

@@ -1,6 +1,7 @@
 using Actors.Broadcast;
 using Actors.Membership;
 using static Actors.Tests.BroadcastTests.BroadcastStory;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 
@@ -219,7 +220,7 @@ public sealed class BroadcastViewTests
     }
 
     [Fact]
-    public void Greetings_end()
+    public void After_a_removal_only_the_nodes_outside_the_view_keep_asking_for_it()
     {
         using var story = Story(Uniform, 4);
         Assert.Equal("", Change(story, at: 1, node: 4, joins: false));
@@ -235,7 +236,7 @@ public sealed class BroadcastViewTests
     [Fact]
     public void A_node_that_joins_gets_the_state()
     {
-        using var story = Story(Causal, 3, settings => settings with { State = () => throw new InvalidOperationException("the simulation has its own"), StabilityTimeout = TimeSpan.FromMinutes(1) });
+        using var story = Story(Causal, 3, settings => settings with { State = SomeState, StabilityTimeout = TimeSpan.FromMinutes(1) });
         for (var i = 0; i < 20; i++)
             story.Broadcast(1 + i % 3);
         story.Run(5);
@@ -316,8 +317,6 @@ public sealed class BroadcastViewTests
         story.Run(10);
         return (first, last);
     }
-
-    private static IBroadcastState SomeState() => throw new InvalidOperationException("the simulation has its own");
 
     [Fact]
     public void Impossible_changes_of_members_are_refused_with_the_reason()

@@ -2,7 +2,7 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Actors.TestKit;
 using CsCheck;
-using static Actors.Tests.BroadcastTests.BroadcastStory;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 

@@ -1,4 +1,5 @@
 using Actors.Broadcast;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 
@@ -53,7 +54,7 @@ public sealed class LecturePicturesTests
 
         var text = story.Broadcast(1);
         if (sends == 0)
-            Crashed(story, 1);
+            CrashIfUp(story, 1);
         story.Run(20);
 
         foreach (var node in new[] { 2, 3, 4 })
@@ -67,8 +68,8 @@ public sealed class LecturePicturesTests
         using var story = new BroadcastStory(Eager);
         story.OnSend = m =>
         {
-            if (m is Data && story.Simulation.Node(BroadcastStory.N(3)).IsUp)
-                story.Simulation.Node(BroadcastStory.N(3)).Crash();
+            if (m is Data)
+                CrashIfUp(story, 3);
         };
 
         var text = story.Broadcast(1);
@@ -85,8 +86,8 @@ public sealed class LecturePicturesTests
         using var story = new BroadcastStory(Eager);
         story.CrashAfterSends<Data>(1, 1);
         story.Broadcast(1);
-        story.Simulation.RunUntil(() => !story.Simulation.Node(BroadcastStory.N(1)).IsUp, TimeSpan.FromSeconds(1));
-        story.Simulation.Node(BroadcastStory.N(2)).Crash();
+        story.Simulation.RunUntil(() => !story.Simulation.Node(N(1)).IsUp, TimeSpan.FromSeconds(1));
+        story.Simulation.Node(N(2)).Crash();
 
         story.Run(10);
 
@@ -98,21 +99,20 @@ public sealed class LecturePicturesTests
     public void The_recipient_crashes_after_it_has_forwarded_and_all_deliver()
     {
         using var story = new BroadcastStory(Eager);
-        var forwarded = false;
         story.OnSend = m =>
         {
             if (m is not Data)
                 return;
-            if (m.From.Node == BroadcastStory.N(1) && story.Simulation.Node(BroadcastStory.N(1)).IsUp)
-                story.Simulation.Node(BroadcastStory.N(1)).Crash();     // its first send was to n2
-            else if (m.From.Node == BroadcastStory.N(2))
-                forwarded = Crashed(story, 2);
+            if (m.From.Node == N(1))
+                CrashIfUp(story, 1);     // its first send was to n2
+            if (m.From.Node == N(2))
+                CrashIfUp(story, 2);
         };
 
         var text = story.Broadcast(1);
         story.Run(10);
 
-        Assert.True(forwarded);
+        Assert.Equal([N(3)], story.Up);
         Assert.Equal([text], story.DeliveredBy(3));
         story.ShouldLackNothing();
     }
@@ -124,7 +124,7 @@ public sealed class LecturePicturesTests
         story.CrashAfterSends<Data>(1, 1);
         story.Broadcast(1);
         // The only recipient delivers, and crashes before it can tell anybody.
-        story.Group.Checker.Delivered = (node, _) => story.Simulation.After(TimeSpan.Zero, () => Crashed(story, 2));
+        story.Group.Checker.Delivered = (node, _) => story.Simulation.After(TimeSpan.Zero, () => CrashIfUp(story, 2));
 
         story.Run(10);
 
@@ -133,10 +133,9 @@ public sealed class LecturePicturesTests
         Assert.Equal("URB4 uniform agreement", story.Group.Checker.Lacking(uniform: true)?.Property);
     }
 
-    private static bool Crashed(BroadcastStory story, int node)
+    private static void CrashIfUp(BroadcastStory story, int node)
     {
-        if (story.Simulation.Node(BroadcastStory.N(node)).IsUp)
-            story.Simulation.Node(BroadcastStory.N(node)).Crash();
-        return true;
+        if (story.Simulation.Node(N(node)).IsUp)
+            story.Simulation.Node(N(node)).Crash();
     }
 }

@@ -1,5 +1,6 @@
 using Actors.Broadcast;
 using Actors.Membership;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 
@@ -77,7 +78,7 @@ public sealed class LogOrderTests
         }
 
         var before = story.DeliveredBy(3).ToList();
-        story.Run(1);       // what it delivered last is on its disk by then
+        story.Run(1);       // its last deliveries are on its disk by then
         story.Simulation.Node(N(3)).Crash();
         story.Simulation.Node(N(3)).Restart();
         var refused = new List<long>();
@@ -137,6 +138,4 @@ public sealed class LogOrderTests
             Assert.InRange(story.DeliveredBy(1).Count, 0, 1);
         }
     }
-
-    private static NodeId N(int i) => BroadcastStory.N(i);
 }

@@ -3,7 +3,7 @@ using Actors.Membership;
 using Actors.TestKit;
 using Actors.Tests.SimulationTests;
 using Xunit.Abstractions;
-using static Actors.Tests.BroadcastTests.BroadcastStory;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 

@@ -1,9 +1,8 @@
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.DeliveryTests;
 
-/// <summary>The shipped actors of a link under seeded faults. SEEDS=5000 runs more seeds, SEED=17 one of them again.</summary>
+/// <summary>The shipped actors of a link under seeded faults. SEEDS=5000 runs more seeds, and SEED=17 repeats one of them.</summary>
 public sealed class DeliverySwarmTests
 {
     private const int SweptSeeds = 600;
@@ -11,15 +10,9 @@ public sealed class DeliverySwarmTests
     [Fact]
     public async Task Links_keep_their_promises_on_all_seeds_and_the_sweep_covers_all_cases()
     {
-        var seeds = SeedsAttribute.Swept(SweptSeeds);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Delivery, StopsAtFirst = true };
+        var sweep = await Sweeps.RunAsync(Swarm.Delivery, SweptSeeds);
 
-        await sweep.RunAsync();
-
-        if (sweep.Violations is [var violation, ..])
-            Assert.Fail($"{violation.Failure!.Message}\na smaller plan that also fails:\n{sweep.Smaller(violation)}\nto repeat: SEED={violation.Seed} dotnet test");
-        if (seeds.Count >= SweptSeeds)
-            Assert.Empty(sweep.NeverSeen);
+        sweep.ShouldCoverAllCases(SweptSeeds);
     }
 
     [Fact]

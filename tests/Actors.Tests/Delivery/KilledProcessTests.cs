@@ -122,7 +122,7 @@ public sealed class KilledProcessTests
 
         public Child(params string[] args)
         {
-            _process = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(KilledProcessTests).Assembly.Location, Run, .. args]) { RedirectStandardOutput = true })!;
+            _process = TestHost.Start([Run, .. args]);
             _process.OutputDataReceived += (_, line) => _lines.AddOrUpdate(line.Data ?? "", 1, (_, count) => count + 1);
             _process.BeginOutputReadLine();
         }

@@ -16,10 +16,10 @@ internal sealed class LinkStory : IDisposable
     private readonly bool _durableOutbox;
     private readonly bool _durableInbox;
 
-    public LinkStory(DeliverySettings sending, DeliverySettings? receiving = null, TimeSpan? delay = null, bool durableOutbox = false, bool durableInbox = false, long seed = 1)
+    public LinkStory(DeliverySettings sending, DeliverySettings? receiving = null, TimeSpan? delay = null, bool durableOutbox = false, bool durableInbox = false)
     {
         (_sending, _receiving, _durableOutbox, _durableInbox) = (sending, receiving ?? sending, durableOutbox, durableInbox);
-        Sim = new Simulation(seed, new SimulationOptions
+        Sim = new Simulation(seed: 1, new SimulationOptions
         {
             Config = ActorsConfig.Default,
             Codec = message => message is DeliveryMessage known ? DeliveryCodec.Decode(DeliveryCodec.Manifest(known), DeliveryCodec.Encode(known)) : message,
@@ -46,8 +46,6 @@ internal sealed class LinkStory : IDisposable
 
     /// <summary>Returns the consumer's reply to a message. Null for no reply.</summary>
     public Func<string, object?> Replies { get; set; } = _ => Confirm.Instance;
-
-    public IStore? ReceiversStore { get; private set; }
 
     public SimNode Sender => Sim.Node(new NodeId("s"));
 
@@ -76,7 +74,7 @@ internal sealed class LinkStory : IDisposable
 
     private void StartReceiver(SimNodeContext context)
     {
-        var store = ReceiversStore = _durableInbox ? context.OpenStore() : null;
+        var store = _durableInbox ? context.OpenStore() : null;
         var consumer = context.ActorOf(Props.Create(() => new Consumer(this)), "consumer");
         context.ActorOf(DeliveryReceiver.Props(Inbox, consumer, PayloadCodec.Text, _receiving, EnvironmentOf(context, store)), Inbox);
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.Text;
 using Actors.Delivery;
 using Actors.Membership;
@@ -31,8 +30,8 @@ public sealed class LinkStoryTests
             story.RunFor(1);
         }
 
-        var isFirst = true;
-        story.Loses = message => message is Data { Items.Count: > 0 } && isFirst && !(isFirst = false);
+        var copies = 0;
+        story.Loses = message => message is Data { Items.Count: > 0 } && ++copies == 1;
         var sentAt = story.Sim.Now;
         story.Send("last");
         story.RunFor(5);
@@ -143,7 +142,7 @@ public sealed class LinkStoryTests
     [Fact]
     public void Late_messages_of_a_senders_earlier_incarnation_are_refused()
     {
-        using var refused = new Refusals();
+        using var refused = new Refusals(Refusals.OfDelivery);
         using var story = new LinkStory(Default);
         story.Send(Numbers(1, 5));
         story.RunFor(1);
@@ -161,7 +160,7 @@ public sealed class LinkStoryTests
         story.RunFor(1);
 
         Assert.Equal([.. Numbers(1, 5), "first of the second", "second"], story.Contents);
-        Assert.True(refused["Replaced"] >= 2);
+        Assert.Equal(2, refused["Replaced"]);
     }
 
     [Fact]
@@ -302,7 +301,7 @@ public sealed class LinkStoryTests
     [Fact]
     public void A_full_receiver_refuses_messages_until_it_has_room()
     {
-        using var refused = new Refusals();
+        using var refused = new Refusals(Refusals.OfDelivery);
         var small = Once with { MaxMessageBytes = 1000, WindowBytes = 4000, MaxReceiverBytes = 4000, ConsumerWindow = 1 };
         using var story = new LinkStory(small);
         story.AddSender("t", origin: "t");
@@ -316,6 +315,10 @@ public sealed class LinkStoryTests
         story.RunFor(4);
         Assert.True(refused["NoRoom"] > 0);
         Assert.Equal(2, story.Delivered.Count);
+
+        story.RunFor(120);      // the two unconfirmed messages expire, and the consumer confirms the others
+
+        Assert.Equal(20, story.Delivered.Count);
     }
 
     [Fact]
@@ -410,7 +413,7 @@ public sealed class LinkStoryTests
     [Fact]
     public void A_message_over_the_limit_or_of_another_type_is_refused_with_one_line_and_the_link_goes_on()
     {
-        using var refused = new Refusals();
+        using var refused = new Refusals(Refusals.OfDelivery);
         using var story = new LinkStory(Default with { MaxMessageBytes = 10 });
         story.Send("12345678901");
         story.Sender.Actor("link").Tell(new Send(17, "number"), story.Sender.Actor("producer"));
@@ -421,8 +424,7 @@ public sealed class LinkStoryTests
             ["a message of 11 bytes is over the limit of 10 (MaxMessageBytes)", "the codec of this link takes String, not Int32", null],
             story.Outcomes.Select(o => o.Reason));
         Assert.Equal(["fine"], story.Contents);
-        Assert.True(refused["too long"] >= 1);
-        Assert.True(refused["the codec does not take it"] >= 1);
+        Assert.Equal((1, 1), (refused["too long"], refused["the codec does not take it"]));
     }
 
     [Fact]
@@ -438,7 +440,7 @@ public sealed class LinkStoryTests
     [Fact]
     public void Impossible_numbers_sessions_and_acks_are_refused_and_counted()
     {
-        using var refused = new Refusals();
+        using var refused = new Refusals(Refusals.OfDelivery);
         using var story = new LinkStory(Default);
         story.Send("m1");
         story.RunFor(1);
@@ -457,10 +459,8 @@ public sealed class LinkStoryTests
         story.RunFor(1);
 
         Assert.Equal(Numbers(1, 2), story.Contents);
-        Assert.True(refused["TooFar"] >= 3);
-        Assert.True(refused["UnknownSession"] >= 2);
-        Assert.True(refused["ack of what was never sent"] >= 1);
-        Assert.True(refused["other incarnation"] >= 1);
+        Assert.Equal((3, 2), (refused["TooFar"], refused["UnknownSession"]));
+        Assert.Equal((1, 2), (refused["ack of what was never sent"], refused["other incarnation"]));      // the sender also gets the refusal for "nobody"
         Assert.All(story.Wire.Select(w => w.Message).OfType<Refused>(), r => Assert.DoesNotContain('\n', r.Detail));
     }
 
@@ -473,7 +473,7 @@ public sealed class LinkStoryTests
     public void Bad_input_is_counted_and_none_of_it_is_kept(string kind, string reason)
     {
         const int Count = 10_000;
-        using var refused = new Refusals();
+        using var refused = new Refusals(Refusals.OfDelivery);
         using var story = new LinkStory(Default);
         story.Send("m1");
         story.RunFor(1);
@@ -491,7 +491,7 @@ public sealed class LinkStoryTests
         story.Wire.Clear();
         GC.Collect();
         Assert.Equal(0, sent.Count(bytes => bytes.IsAlive));
-        Assert.True(refused[reason] >= Count);
+        Assert.Equal(Count, refused[reason]);
         story.Send("m2");
         story.RunFor(1);
         Assert.Equal(Numbers(1, 2), story.Contents);
@@ -531,37 +531,4 @@ public sealed class LinkStoryTests
 
     private static List<string> Ledger(LinkStory story) =>
         [.. story.Receiver.Disk.Scan(Table.State, ReliableDelivery.StateKey(LinkStory.Inbox, "0"u8), ReliableDelivery.StateKey(LinkStory.Inbox, ":"u8)).Select(pair => Encoding.UTF8.GetString(pair.Value))];
-
-    /// <summary>Counts the refused messages by reason. Other tests that run at the same time may add to the counts.</summary>
-    private sealed class Refusals : IDisposable
-    {
-        private readonly MeterListener _listener = new();
-        private readonly Dictionary<string, long> _counts = [];
-
-        public Refusals()
-        {
-            _listener.InstrumentPublished = (instrument, listener) =>
-            {
-                if (instrument.Name == "actors.delivery.refused")
-                    listener.EnableMeasurementEvents(instrument);
-            };
-            _listener.SetMeasurementEventCallback<long>((_, value, tags, _) =>
-            {
-                lock (_counts)
-                    _counts[(string)tags[0].Value!] = _counts.GetValueOrDefault((string)tags[0].Value!) + value;
-            });
-            _listener.Start();
-        }
-
-        public long this[string reason]
-        {
-            get
-            {
-                lock (_counts)
-                    return _counts.GetValueOrDefault(reason);
-            }
-        }
-
-        public void Dispose() => _listener.Dispose();
-    }
 }

@@ -275,12 +275,12 @@ public sealed class WindowTests
         Assert.Equal(["a", "c"], window.Cargo());
         Assert.Equal("a", window.Settle(1).Cargo);
         Assert.Equal((3, 1, 42, 0), (window.Lowest, window.Count, window.Bytes, window.Charged));
-        Assert.True(window.Received(0, [0b11], Ms(5)));     // an ack of what is settled
+        Assert.True(window.Received(0, [0b11], Ms(5)));     // an ack of settled messages
         Assert.Equal((0, 0), (window.Unsettled, window.InFlight));
     }
 
     [Fact]
-    public void A_chunk_before_another_one_has_more()
+    public void Every_chunk_of_a_message_except_the_last_has_the_flag_More()
     {
         var window = new SendWindow(1, W, 1 << 20);
         foreach (var flags in (ItemFlags[])[ItemFlags.Whole, ItemFlags.More, ItemFlags.Continues | ItemFlags.More, ItemFlags.Continues])

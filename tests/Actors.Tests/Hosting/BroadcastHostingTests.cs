@@ -27,7 +27,7 @@ public sealed class BroadcastHostingTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
-    public async Task A_node_broadcasts_and_delivers_what_it_broadcasts()
+    public async Task A_node_delivers_its_own_broadcast()
     {
         var port = FreePorts.Take(1)[0];
         var builder = Host.CreateEmptyApplicationBuilder(null);

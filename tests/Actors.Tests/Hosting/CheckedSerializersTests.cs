@@ -1,23 +1,14 @@
 using System.Runtime.Serialization;
 using System.Text;
-using Actors.Hosting;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Dispatch.SysMsg;
 using Akka.Serialization;
 
 namespace Actors.Tests.HostingTests;
 
 /// <summary>Messages that name a type, as Akka.Remote passes them to the serializers of a node.</summary>
-public sealed class CheckedSerializersTests() : Akka.TestKit.Xunit2.TestKit(Node)
+public sealed class CheckedSerializersTests() : Akka.TestKit.Xunit2.TestKit(Loopback.Node)
 {
-    private static Config Node => ConfigurationFactory.ParseString("""
-        akka.loggers = ["Akka.Event.DefaultLogger"]
-        akka.loglevel = WARNING
-        akka.actor.provider = remote
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-        """).WithFallback(ReplicationHosting.NodeDefaults);
-
     public static TheoryData<object> Exceptions => new(
         new Status.Failure(new Friend()),
         new Status.Failure(new InvalidOperationException("outside", new Friend())),

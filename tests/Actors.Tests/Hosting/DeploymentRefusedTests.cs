@@ -1,4 +1,3 @@
-using Actors.Hosting;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -11,11 +10,11 @@ public sealed class DeploymentRefusedTests(ITestOutputHelper output) : Akka.Test
     [Fact]
     public async Task Another_system_cannot_create_an_actor_on_a_node()
     {
-        using var node = ActorSystem.Create("node", Remoting.WithFallback(ReplicationHosting.NodeDefaults));
+        using var node = ActorSystem.Create("node", Loopback.Node);
         node.EventStream.Subscribe(TestActor, typeof(LogEvent));
         var planted = CreateTestProbe();
         node.EventStream.Subscribe(planted, typeof(Planted));
-        using var other = ActorSystem.Create("other", Remoting);
+        using var other = ActorSystem.Create("other", Loopback.Remoting());
 
         Deploy(other, node);
 
@@ -28,29 +27,22 @@ public sealed class DeploymentRefusedTests(ITestOutputHelper output) : Akka.Test
     {
         using var node = ActorSystem.Create("node", ConfigurationFactory
             .ParseString("akka.actor.serializers.daemon-create = \"Akka.Remote.Serialization.DaemonMsgCreateSerializer, Akka.Remote\"")
-            .WithFallback(Remoting).WithFallback(ReplicationHosting.NodeDefaults));
+            .WithFallback(Loopback.Node));
         node.EventStream.Subscribe(TestActor, typeof(Planted));
-        using var other = ActorSystem.Create("other", Remoting);
+        using var other = ActorSystem.Create("other", Loopback.Remoting());
 
         Deploy(other, node);
 
         await ExpectMsgAsync<Planted>(TimeSpan.FromSeconds(20));
     }
 
-    private static Config Remoting => ConfigurationFactory.ParseString("""
-        akka.loggers = ["Akka.Event.DefaultLogger"]
-        akka.loglevel = WARNING
-        akka.actor.provider = remote
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-        """);
-
     private static void Deploy(ActorSystem from, ActorSystem to)
     {
-        var there = new RemoteScope(((ExtendedActorSystem)to).Provider.DefaultAddress);
+        var there = new RemoteScope(Loopback.AddressOf(to));
         from.ActorOf(Props.Create<Planted>().WithDeploy(Akka.Actor.Deploy.None.WithScope(there)));
     }
 
-    /// <summary>Says where it was made.</summary>
+    /// <summary>Announces itself in the system that has created it.</summary>
     private sealed class Planted : UntypedActor
     {
         public Planted() => Context.System.EventStream.Publish(this);

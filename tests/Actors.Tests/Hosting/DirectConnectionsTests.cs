@@ -4,6 +4,7 @@ using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Node;
 using Actors.Replication;
+using Actors.Tests.SimulationTests;
 using Actors.Tests.StorageTests;
 using Actors.Timing;
 using Akka.Actor;
@@ -26,11 +27,7 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
 
     private DirectConnections Here => DirectConnections.Of(Sys);
 
-    private static Config Remoting(int port) => ConfigurationFactory.ParseString($$"""
-        akka.actor.provider = remote
-        akka.loglevel = WARNING
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
-        """).WithFallback(ActorsConfig.Default);
+    private static Config Remoting(int port) => Loopback.Remoting(port).WithFallback(ActorsConfig.Default);
 
     [Fact]
     public async Task Messages_change_to_a_direct_connection_and_stay_in_order()
@@ -58,11 +55,9 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         await ConnectAsync(ReplicaOn(other));
     }
 
-    [Fact]
-    public async Task Messages_stay_in_order_while_connections_break()
+    [Theory, Seeds(1)]
+    public async Task Messages_stay_in_order_while_connections_break(int seed)
     {
-        var seed = Random.Shared.Next();
-        Output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         var other = StartOther();
         var replica = ReplicaOn(other);
@@ -73,7 +68,7 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         {
             Send(replica, number);
             if (random.Next(2000) == 0)
-                Here.To(AddressOf(other)).Close();
+                Here.To(Loopback.AddressOf(other)).Close();
             if (random.Next(100) == 0)
                 await Task.Yield();
         }
@@ -97,7 +92,7 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         var other = StartOther();
         var replica = ReplicaOn(other);
         await ConnectAsync(replica);
-        var port = AddressOf(other).Port!.Value;
+        var port = Loopback.AddressOf(other).Port!.Value;
         await other.Terminate();
 
         StartOther(port);
@@ -116,7 +111,7 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
             Assert.Equal(1, await ReceiveAsync());
         });
 
-        Assert.False(Here.To(AddressOf(_others[0])).IsConnected(SystemClock.Instance.Elapsed));
+        Assert.False(Here.To(Loopback.AddressOf(_others[0])).IsConnected(SystemClock.Instance.Elapsed));
     }
 
     [Fact]
@@ -126,14 +121,14 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         new DevelopmentCertificates(folder.Root).Create([("n1", []), ("n2", [])], TimeSpan.FromDays(90));
         var (here, other) = (Secured("n1"), Secured("n2"));
         DirectConnections.Of(other);
-        other.ActorOf(Props.Create(() => new Passes(TestActor)), ReplicationNode.Name);
+        other.ActorOf(Props.Create(() => new Forwarding(TestActor)), ReplicationNode.Name);
         var replica = ReplicaOn(other, here);
 
         await AwaitAssertAsync(async () =>
         {
             Send(replica, 1);
             Assert.Equal(1, await ReceiveAsync());
-            Assert.True(DirectConnections.Of(here).To(AddressOf(other)).IsConnected(SystemClock.Instance.Elapsed));
+            Assert.True(DirectConnections.Of(here).To(Loopback.AddressOf(other)).IsConnected(SystemClock.Instance.Elapsed));
         }, TimeSpan.FromSeconds(20));
 
         ActorSystem Secured(string name)
@@ -191,13 +186,13 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         _others.Add(other);
         if (hasConnections)
             DirectConnections.Of(other);
-        other.ActorOf(Props.Create(() => new Passes(TestActor)), ReplicationNode.Name);
+        other.ActorOf(Props.Create(() => new Forwarding(TestActor)), ReplicationNode.Name);
         return other;
     }
 
     private IActorRef ReplicaOn(ActorSystem other, ActorSystem? from = null)
     {
-        var address = AddressOf(other);
+        var address = Loopback.AddressOf(other);
         return new RemotePeers((ExtendedActorSystem)(from ?? Sys), new Dictionary<NodeId, NodeAddress> { [Other] = new(address.Host, address.Port!.Value) }).Replica(Other, Group);
     }
 
@@ -219,11 +214,4 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
     private static void Send(IActorRef replica, long number) => replica.Tell(new StatusRequest(Group, "", number), ActorRefs.NoSender);
 
     private async Task<long> ReceiveAsync() => (await ExpectMsgAsync<StatusRequest>(TimeSpan.FromSeconds(1))).Number;
-
-    private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
-
-    private sealed class Passes : ReceiveActor
-    {
-        public Passes(IActorRef to) => ReceiveAny(to.Tell);
-    }
 }

@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Node;
 using Akka.Configuration;
 using CsCheck;
-using static Actors.Tests.BroadcastTests.BroadcastStory;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
 

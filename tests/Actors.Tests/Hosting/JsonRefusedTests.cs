@@ -1,7 +1,5 @@
 using System.Runtime.Serialization;
-using Actors.Hosting;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Event;
 
 namespace Actors.Tests.HostingTests;
@@ -11,17 +9,9 @@ public class JsonRefusedTests : Akka.TestKit.Xunit2.TestKit
     // The message that an attacker's Akka would send for any type.
     private const string Payload = """{"$type":"System.IO.FileInfo, System.Private.CoreLib","fileName":"/tmp/x"}""";
 
-    public JsonRefusedTests() : base(Node)
+    public JsonRefusedTests() : base(Loopback.Node)
     {
     }
-
-    /// <summary>A node's defaults, but for its log.</summary>
-    private static Config Node => ConfigurationFactory.ParseString("""
-        akka.loggers = ["Akka.Event.DefaultLogger"]
-        akka.loglevel = WARNING
-        akka.actor.provider = remote
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-        """).WithFallback(ReplicationHosting.NodeDefaults);
 
     [Fact]
     public void A_crafted_payload_under_the_id_of_JSON_is_refused()
@@ -46,12 +36,8 @@ public class JsonRefusedTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public async Task A_message_in_JSON_from_another_system_reaches_no_actor()
     {
-        using var sender = ActorSystem.Create("sender", """
-            akka.actor.provider = remote
-            akka.loglevel = OFF
-            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-            """);
-        var address = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
+        using var sender = ActorSystem.Create("sender", Loopback.Remoting(logLevel: "OFF"));
+        var address = Loopback.AddressOf(Sys);
         var here = ((ExtendedActorSystem)sender).Provider.ResolveActorRef(TestActor.Path.ToStringWithAddress(address));
         var log = CreateTestProbe();
         Sys.EventStream.Subscribe(log, typeof(LogEvent));

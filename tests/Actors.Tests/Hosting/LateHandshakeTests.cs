@@ -14,11 +14,7 @@ public class LateHandshakeTests : Akka.TestKit.Xunit2.TestKit
 
     public LateHandshakeTests() : base(Remoting, "link") => _other = ActorSystem.Create("link", Remoting);
 
-    private static Config Remoting => ConfigurationFactory.ParseString("""
-        akka.actor.provider = remote
-        akka.loglevel = OFF
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-        """).WithFallback(ActorsConfig.Default);
+    private static Config Remoting => Loopback.Remoting(logLevel: "OFF").WithFallback(ActorsConfig.Default);
 
     // Without this project's settings, the other system answers on the connection that carried the question. But this system has stopped reading from it,
     // because a second connection has come. Such a link stays open and gets heartbeats, but never delivers a message. This happened between nodes that started
@@ -26,13 +22,13 @@ public class LateHandshakeTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public async Task Links_work_again_after_a_connection_broke_off_after_its_handshake()
     {
-        var here = ((ExtendedActorSystem)_other).Provider.ResolveActorRef(TestActor.Path.ToStringWithAddress(AddressOf(Sys)));
-        var echo = _other.ActorOf(Props.Create(() => new Echo(here)), "echo");
-        var there = ((ExtendedActorSystem)Sys).Provider.ResolveActorRef(echo.Path.ToStringWithAddress(AddressOf(_other)));
+        var here = ((ExtendedActorSystem)_other).Provider.ResolveActorRef(TestActor.Path.ToStringWithAddress(Loopback.AddressOf(Sys)));
+        var echo = _other.ActorOf(Props.Create(() => new Forwarding(here)), "echo");
+        var there = ((ExtendedActorSystem)Sys).Provider.ResolveActorRef(echo.Path.ToStringWithAddress(Loopback.AddressOf(_other)));
         there.Tell("before");
         await ExpectMsgAsync("before", TimeSpan.FromSeconds(10));
 
-        await BreakOffAfterHandshakeAsync(AddressOf(_other), AddressUidExtension.Uid(_other), AddressOf(Sys));
+        await BreakOffAfterHandshakeAsync(Loopback.AddressOf(_other), AddressUidExtension.Uid(_other), Loopback.AddressOf(Sys));
 
         await AwaitAssertAsync(async () =>
         {
@@ -94,12 +90,5 @@ public class LateHandshakeTests : Akka.TestKit.Xunit2.TestKit
     {
         writer.WriteTag(field, WireFormat.WireType.Varint);
         writer.WriteInt32(number);
-    }
-
-    private static Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
-
-    private sealed class Echo(IActorRef to) : UntypedActor
-    {
-        protected override void OnReceive(object message) => to.Tell(message);
     }
 }

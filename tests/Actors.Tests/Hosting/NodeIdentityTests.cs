@@ -165,7 +165,7 @@ public sealed class NodeIdentityTests(ITestOutputHelper output) : Akka.TestKit.X
 
     private async Task WarningAsync(string text) => await FishForMessageAsync<Warning>(warning => $"{warning.Message}".Contains(text, StringComparison.Ordinal));
 
-    /// <summary>What a client sees that connects to a server with <paramref name="identity"/>.</summary>
+    /// <summary>The certificate that a server with <paramref name="identity"/> shows to a client.</summary>
     private static async Task<X509Certificate2> ShownAsync(NodeIdentity identity, Action<X509Certificate2Collection>? sent = null)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -103,13 +103,8 @@ public sealed class RefusedPeersTests : IDisposable
     private static async Task StillServesAsync(ActorSystem system)
     {
         Assert.Null(CoordinatedShutdown.Get(system).ShutdownReason);
-        var echo = system.ActorOf(Props.Create(() => new Echo()));
+        var echo = system.ActorOf(Props.Create(() => new Echoing()));
         Assert.Equal("hello", await echo.Ask<string>("hello", Limit));
-    }
-
-    private sealed class Echo : UntypedActor
-    {
-        protected override void OnReceive(object message) => Sender.Tell(message);
     }
 
     /// <summary>Accepts every connection and ends it during the handshake.</summary>

@@ -1,7 +1,6 @@
 using Actors.Hosting;
 using Actors.Membership;
 using Akka.Actor;
-using Akka.Configuration;
 
 namespace Actors.Tests.HostingTests;
 
@@ -15,19 +14,13 @@ public class RemotePeersTests : Akka.TestKit.Xunit2.TestKit
     private readonly RemotePeers _here;
     private readonly RemotePeers _there;
 
-    public RemotePeersTests() : base(Remoting, "peers")
+    public RemotePeersTests() : base(Loopback.Remoting(), "peers")
     {
-        _other = ActorSystem.Create("peers", Remoting);
+        _other = ActorSystem.Create("peers", Loopback.Remoting());
         var nodes = new SortedDictionary<NodeId, NodeAddress> { [Self] = AddressOf(Sys), [Other] = AddressOf(_other) };
         _here = new RemotePeers((ExtendedActorSystem)Sys, nodes);
         _there = new RemotePeers((ExtendedActorSystem)_other, nodes);
     }
-
-    private static Config Remoting => """
-        akka.actor.provider = remote
-        akka.loglevel = WARNING
-        akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-        """;
 
     [Fact]
     public void A_replica_has_the_path_of_its_node_under_the_systems_own_protocol_and_name()
@@ -42,7 +35,7 @@ public class RemotePeersTests : Akka.TestKit.Xunit2.TestKit
     {
         for (var incarnation = 1; incarnation <= 2; incarnation++)
         {
-            var node = _other.ActorOf(Props.Create(() => new Supervisor(TestActor)), "replication");
+            var node = _other.ActorOf(Props.Create(() => new Forwarding(TestActor)), "replication");
 
             await AwaitAssertAsync(async () =>
             {
@@ -60,7 +53,7 @@ public class RemotePeersTests : Akka.TestKit.Xunit2.TestKit
 
         for (var incarnation = 1; incarnation <= 2; incarnation++)
         {
-            var node = Sys.ActorOf(Props.Create(() => new Supervisor(TestActor)), "replication");
+            var node = Sys.ActorOf(Props.Create(() => new Forwarding(TestActor)), "replication");
             await AwaitConditionAsync(() => Task.FromResult(_here.Replica(Self, Group) is ActorRefWithCell));
 
             _here.Replica(Self, Group).Tell($"hello {incarnation}");
@@ -98,10 +91,10 @@ public class RemotePeersTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public async Task A_return_address_never_reaches_a_later_actor_with_the_same_name()
     {
-        var first = Sys.ActorOf(Props.Create(() => new Supervisor(TestActor)), "client");
+        var first = Sys.ActorOf(Props.Create(() => new Forwarding(TestActor)), "client");
         var address = _here.AddressOf(first);
         await Stop(first);
-        var second = Sys.ActorOf(Props.Create(() => new Supervisor(TestActor)), "client");
+        var second = Sys.ActorOf(Props.Create(() => new Forwarding(TestActor)), "client");
 
         await AwaitAssertAsync(async () =>
         {
@@ -160,10 +153,5 @@ public class RemotePeersTests : Akka.TestKit.Xunit2.TestKit
         var guardian = (ActorRefWithCell)((IInternalActorRef)actor).Parent;
         await actor.GracefulStop(TimeSpan.FromSeconds(5));
         await AwaitConditionAsync(() => Task.FromResult(guardian.GetSingleChild(actor.Path.Name).IsNobody()));
-    }
-
-    private sealed class Supervisor : ReceiveActor
-    {
-        public Supervisor(IActorRef probe) => ReceiveAny(probe.Tell);
     }
 }

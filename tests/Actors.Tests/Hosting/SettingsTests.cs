@@ -359,6 +359,6 @@ public class SettingsTests
     private static GroupSettings Group(string settings) =>
         Assert.Single(ReplicationOptions.Read(ConfigurationFactory.ParseString(Good.Replace("commit = all", settings, StringComparison.Ordinal))).Validated().Groups);
 
-    /// <summary>The settings of a group of which only what must be given is taken from <paramref name="group"/>.</summary>
+    /// <summary>Default settings with only the required values of <paramref name="group"/>.</summary>
     private static GroupSettings Default(GroupSettings group) => new() { Id = group.Id, InitialMembers = group.InitialMembers, StateMachine = group.StateMachine };
 }

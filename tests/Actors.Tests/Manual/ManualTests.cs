@@ -34,6 +34,7 @@ public sealed partial class ManualTests
 
     private static void RequireAll(string page, IEnumerable<string> texts)
     {
+        Assert.NotEmpty(texts);
         var content = ManualPage.Read(page);
         var missing = texts.Distinct().Where(text => !content.Contains(text, StringComparison.Ordinal));
         Assert.Empty(missing);

@@ -247,7 +247,7 @@ public sealed class CliTests : CommandTest
     [Theory]
     [InlineData(Outcome.Unavailable)]
     [InlineData(Outcome.Overloaded)]
-    public async Task A_not_applied_from_a_second_node_does_not_cover_the_first_attempt(Outcome second)
+    public async Task A_write_without_an_answer_stays_unknown_when_a_second_node_refuses_it(Outcome second)
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();

@@ -23,7 +23,7 @@ public sealed class EdgeCommandTests
     [InlineData("127.0.0.1:9000")]
     [InlineData("ftp://127.0.0.1")]
     [InlineData("http://127.0.0.1:9000/below")]
-    public async Task An_origin_that_is_no_server_is_refused_in_one_line(string origin)
+    public async Task An_origin_that_is_not_the_URL_of_a_server_is_refused_in_one_line(string origin)
     {
         var (exitCode, error) = await ServeAsync("--origin", origin);
         Assert.Equal((ExitCode.Usage, $"--origin '{origin}' is not the URL of a server: write such as http://127.0.0.1:9000. See: actors edge serve --help\n"), (exitCode, error));
@@ -34,7 +34,7 @@ public sealed class EdgeCommandTests
     [InlineData(1, "port {0}, for purges and metrics, is in use by another program: name another --http-port, or edge.management-port in the file of --config\n")]
     public async Task A_port_in_use_is_named_in_one_line(int offset, string refusal)
     {
-        var port = FreePort();
+        var port = FreePortPair();
         using var other = new TcpListener(IPAddress.Loopback, port + offset);
         other.Start();
         var (exitCode, error) = await ServeAsync("--origin", $"http://{other.LocalEndpoint}", "--http-port", $"{port}");
@@ -87,7 +87,7 @@ public sealed class EdgeCommandTests
     }
 
     [Fact]
-    public void The_example_says_the_defaults_where_it_says_so()
+    public void The_example_configuration_shows_the_real_defaults()
     {
         var example = EdgeSettings.Read(Path.Combine(AppContext.BaseDirectory, "config/edge.conf"), _ => { });
         var defaults = new EdgeSettings();
@@ -241,12 +241,7 @@ public sealed class EdgeCommandTests
         Assert.Equal("first last", await slow.Content.ReadAsStringAsync());
         Assert.Equal(ExitCode.Ok, await end);
 
-        async Task<(int, string, string)> PurgeAsync(params string[] arguments)
-        {
-            using var other = new TestTerminal(Path.GetTempPath());
-            var exitCode = await Cli.RunAsync(other.Terminal, ["edge", "purge", .. arguments, "--at", $"http://127.0.0.1:{port + 1}"]);
-            return (exitCode, other.Output, other.Error);
-        }
+        Task<(int, string, string)> PurgeAsync(params string[] arguments) => TestTerminal.RunAsync(["edge", "purge", .. arguments, "--at", $"http://127.0.0.1:{port + 1}"]);
     }
 
     private static async Task UntilRefusedAsync(int port)
@@ -270,8 +265,8 @@ public sealed class EdgeCommandTests
         return origin;
     }
 
-    /// <summary>The next one is free too.</summary>
-    private static int FreePort()
+    /// <summary>A free port whose successor is free too.</summary>
+    private static int FreePortPair()
     {
         while (true)
         {
@@ -293,9 +288,8 @@ public sealed class EdgeCommandTests
 
     private static async Task<(int ExitCode, string Error)> ServeAsync(params string[] options)
     {
-        using var terminal = new TestTerminal(Path.GetTempPath());
-        var exitCode = await Cli.RunAsync(terminal.Terminal, ["edge", "serve", .. options]);
-        return (exitCode, terminal.Error);
+        var (exitCode, _, error) = await TestTerminal.RunAsync(["edge", "serve", .. options]);
+        return (exitCode, error);
     }
 
     /// <returns>Everything that the edge sends until it closes the connection.</returns>
@@ -316,7 +310,7 @@ public sealed class EdgeCommandTests
         private readonly CancellationTokenSource _stop = new();
         private Task<int>? _run;
 
-        public int Port { get; } = FreePort();
+        public int Port { get; } = FreePortPair();
 
         public static async Task<RunningEdge> StartAsync(WebApplication origin, string settings = "edge { }")
         {

@@ -46,7 +46,11 @@ public sealed class HttpRequestTests : IAsyncLifetime
     public async Task HEAD_of_a_backup_does_not_create_one()
     {
         var asked = false;
-        _node.Replication.Operation = _ => throw new InvalidOperationException($"{asked = true}");
+        _node.Replication.Operation = _ =>
+        {
+            asked = true;
+            throw new InvalidOperationException("HEAD has started a backup");
+        };
         Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync(HttpMethod.Head, "/v1/groups/default/backup")).StatusCode);
         Assert.False(asked);
     }

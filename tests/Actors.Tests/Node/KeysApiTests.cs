@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Actors.Replication;
+using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.NodeTests;
 
@@ -109,8 +110,7 @@ public sealed class KeysApiTests : IAsyncLifetime
     {
         var answer = await _node.SendRawAsync($"PUT {Keys}{encoded.Replace(" ", "%20")} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
         Assert.StartsWith("HTTP/1.1 400 ", answer);
-        if (encoded != "% 1")
-            Assert.Contains("\"parameter\":\"key\"", answer);
+        Assert.Contains("\"parameter\":\"key\"", answer);
         Assert.Equal(0, _node.Group.Submitted);
     }
 
@@ -319,10 +319,9 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", "http://localhost:3000"))).StatusCode);
     }
 
-    [Fact]
-    public async Task Random_requests_are_answered_below_500_and_the_node_goes_on()
+    [Theory, Seeds(1)]
+    public async Task Random_requests_are_answered_below_500_and_the_node_goes_on(int seed)
     {
-        var seed = Environment.TickCount;
         var random = new Random(seed);
         for (var i = 0; i < 300; i++)
         {
@@ -331,8 +330,11 @@ public sealed class KeysApiTests : IAsyncLifetime
                 target.Append((char)random.Next('!', '\u007f'));
             var method = random.GetItems<string>(["GET", "PUT", "POST", "DELETE", "HEAD"], 1)[0];
             var header = $"{random.GetItems<string>(["If-Match", "If-None-Match", "Idempotency-Key", "Last-Event-ID", "Content-Length"], 1)[0]}: {(char)random.Next('!', '\u007f')}{random.Next()}";
-            var answer = await _node.SendRawAsync($"{method} {target} HTTP/1.1\r\nHost: localhost\r\n{header}\r\nConnection: close\r\n\r\n", breakOff: true);
-            Assert.True(answer.Length == 0 || answer[9] is '2' or '3' or '4', $"seed {seed}, request {i}: {method} {target}, {header}: {answer}");
+
+            // The server may close without an answer when the client ends its side. So only a request that announces a body breaks off.
+            var breaksOff = header.StartsWith("Content-Length", StringComparison.Ordinal);
+            var answer = await _node.SendRawAsync($"{method} {target} HTTP/1.1\r\nHost: localhost\r\n{header}\r\nConnection: close\r\n\r\n", breaksOff, until: "\r\n");
+            Assert.True(answer.Length == 0 ? breaksOff : answer[9] is '2' or '3' or '4', $"seed {seed}, request {i}: {method} {target}, {header}: {answer}");
         }
 
         await _node.PutAsync("still", "here");

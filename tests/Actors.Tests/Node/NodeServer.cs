@@ -31,12 +31,12 @@ public sealed class NodeServer : IAsyncDisposable
 
     internal LiveGroup Group => Replication.Group;
 
-    /// <summary>What the health checks say; by tag.</summary>
+    /// <summary>The results of the health checks, by tag.</summary>
     internal Dictionary<string, HealthCheckResult> Health { get; } = new() { ["live"] = HealthCheckResult.Healthy(), ["ready"] = HealthCheckResult.Healthy() };
 
     public string Url => _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();
 
-    /// <summary>What the routes lead to.</summary>
+    /// <summary>The endpoints of all routes.</summary>
     internal IReadOnlyList<Endpoint> Endpoints => _app.Services.GetRequiredService<EndpointDataSource>().Endpoints;
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
@@ -81,8 +81,7 @@ public sealed class NodeServer : IAsyncDisposable
 
     /// <summary>
     /// Sends bytes over a plain connection. Returns the answer when the server has closed the connection or <paramref name="until"/> was read. With
-    /// <paramref name="breakOff"/>, the client first
-    /// ends its side.
+    /// <paramref name="breakOff"/>, the client first ends its side.
     /// </summary>
     public async Task<string> SendRawAsync(string text, bool breakOff = false, string? until = null)
     {
@@ -115,7 +114,7 @@ public sealed class NodeServer : IAsyncDisposable
     }
 }
 
-/// <summary>What a test asserts of an answer.</summary>
+/// <summary>Reads and checks HTTP answers.</summary>
 internal static class AnswerAssertions
 {
     public static async Task<string> TextAsync(this HttpResponseMessage answer) => await answer.Content.ReadAsStringAsync();

@@ -2,10 +2,11 @@ using System.Net;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Tests.StorageTests;
 
 namespace Actors.Tests.NodeTests;
 
-/// <summary>Backup, restore, verify and accept-loss over HTTP, and what their commands make of it.</summary>
+/// <summary>Backup, restore, verify and accept-loss over HTTP, and the command that restores.</summary>
 public sealed class OperationsApiTests : IAsyncLifetime
 {
     private static readonly BackupInfo Info = new("shop", new GroupId("default"), "Machine", 17, DateTimeOffset.UnixEpoch, 1, 2, 3);
@@ -47,7 +48,7 @@ public sealed class OperationsApiTests : IAsyncLifetime
     public async Task A_restore_reads_the_whole_body_from_a_temporary_file_that_a_kill_cannot_leave_behind()
     {
         var body = new byte[200_000];
-        Random.Shared.NextBytes(body);
+        new Random(1).NextBytes(body);
         byte[]? got = null;
         _node.Replication.Operation = async from =>
         {
@@ -67,27 +68,20 @@ public sealed class OperationsApiTests : IAsyncLifetime
     [Fact]
     public async Task A_backup_that_was_compressed_with_gzip_can_be_restored()
     {
-        var folder = Directory.CreateTempSubdirectory("actors-restore-");
-        try
+        using var folder = new TemporaryFolder();
+        var file = Path.Combine(folder.Root, "monday.backup.gz");
+        using (var packed = new System.IO.Compression.GZipStream(File.Create(file), System.IO.Compression.CompressionMode.Compress))
+            packed.Write("a backup"u8);
+        var received = "";
+        _node.Replication.Operation = async stream =>
         {
-            var file = Path.Combine(folder.FullName, "monday.backup.gz");
-            using (var packed = new System.IO.Compression.GZipStream(File.Create(file), System.IO.Compression.CompressionMode.Compress))
-                packed.Write("a backup"u8);
-            var received = "";
-            _node.Replication.Operation = async stream =>
-            {
-                using var reader = new StreamReader(stream, leaveOpen: true);
-                received = await reader.ReadToEndAsync();
-                throw new OperationFailedException(Outcome.Failed, "seen");
-            };
-            using var terminal = new TestTerminal(folder.FullName);
-            await Actors.Node.Commands.Cli.RunAsync(terminal.Terminal, "restore", file, "--at", _node.Url);
-            Assert.Equal(("a backup", "seen\n"), (received, terminal.Error));
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+            using var reader = new StreamReader(stream, leaveOpen: true);
+            received = await reader.ReadToEndAsync();
+            throw new OperationFailedException(Outcome.Failed, "seen");
+        };
+        using var terminal = new TestTerminal(folder.Root);
+        await Actors.Node.Commands.Cli.RunAsync(terminal.Terminal, "restore", file, "--at", _node.Url);
+        Assert.Equal(("a backup", "seen\n"), (received, terminal.Error));
     }
 
     [Fact]

@@ -1,6 +1,3 @@
-using System.Text;
-using Actors.Node.Commands;
-
 namespace Actors.Tests.NodeTests;
 
 public sealed class PlanCommandTests
@@ -42,11 +39,5 @@ public sealed class PlanCommandTests
     [InlineData("plan --group orders", "--group needs --watch")]
     public async Task Assumed_and_measured_values_do_not_mix(string command, string line) => Assert.Equal((2, "", $"{line}\n"), await RunAsync(command));
 
-    private static async Task<(int ExitCode, string Output, string Error)> RunAsync(string line)
-    {
-        using var output = new MemoryStream();
-        using var error = new StringWriter { NewLine = "\n" };
-        var exitCode = await Cli.RunAsync(new Terminal(Stream.Null, output, error, isInteractive: false), line.Split(' '));
-        return (exitCode, Encoding.UTF8.GetString(output.ToArray()), error.ToString());
-    }
+    private static Task<(int ExitCode, string Output, string Error)> RunAsync(string line) => TestTerminal.RunAsync(line.Split(' '));
 }

@@ -71,11 +71,5 @@ public sealed class SimulateCommandTests
     public async Task An_error_is_one_line_with_the_option_and_its_range(string options, string line) =>
         Assert.Equal((2, "", $"{line} See: actors simulate --help\n"), await RunAsync($"simulate {options}"));
 
-    private static async Task<(int ExitCode, string Output, string Error)> RunAsync(string line)
-    {
-        using var output = new MemoryStream();
-        using var error = new StringWriter { NewLine = "\n" };
-        var exitCode = await Cli.RunAsync(new Terminal(Stream.Null, output, error, isInteractive: false), line.Split(' '));
-        return (exitCode, Encoding.UTF8.GetString(output.ToArray()), error.ToString());
-    }
+    private static Task<(int ExitCode, string Output, string Error)> RunAsync(string line) => TestTerminal.RunAsync(line.Split(' '));
 }

@@ -257,6 +257,4 @@ public sealed class ChainLeaseTests
     }
 
     private static TimeSpan Promise(Story story) => Lease.PromiseFor(story.Settings.LeaseDuration, story.Settings.MaxClockDrift);
-
-    private static NodeId N(int number) => new($"n{number}");
 }

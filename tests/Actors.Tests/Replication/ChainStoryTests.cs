@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.TestKit;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -386,8 +387,6 @@ public sealed class ChainStoryTests
         => new(nodes, s => (change ?? (same => same))(s with { Protocol = Protocol.Chain }), directoryNodes: directoryNodes);
 
     private static LogOnDisk OnDisk(Story story, NodeId node) => new(story.Node(node), new GroupKeys(story.Settings.Id));
-
-    private static NodeId N(int number) => new($"n{number}");
 
     private static List<NodeId> Except(int link) => [.. Enumerable.Range(1, 5).Where(i => i != link).Select(N)];
 }

@@ -2,27 +2,23 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ReplicationTests;
 
 /// <summary>A group changes its protocol while it runs.</summary>
 public sealed class ChangeStoryTests
 {
+    private const int SweptSeeds = 100;
+
     private static readonly ModeChange ToChain = new(Protocol.Chain), Back = new(Protocol.PrimaryBackup);
     private static readonly NodeId D1 = new("d1");
 
     [Fact]
     public async Task Every_property_holds_on_all_seeds()
     {
-        var seeds = SeedsAttribute.Swept(100);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Change, StopsAtFirst = true };
+        var sweep = await Sweeps.RunAsync(Swarm.Change, SweptSeeds);
 
-        await sweep.RunAsync();
-
-        Assert.Empty(sweep.Violations.Select(run => $"SEED={run.Seed}: {run.Failure!.Message}"));
-        if (seeds.Count > 1)
-            Assert.Empty(sweep.NeverSeen);
+        sweep.ShouldCoverAllCases(SweptSeeds);
     }
 
     [Fact]

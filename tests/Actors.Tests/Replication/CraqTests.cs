@@ -5,8 +5,6 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
-using static Actors.Tests.BroadcastTests.BroadcastStory;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
@@ -17,14 +15,10 @@ public sealed class CraqTests
     [Fact]
     public async Task Reads_are_linearizable_on_all_seeds()
     {
-        var seeds = SeedsAttribute.Swept(100);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Craq, StopsAtFirst = true };
+        var sweep = await Sweeps.RunAsync(Swarm.Craq, 100);
 
-        await sweep.RunAsync();
-
-        Assert.Empty(sweep.Violations.Select(run => $"SEED={run.Seed}: {run.Failure!.Message}"));
-        if (seeds.Count > 1)
-            Assert.Empty(sweep.NeverSeen.Intersect([LinkReads.Clean, LinkReads.Dirty]));
+        if (sweep.Seeds > 1)
+            Assert.All([LinkReads.Clean, LinkReads.Dirty], read => Assert.True(sweep.Sometimes[read] > 0, $"never seen: {read}"));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.TestKit;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -165,6 +166,4 @@ public sealed class DirectedPrimaryBackupStoryTests
 
     private static Story Star(int nodes, Func<GroupSettings, GroupSettings>? change = null)
         => new(nodes, s => (change ?? (same => same))(s with { Authority = ViewAuthority.Directory }));
-
-    private static NodeId N(int number) => new($"n{number}");
 }

@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -12,12 +11,8 @@ public sealed class DirectedPrimaryBackupSwarmTests
     [Fact]
     public async Task Acknowledged_writes_survive_and_every_read_is_as_fresh_as_promised_on_all_seeds()
     {
-        var seeds = SeedsAttribute.Swept(SweptSeeds);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Options = new SwarmOptions { Authority = ViewAuthority.Directory }, StopsAtFirst = true };
+        var sweep = await Sweeps.RunAsync(Swarm.PrimaryBackup, SweptSeeds, new SwarmOptions { Authority = ViewAuthority.Directory });
 
-        await sweep.RunAsync();
-
-        Assert.True(sweep.Violations is [], sweep.Violations is [var violation, ..] ? $"{violation.Failure!.Message}\nagain with: SEED={violation.Seed} dotnet test" : "");
         Assert.InRange(sweep.FewestOperations, 200, long.MaxValue);
         Assert.InRange(sweep.FewestFaults, 3, long.MaxValue);
     }

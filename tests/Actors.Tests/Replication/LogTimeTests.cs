@@ -1,18 +1,15 @@
 using Actors.Replication;
-using Actors.Timing;
 using CsCheck;
 
 namespace Actors.Tests.ReplicationTests;
 
 public sealed class LogTimeTests
 {
-    private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
-
     [Fact]
     public void Before_the_first_entry_log_time_is_the_wall_clock()
     {
         var clock = new HandClock();
-        Assert.Equal(Noon.ToUnixTimeMilliseconds(), new LogTime(clock).Now);
+        Assert.Equal(HandClock.Noon.ToUnixTimeMilliseconds(), new LogTime(clock).Now);
     }
 
     [Theory]
@@ -38,7 +35,7 @@ public sealed class LogTimeTests
     {
         var clock = new HandClock();
         var time = new LogTime(clock);
-        var start = Noon.AddDays(daysAhead).ToUnixTimeMilliseconds();
+        var start = HandClock.Noon.AddDays(daysAhead).ToUnixTimeMilliseconds();
         time.ContinueFrom(start);
         clock.Elapsed += TimeSpan.FromHours(hours);
         Assert.Equal(24, TimeSpan.FromMilliseconds(time.Now - start).TotalHours, 0.1);
@@ -64,13 +61,4 @@ public sealed class LogTimeTests
                 Assert.InRange(last - start, 0.9 * clock.Elapsed.TotalMilliseconds - 1, 1.1 * clock.Elapsed.TotalMilliseconds + 1);
             }
         });
-
-    private sealed class HandClock : IClock
-    {
-        public TimeSpan Elapsed { get; set; }
-
-        public TimeSpan Offset { get; set; }
-
-        public DateTimeOffset UtcNow => Noon + Elapsed + Offset;
-    }
 }

@@ -1,7 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -189,22 +188,12 @@ public sealed class LossyStoryTests
     [InlineData(CommitRule.All, Durability.Fsync, ReadGuard.Stale, "reads must be barrier or lease with durability = fsync")]
     public void Settings_that_cannot_be_kept_together_are_refused(CommitRule commit, Durability durability, ReadGuard reads, string why)
     {
-        using var story = Lossy(3);
-        var settings = story.Settings with { Commit = commit, Durability = durability, Reads = reads };
+        var settings = SettingsTests.Valid() with { Commit = commit, Durability = durability, Reads = reads };
         Assert.Contains(why, Assert.Throws<ArgumentException>(settings.Validated).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Every_loss_is_reported_on_all_seeds()
-    {
-        var seeds = SeedsAttribute.Swept(100);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = Swarm.Lossy, StopsAtFirst = true };
-
-        await sweep.RunAsync();
-
-        if (sweep.Violations is [var violation, ..])
-            Assert.Fail(violation.Failure!.Message);
-    }
+    public Task Every_loss_is_reported_on_all_seeds() => Sweeps.RunAsync(Swarm.Lossy, 100);
 
     private static void Forget(Story story, NodeId node)
     {

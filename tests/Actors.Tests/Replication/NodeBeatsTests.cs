@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -78,6 +79,4 @@ public sealed class NodeBeatsTests
 
         Assert.Equal([(A, N1, Ms(0))], beats.TakeBroken(Ms(300)));
     }
-
-    private static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

@@ -2,6 +2,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Wire;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -101,6 +102,4 @@ public sealed class OperationsStoryTests
 
         static byte[] Key(string key) => [StateSpace.MachineSpace, .. System.Text.Encoding.UTF8.GetBytes(key)];
     }
-
-    private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
 }

@@ -1,5 +1,6 @@
 using Actors.Timing;
 using CsCheck;
+using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -52,8 +53,6 @@ public sealed class OwnPausesTests
             var heardAt = Ms(Math.Min(heard, now.TotalMilliseconds));
             Assert.InRange(pauses.SilenceSince(heardAt, now, Ms(600)), Max(TimeSpan.Zero, now - heardAt - Ms(600)), now - heardAt);
         });
-
-    private static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 }

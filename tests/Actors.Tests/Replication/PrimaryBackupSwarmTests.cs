@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.Globalization;
 using Actors.Membership;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -14,15 +12,9 @@ public sealed class PrimaryBackupSwarmTests
     [Fact]
     public async Task Acknowledged_writes_survive_and_every_read_is_as_fresh_as_promised_on_all_seeds_and_the_sweep_covers_every_situation()
     {
-        var seeds = SeedsAttribute.Swept(SweptSeeds);
-        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { StopsAtFirst = true };
+        var sweep = await Sweeps.RunAsync(Swarm.PrimaryBackup, SweptSeeds);
 
-        await sweep.RunAsync();
-
-        if (sweep.Violations is [var violation, ..])
-            Assert.Fail(Explained(sweep, violation));
-        if (seeds.Count >= SweptSeeds)
-            Assert.Empty(sweep.NeverSeen);
+        sweep.ShouldCoverAllCases(SweptSeeds);
         Assert.InRange(sweep.FewestOperations, 200, long.MaxValue);
         Assert.InRange(sweep.FewestFaults, 3, long.MaxValue);
     }
@@ -42,10 +34,7 @@ public sealed class PrimaryBackupSwarmTests
     public async Task The_same_seed_gives_the_same_run_in_another_process()
     {
         var seeds = Enumerable.Range(1, 20).ToArray();
-        using var other = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(PrimaryBackupSwarmTests).Assembly.Location, TestHost.RunSwarm, .. seeds.Select(seed => $"{seed}")])
-        {
-            RedirectStandardOutput = true,
-        })!;
+        using var other = TestHost.Start([TestHost.RunSwarm, .. seeds.Select(seed => $"{seed}")]);
         var theirs = other.StandardOutput.ReadToEndAsync();
         var ours = seeds.Select(seed => Summary(seed)).ToArray();
         await other.WaitForExitAsync();
@@ -87,14 +76,6 @@ public sealed class PrimaryBackupSwarmTests
     {
         var run = GroupSwarm.Run(seed);
         return string.Create(CultureInfo.InvariantCulture, $"{seed} {run.Steps} {run.TraceHash:x16} {run.Operations} {run.Failure?.Property}");
-    }
-
-    /// <summary>The seed, the broken property, the name of the file with the trace, and a smaller plan of faults that also fails.</summary>
-    private static string Explained(SwarmSweep sweep, SwarmRun violation)
-    {
-        var trace = Path.Combine(Path.GetTempPath(), $"actors-{violation.Seed}.trace");
-        GroupSwarm.Run(violation.Seed, simulation: new SimulationOptions { TraceFile = trace, LogLevel = "INFO" });
-        return $"{violation.Failure!.Message}\nfull trace: {trace}\na smaller plan that fails too:\n{sweep.Smaller(violation)}\nagain with: SEED={violation.Seed} dotnet test";
     }
 
     private static string Refusal(Func<object> action) => Assert.ThrowsAny<ArgumentException>(action).Message;

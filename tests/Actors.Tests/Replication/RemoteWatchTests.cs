@@ -48,15 +48,4 @@ public sealed class RemoteWatchTests : Akka.TestKit.Xunit2.TestKit
 
     private static Changes Answer(AskChanges asked, long from, long change, long seen)
         => new(Group, asked.Number, 0, new EventCursor(seen, 0), [new GroupEvent(change, "k"u8.ToArray(), default)]) { From = new EventCursor(from, 0) };
-
-    private sealed class ProbePeers(IActorRef probe) : IPeers
-    {
-        public IActorRef Participant(NodeId node, GroupId group) => probe;
-
-        public IActorRef Replica(NodeId node, GroupId group) => probe;
-
-        public IActorRef Client(string address) => probe;
-
-        public string AddressOf(IActorRef local) => "address";
-    }
 }

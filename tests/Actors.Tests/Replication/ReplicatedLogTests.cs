@@ -22,7 +22,7 @@ public sealed class ReplicatedLogTests
         });
 
     [Fact]
-    public void A_gap_is_no_match_and_changes_nothing()
+    public void An_offer_after_a_gap_does_not_match_and_changes_nothing()
     {
         var log = NewLog(new InMemoryStore());
         var primary = Chain(1, default, "a", "b", "c");
@@ -32,7 +32,7 @@ public sealed class ReplicatedLogTests
     }
 
     [Fact]
-    public void Another_epoch_at_the_position_before_is_no_match()
+    public void An_offer_with_another_epoch_at_the_previous_position_does_not_match()
     {
         var log = NewLog(new InMemoryStore());
         Offer(log, LogPosition.Zero, default, Chain(1, default, "a", "b"));

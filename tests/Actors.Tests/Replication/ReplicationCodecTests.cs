@@ -247,7 +247,7 @@ public sealed class ReplicationCodecTests
     }
 
     [Fact]
-    public void Through_Akka_every_message_has_the_library_s_serializer_and_its_letter()
+    public void Akka_finds_the_serializer_and_the_letter_of_every_message()
     {
         using var system = ActorSystem.Create("codec", ActorsConfig.Default);
         foreach (var message in Messages)

@@ -220,6 +220,7 @@ internal sealed class Story : IDisposable
         return statuses.Count == _group.Nodes.Count && statuses.All(s => s.Members.Count == _group.Nodes.Count && s.Learners.Count == 0 && s.Role is ReplicaRole.Primary or ReplicaRole.Backup or ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail);
     });
 
+    /// <summary>Waits for a condition that may itself run the simulation, for example to ask for a status.</summary>
     public void Repeatedly(Func<bool> until)
     {
         for (var i = 0; i < 300; i++)
@@ -272,14 +273,14 @@ internal sealed class RawClient(Simulation simulation, GroupId group, IPeers pee
     /// <summary>Sends <paramref name="requests"/> to the run of <paramref name="to"/> that was heard last.</summary>
     public void Send(NodeId to, LogPosition session, params IReadOnlyList<Request> requests)
     {
-        _last = new Requests(group, address, (_last?.Number ?? 0) + 1, session, 1, requests) { Run = LifeOf(to) };
+        _last = new Requests(group, address, (_last?.Number ?? 0) + 1, session, 1, requests) { Run = RunOf(to) };
         Repeat(to);
     }
 
     /// <summary>Sends a copy of the last message to <paramref name="to"/>.</summary>
     public void Repeat(NodeId to) => peers.Replica(to, group).Tell(_last!, ActorRefs.NoSender);
 
-    private long LifeOf(NodeId node) => received.Select(m => m switch
+    private long RunOf(NodeId node) => received.Select(m => m switch
     {
         Replies r when r.From == node => r.Run,
         Redirect r when r.From == node => r.Run,

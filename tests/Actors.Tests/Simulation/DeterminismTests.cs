@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Actors.Tests.SimulationTests;
 
 public class DeterminismTests
@@ -16,10 +14,7 @@ public class DeterminismTests
     [Fact]
     public void The_same_seed_gives_the_same_run_in_another_process()
     {
-        using var other = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(DeterminismTests).Assembly.Location, TestHost.RunScenario, .. TwentySeeds.Select(seed => $"{seed}")])
-        {
-            RedirectStandardOutput = true,
-        })!;
+        using var other = TestHost.Start([TestHost.RunScenario, .. TwentySeeds.Select(seed => $"{seed}")]);
         var theirs = other.StandardOutput.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries);
         other.WaitForExit();
 

@@ -71,7 +71,7 @@ public class EngineTests
     }
 
     [Fact]
-    public void Hours_of_timers_take_no_waiting()
+    public void Hours_of_timers_run_in_virtual_time()
     {
         var ticks = 0;
         using var sim = new Simulation(1);

@@ -26,7 +26,7 @@ public class FaultPlanTests
         var plans = Enumerable.Range(1, 200).Select(seed => mix.Draw(new SeededRandom(seed))).ToList();
 
         Assert.Equal(mix.Kinds.Order(), plans.SelectMany(plan => plan.Events).Select(item => item.Kind).Distinct().Order());
-        Assert.All(plans, plan => Assert.True(plan.Events.Select(item => item.Kind).Distinct().Count() < Enum.GetValues<FaultKind>().Length));
+        Assert.All(plans, plan => Assert.True(plan.Events.Select(item => item.Kind).Distinct().Count() < mix.Kinds.Count));
         Assert.All(plans, plan => Assert.InRange(plan.Events.Count, 3, 40));
     }
 

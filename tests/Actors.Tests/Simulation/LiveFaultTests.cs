@@ -94,7 +94,7 @@ public class LiveFaultTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void An_actor_behind_a_link_can_be_watched()
     {
-        var echo = Sys.ActorOf(Props.Create<Echo>());
+        var echo = Sys.ActorOf(Props.Create<Echoing>());
         Watch(new FaultyLink(Sys, echo, seed: 1));
 
         Sys.Stop(echo);
@@ -116,21 +116,5 @@ public class LiveFaultTests : Akka.TestKit.Xunit2.TestKit
         ExpectMsg("replica");
         ExpectMsg("client");
         Assert.Equal("address", peers.AddressOf(TestActor));
-    }
-
-    private sealed class ProbePeers(IActorRef probe) : IPeers
-    {
-        public IActorRef Participant(NodeId node, GroupId group) => probe;
-
-        public IActorRef Replica(NodeId node, GroupId group) => probe;
-
-        public IActorRef Client(string address) => probe;
-
-        public string AddressOf(IActorRef local) => "address";
-    }
-
-    private sealed class Echo : UntypedActor
-    {
-        protected override void OnReceive(object message) => Sender.Tell(message);
     }
 }

@@ -383,7 +383,7 @@ public class NetworkTests
             }
         }
 
-        /// <summary>Everybody sends one message to everybody else.</summary>
+        /// <summary>Each node sends one message to each other node.</summary>
         public void SendAll()
         {
             foreach (var from in _contexts.Keys)

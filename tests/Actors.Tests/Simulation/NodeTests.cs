@@ -194,7 +194,7 @@ public class NodeTests
     }
 
     [Fact]
-    public void A_stopped_processs_clock_runs_and_a_suspended_machines_clock_stands_still()
+    public void The_clock_runs_in_a_stopped_process_and_stands_still_in_a_suspended_machine()
     {
         using var sim = new Simulation(1);
         var stopped = sim.AddNode("n1", _ => { });

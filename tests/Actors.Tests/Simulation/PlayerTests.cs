@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Xml.Linq;
 using Actors.TestKit;
-using Akka.Actor;
 
 namespace Actors.Tests.SimulationTests;
 
@@ -83,7 +82,7 @@ public sealed class PlayerTests
     {
         var recording = new RunRecording();
         using var simulation = new Simulation(1, new SimulationOptions { Recording = recording });
-        simulation.AddNode("n1", node => node.ActorOf(Props.Create(() => new Ticker()), "ticker"));
+        simulation.AddNode("n1", node => node.Tick("ticker", TimeSpan.FromMilliseconds(100), () => { }));
         simulation.Always("early", () => simulation.Now < TimeSpan.FromSeconds(1));
         Assert.Throws<SimulationFailedException>(() => simulation.RunFor(TimeSpan.FromMinutes(1)));
         Assert.Equal((TimeSpan.FromSeconds(1).Ticks, "early"), (recording.Violation!.At, recording.Violation.Node));
@@ -97,15 +96,4 @@ public sealed class PlayerTests
     }
 
     private static List<string> Texts(JsonElement run, string list) => [.. run.GetProperty(list).EnumerateArray().Select(text => text.GetString()!)];
-
-    private sealed class Ticker : UntypedActor, IWithTimers
-    {
-        public ITimerScheduler Timers { get; set; } = null!;
-
-        protected override void PreStart() => Timers.StartPeriodicTimer("tick", "tick", TimeSpan.FromMilliseconds(100));
-
-        protected override void OnReceive(object message)
-        {
-        }
-    }
 }

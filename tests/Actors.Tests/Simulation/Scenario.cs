@@ -37,7 +37,7 @@ internal static class Scenario
         }
     }
 
-    /// <summary>Runs five seconds of <paramref name="seed"/> and returns what identifies the run.</summary>
+    /// <summary>Runs five seconds of <paramref name="seed"/> and returns its number of steps and the hash of its trace.</summary>
     public static string Run(long seed)
     {
         using var sim = Start(seed);

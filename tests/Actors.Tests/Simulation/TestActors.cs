@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.TestKit;
 using Akka.Actor;
 
@@ -9,7 +10,7 @@ internal sealed class Acting(Action<IUntypedActorContext, object> handle) : Unty
     protected override void OnReceive(object message) => handle(Context, message);
 }
 
-/// <summary>An actor that counts what its timer tells it.</summary>
+/// <summary>An actor that calls a function at each tick of its timer.</summary>
 internal sealed class Ticking(TimeSpan interval, Action tick) : UntypedActor, IWithTimers
 {
     public ITimerScheduler Timers { get; set; } = null!;
@@ -32,6 +33,9 @@ internal static class TestActors
     /// <summary>Starts an actor that calls <paramref name="tick"/> every <paramref name="interval"/>.</summary>
     public static IActorRef Tick(this SimNodeContext node, string name, TimeSpan interval, Action tick) =>
         node.ActorOf(Props.Create(() => new Ticking(interval, tick)), name);
+
+    /// <summary>The name of the node with this number: n1, n2 and so on.</summary>
+    public static NodeId N(int number) => new($"n{number}");
 
     public static TimeSpan Ms(double value) => TimeSpan.FromMilliseconds(value);
 

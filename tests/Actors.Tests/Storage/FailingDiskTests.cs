@@ -61,7 +61,7 @@ public sealed class FailingDiskTests : IDisposable
         if (!each)
             store.Write(new WriteSet(), sync: true);        // an empty write syncs those before it
         var afterPowerFailure = Path.Combine(_folder.Root, "image-after");
-        File.Copy(image, afterPowerFailure);                // what has reached the disk, without what is in the page cache
+        File.Copy(image, afterPowerFailure);                // the bytes on the disk, without the page cache
         using var diskAfter = Disk.Mount(_folder, afterPowerFailure);
         using var storeAfter = diskAfter.OpenStore();
         Assert.Equal(100, storeAfter.Entries());

@@ -1,5 +1,4 @@
 using Actors.Storage;
-using Actors.Timing;
 using CsCheck;
 
 namespace Actors.Tests.StorageTests;
@@ -14,16 +13,11 @@ public sealed class NodeStartTests
             var last = 0L;
             foreach (var seconds in offsets)
             {
-                var clock = new FixedClock(DateTimeOffset.UnixEpoch.AddYears(50).AddSeconds(seconds));
+                var clock = new HandClock { Offset = TimeSpan.FromSeconds(seconds) };
                 var start = NodeStart.Next(store, clock);
                 Assert.True(start > last);
                 Assert.True(start == clock.UtcNow.UtcTicks || clock.UtcNow.UtcTicks <= last + TimeSpan.FromSeconds(10).Ticks);
                 last = start;
             }
         });
-
-    private sealed record FixedClock(DateTimeOffset UtcNow) : IClock
-    {
-        public TimeSpan Elapsed => TimeSpan.Zero;
-    }
 }

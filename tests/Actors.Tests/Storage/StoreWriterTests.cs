@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Actors.Storage;
-using Actors.Timing;
 using Akka.Actor;
 
 namespace Actors.Tests.StorageTests;
@@ -8,14 +7,14 @@ namespace Actors.Tests.StorageTests;
 public sealed class StoreWriterTests : Akka.TestKit.Xunit2.TestKit
 {
     private readonly RecordingStore _store = new();
-    private readonly SteppingClock _clock = new();
+    private readonly HandClock _clock = new();
 
     public StoreWriterTests() : base("akka.loglevel = OFF")
     {
     }
 
     [Fact]
-    public void Writes_that_queue_up_while_it_syncs_share_the_next_sync_in_order()
+    public void Writes_that_queue_up_during_a_sync_share_the_next_sync_in_order()
     {
         var writer = Writer();
         HeldInTheFirstWrite(writer, () =>
@@ -33,6 +32,14 @@ public sealed class StoreWriterTests : Akka.TestKit.Xunit2.TestKit
     public void Completions_are_sent_only_after_the_sync()
     {
         var writer = Writer();
+
+        HeldInTheFirstWrite(writer, () =>
+        {
+            TestActor.Tell("the sync still runs");      // an early completion would stand before this message
+            ExpectMsg("the sync still runs");
+        });
+        ExpectMsg(0);
+
         _store.OnWrite = () => Assert.False(HasMessages);
         writer.Tell(Write(1));
         ExpectMsg(1);
@@ -99,7 +106,7 @@ public sealed class StoreWriterTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void It_measures_its_syncs_in_seconds_and_its_batches_in_requests()
+    public void The_writer_measures_its_syncs_in_seconds_and_its_batches_in_requests()
     {
         var measured = new List<(string Name, double Value)>();
         using var listener = new MeterListener();
@@ -188,12 +195,5 @@ public sealed class StoreWriterTests : Akka.TestKit.Xunit2.TestKit
         public void Dispose()
         {
         }
-    }
-
-    private sealed class SteppingClock : IClock
-    {
-        public TimeSpan Elapsed { get; set; }
-
-        public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch;
     }
 }

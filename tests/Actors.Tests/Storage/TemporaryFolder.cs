@@ -4,7 +4,7 @@ using Actors.Storage;
 
 namespace Actors.Tests.StorageTests;
 
-/// <summary>A folder for one test, with what the tests of the store do to a data folder.</summary>
+/// <summary>A folder for one test. It can hold a data folder with a store.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public static readonly StoreIdentity Identity = new("test", new NodeId("n1"));

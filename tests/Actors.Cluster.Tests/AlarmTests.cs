@@ -22,8 +22,7 @@ public partial class AlarmTests(ITestOutputHelper output)
     {
         Needs.Promtool();
         var tests = Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "alarms.test.yml");
-        var result = await NodeProgram.RunAsync(["promtool", "test", "rules", tests], Path.GetTempPath());
-        Assert.True(result.ExitCode == 0, $"{result}");
+        await NodeProgram.RunAsync(["promtool", "test", "rules", tests], Path.GetTempPath()).SucceedsAsync();
     }
 
     [Fact]

@@ -18,29 +18,29 @@ public class BackupTests(ITestOutputHelper output)
         var backup = folder.File("all.backup");
         await WithUpAsync(async up =>
         {
-            await OkAsync(up.CommandAsync("load", folder.File("lines")));
+            await up.CommandAsync("load", folder.File("lines")).SucceedsAsync();
             await File.WriteAllLinesAsync(folder.File("more"), Enumerable.Range(1, 30_000).Select(n => string.Create(CultureInfo.InvariantCulture, $"more-{n}")));
             var loading = up.CommandAsync("load", folder.File("more"));
-            await OkAsync(up.CommandAsync("backup", backup));
-            await OkAsync(loading);
-            await RefusedAsync(2, "already exists", up.CommandAsync("backup", backup));
-            await RefusedAsync(1, "not empty", up.CommandAsync("restore", backup));
-            await OkAsync(up.CommandAsync("verify"));
+            await up.CommandAsync("backup", backup).SucceedsAsync();
+            await loading.SucceedsAsync();
+            await up.CommandAsync("backup", backup).FailsAsync(2, "already exists");
+            await up.CommandAsync("restore", backup).FailsAsync(1, "not empty");
+            await up.CommandAsync("verify").SucceedsAsync();
         });
 
         await WithUpAsync(async up =>
         {
             var status = await up.WholeAsync();
             await AlterAsync(backup, folder.File("cut.backup"), (from, to) => to.Write(from.AsSpan(0, from.Length / 2)));
-            await RefusedAsync(2, "cut", up.CommandAsync("restore", folder.File("cut.backup")));
+            await up.CommandAsync("restore", folder.File("cut.backup")).FailsAsync(2, "cut");
             await AlterAsync(backup, folder.File("altered.backup"), (from, to) =>
             {
                 from[from.Length / 3] ^= 1;
                 to.Write(from);
             });
-            await RefusedAsync(2, "altered", up.CommandAsync("restore", folder.File("altered.backup")));
-            await OkAsync(up.CommandAsync("put", "before", "1"));       // the group still serves, because no restore has begun
-            await OkAsync(up.CommandAsync("delete", "before"));
+            await up.CommandAsync("restore", folder.File("altered.backup")).FailsAsync(2, "altered");
+            await up.CommandAsync("put", "before", "1").SucceedsAsync();       // the group still serves, because no restore has begun
+            await up.CommandAsync("delete", "before").SucceedsAsync();
 
             var restoring = up.CommandAsync("restore", backup);
             await RealCluster.UntilAsync("a part of the backup", async () => (await up.CommandAsync("status")).Output is var text && text.Contains("part of a backup", StringComparison.Ordinal) ? text : null);
@@ -52,13 +52,13 @@ public class BackupTests(ITestOutputHelper output)
             // If the request went to the killed primary, the restore was interrupted, and the group says so. Through another node, it continued with the next primary.
             if (broken.ExitCode != 0)
             {
-                await RefusedAsync(3, "run the restore again", up.CommandAsync("get", lines[0]));
-                await OkAsync(up.CommandAsync("restore", backup));
+                await up.CommandAsync("get", lines[0]).FailsAsync(3, "run the restore again");
+                await up.CommandAsync("restore", backup).SucceedsAsync();
             }
 
-            await OkAsync(up.CommandAsync("start", primary.Name));
+            await up.CommandAsync("start", primary.Name).SucceedsAsync();
             await up.WholeAsync();
-            output.WriteLine($"{await OkAsync(up.CommandAsync("verify"))}");
+            output.WriteLine($"{await up.CommandAsync("verify").SucceedsAsync()}");
             var there = await up.Nodes[1].ScanAsync("0");
             Assert.Equal(Lines, there.Count(pair => pair.Key.Length == LineLength));
             for (var i = 0; i < lines.Length; i++)
@@ -70,15 +70,6 @@ public class BackupTests(ITestOutputHelper output)
     {
         await using var file = File.Create(to);
         alter(await File.ReadAllBytesAsync(from), file);
-    }
-
-    private static async Task<CommandResult> OkAsync(Task<CommandResult> command) => await RefusedAsync(0, "", command);
-
-    private static async Task<CommandResult> RefusedAsync(int exitCode, string why, Task<CommandResult> command)
-    {
-        var result = await command;
-        Assert.True(result.ExitCode == exitCode && result.Error.Contains(why, StringComparison.Ordinal), $"{result}");
-        return result;
     }
 
     private Task WithUpAsync(Func<RealUp, Task> test) => RealUp.WithAsync(output, (up, _) => test(up));

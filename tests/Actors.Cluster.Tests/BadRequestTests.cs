@@ -96,7 +96,7 @@ public sealed class BadRequestTests(BadRequestTests.SharedCluster shared, ITestO
         await RealCluster.UntilAsync("the refusal in the node's log", () =>
         {
             replica.Tell(new Stranger("hello"));
-            return Task.FromResult(target.Log.Contains("JSON with type names (serializer 1) is refused", StringComparison.Ordinal) ? target : null);
+            return target.Log.Contains("JSON with type names (serializer 1) is refused", StringComparison.Ordinal);
         });
         await stranger.Terminate();
         await RequireUnharmedAsync();

@@ -59,12 +59,8 @@ public sealed class BadStartTests : IClassFixture<BadStartTests.UsedFolder>, IDi
 
     private string Write(string setting, string? folder = null) => WriteConfig(_scratch.File("n1.conf"), _port, folder ?? _scratch.File("data"), setting);
 
-    private async Task RefusedAsync(string config, string error)
-    {
-        var result = await NodeProgram.RunAsync(_scratch.Path, "node", "--config", config);
-        Assert.True(result.ExitCode == 2, $"{result}");
-        Assert.Contains(error, Assert.Single(result.Error.TrimEnd().Split('\n')), StringComparison.Ordinal);
-    }
+    private Task RefusedAsync(string config, string error) =>
+        NodeProgram.RunAsync(_scratch.Path, "node", "--config", config).FailsInOneLineAsync(2, error);
 
     // The setting is in its own file, because the same key twice in one file is already an error.
     private static string WriteConfig(string file, int port, string folder, string setting)
@@ -121,7 +117,7 @@ public sealed class BadStartTests : IClassFixture<BadStartTests.UsedFolder>, IDi
             await RealCluster.UntilAsync("a node that serves", () =>
             {
                 Assert.True(_node.IsRunning, _node.Log);
-                return Task.FromResult(_node.Log[before..].Contains("serving", StringComparison.Ordinal) ? this : null);
+                return _node.Log[before..].Contains("serving", StringComparison.Ordinal);
             });
         }
     }

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.ServerSentEvents;
-using System.Text.Json;
 
 namespace Actors.Cluster.Tests;
 
@@ -25,18 +23,18 @@ public class BroadcastTests(ITestOutputHelper output)
                 using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
                 using var end = new CancellationTokenSource();
                 var (two, three) = (new ConcurrentQueue<string>(), new ConcurrentQueue<string>());
-                var listening = new[] { ListenAsync(http, cluster["n2"], two, end.Token), ListenAsync(http, cluster["n3"], three, end.Token) };
+                var listening = new[] { NewsGroup.ListenAsync(http, cluster["n2"], two, end.Token), NewsGroup.ListenAsync(http, cluster["n3"], three, end.Token) };
 
                 var accepted = new ConcurrentBag<string>();
                 var sending = Enumerable.Range(0, AtATime).Select(first => SendAsync(http, cluster["n1"], first, accepted)).ToArray();
-                await RealCluster.UntilAsync("a third of the messages", () => Task.FromResult(two.Count > Broadcasts / 3 ? two : null));
+                await RealCluster.UntilAsync("a third of the messages", () => two.Count > Broadcasts / 3);
                 cluster["n1"].Kill();
                 await Task.WhenAll(sending);
                 // The survivors continue. Their new messages come after all messages of the killed sender that could still arrive.
                 await UntilSettledAsync(two, three);
-                var last = await PostAsync(http, cluster["n2"], "the last one");
+                var last = await NewsGroup.PostAsync(http, cluster["n2"], "the last one");
                 Assert.True(last, "a survivor could not broadcast");
-                await RealCluster.UntilAsync("the last message at both", () => Task.FromResult(two.Contains("the last one") && three.Contains("the last one") ? two : null));
+                await RealCluster.UntilAsync("the last message at both", () => two.Contains("the last one") && three.Contains("the last one"));
                 await end.CancelAsync();
                 await Task.WhenAll(listening);
 
@@ -55,42 +53,10 @@ public class BroadcastTests(ITestOutputHelper output)
     {
         for (var i = first; ; i += AtATime)     // continues after a thousand, so that the kill always hits a working sender
         {
-            if (await PostAsync(http, node, $"message {i}"))
+            if (await NewsGroup.PostAsync(http, node, $"message {i}"))
                 accepted.Add($"message {i}");
             else
                 return;     // the node was killed
-        }
-    }
-
-    /// <summary>Broadcasts a text of the group <c>news</c> at a node; false when the node refuses it or does not answer.</summary>
-    internal static async Task<bool> PostAsync(HttpClient http, RealNode node, string text)
-    {
-        try
-        {
-            using var answer = await http.PostAsync(new Uri($"{node.Http.Url}/v1/broadcast/news"), new StringContent(text));
-            return answer.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
-    }
-
-    /// <summary>Adds what a node has delivered in the group <c>news</c>, from the first message on, until <paramref name="end"/>.</summary>
-    internal static async Task ListenAsync(HttpClient http, RealNode node, ConcurrentQueue<string> texts, CancellationToken end)
-    {
-        try
-        {
-            await using var stream = await http.GetStreamAsync(new Uri($"{node.Http.Url}/v1/broadcast/news?after=0"), end);
-            await foreach (var item in SseParser.Create(stream).EnumerateAsync(end))
-            {
-                using var json = JsonDocument.Parse(item.Data);
-                texts.Enqueue(json.RootElement.GetProperty("text").GetString()!);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The test is over.
         }
     }
 

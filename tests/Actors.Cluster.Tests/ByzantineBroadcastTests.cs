@@ -7,8 +7,8 @@ public class ByzantineBroadcastTests(ITestOutputHelper output)
     public async Task Three_members_go_on_after_kill_9_of_the_fourth_and_take_it_back_only_with_its_own_key()
     {
         using var scratch = new Scratch();
-        Assert.Equal(0, (await NodeProgram.RunAsync(scratch.Path, "certs", "keys", "keys")).ExitCode);
-        Assert.Equal(0, (await NodeProgram.RunAsync(scratch.Path, "certs", "keys", "other", "n4")).ExitCode);
+        await NodeProgram.RunAsync(scratch.Path, "certs", "keys", "keys").SucceedsAsync();
+        await NodeProgram.RunAsync(scratch.Path, "certs", "keys", "other", "n4").SucceedsAsync();
         foreach (var name in new[] { "n1", "n2", "n3" })
             File.Copy(scratch.File($"keys/{name}.ed25519.pub"), scratch.File($"other/{name}.ed25519.pub"));
 
@@ -31,7 +31,7 @@ public class ByzantineBroadcastTests(ITestOutputHelper output)
 
             await RestartAsync(cluster["n4"], "other");
             var forged = news.PostAsync(cluster["n4"], "with another key");
-            await RealCluster.UntilAsync("n1 refuses the key", () => Task.FromResult(cluster["n1"].Log.Contains("a run of n4 is refused", StringComparison.Ordinal) ? cluster : null));
+            await cluster["n1"].LoggedAsync("a run of n4 is refused");
             await news.BroadcastAsync(cluster.Nodes.Take(3), 50);
 
             await RestartAsync(cluster["n4"], "keys");

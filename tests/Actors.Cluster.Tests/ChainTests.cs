@@ -1,5 +1,3 @@
-using Actors.TestKit;
-
 namespace Actors.Cluster.Tests;
 
 /// <summary>Kills and pauses processes of a chain of five while clients work at every node. No acknowledged write may be lost, none may be applied twice, and every history must be linearizable.</summary>
@@ -61,23 +59,10 @@ public class ChainTests(ITestOutputHelper output)
         foreach (var place in (int[])[Links - 1, 0])
         {
             await cluster.WholeAsync();
-            var link = cluster[await MemberAsync(cluster, place)];
-            var clients = Enumerable.Range(0, 4 * RegisterClient.Keys.Count).Select(_ => work.ClientAt(link)).ToArray();
-            link.Pause();
-            var pause = Task.Delay(Pause);
-            await work.ProgressAsync();     // the others have made progress without the paused member
-
-            // These requests wait in the sockets of the paused process. It handles them first when it continues and still believes that it is a member.
-            var late = clients.Select((client, i) => client.DoAsync(Operation(RegisterClient.Keys[i % RegisterClient.Keys.Count], i))).ToArray();
-            await pause;
-            link.Resume();
-            await Task.WhenAll(late);
-            output.WriteLine($"asked {link} while it stood still: {string.Join(", ", late.CountBy(answer => answer.Result.Status).Select(count => $"{count.Value} x {count.Key}"))}");
+            await work.AskWhilePausedAsync(cluster[await MemberAsync(cluster, place)], Pause);
         }
 
         await cluster.WholeAsync();
-
-        static KeyValueOperation Operation(string key, int i) => i % 4 == 3 ? new KeyValueOperation.Increment(key, 1) : new KeyValueOperation.Get(key);
     }, $"actors.groups.default.reads = {reads}");
 
     [LongFact]

@@ -6,7 +6,7 @@ public class ChangeTests(ITestOutputHelper output)
     [LongFact]
     public Task A_group_becomes_a_chain_stays_one_after_a_restart_and_changes_back() => Workload.RunAsync(output, async (cluster, work) =>
     {
-        await ChangeAsync(cluster, "protocol=chain&reads=any");
+        await cluster.ChangeAsync("protocol=chain&reads=any");
         await work.ProgressAsync();
         Parallel.ForEach(cluster.Nodes, node => node.Kill());
         cluster.StartAll();
@@ -17,7 +17,7 @@ public class ChangeTests(ITestOutputHelper output)
         await RequireAsync(2, "must be primary-backup or chain", "group change default --protocol ring");
         await RequireAsync(0, "  primary-backup  write ", "plan --watch --count 2");
 
-        await ChangeAsync(cluster, "protocol=primary-backup&commit=majority");
+        await cluster.ChangeAsync("protocol=primary-backup&commit=majority");
         await RequireAsync(0, "default: protocol = primary-backup, commit = majority, authority = self, reads = barrier", "group change default --commit majority");
 
         // The primary dies at some moment of a change. The group then serves in one protocol or the other.
@@ -33,12 +33,8 @@ public class ChangeTests(ITestOutputHelper output)
 
         async Task RequireAsync(int exitCode, string text, string command)
         {
-            var result = await NodeProgram.RunAsync(Path.GetDirectoryName(cluster["n2"].DataFolder)!, [.. command.Split(' '), "--at", cluster["n2"].Http.Url]);
+            var result = await cluster["n2"].CommandAsync(command.Split(' '));
             Assert.True(result.ExitCode == exitCode && $"{result}".Contains(text, StringComparison.Ordinal), $"actors {command}: {result}");
         }
     }, settings: "actors.directory.members = [n1, n2, n3]");
-
-    /// <summary>Changes the group as soon as it is ready for that: after a start, the directory elects its primary and the levels rise.</summary>
-    internal static Task ChangeAsync(RealCluster cluster, string query) => RealCluster.UntilAsync($"a change to {query}", async () =>
-        await cluster.Nodes[0].Http.SendAsync(HttpMethod.Post, $"/v1/groups/default/change?{query}") is { Status: 200 } answer ? answer : null);
 }

@@ -43,6 +43,6 @@ public sealed class ClientTests(ITestOutputHelper output)
     private static async Task ServedAsync(LoggedProcess client)
     {
         var before = client.Log.Length;
-        await RealCluster.UntilAsync("a request of the client is answered", () => Task.FromResult(client.Log[before..].Contains(ClientProgram.Served, StringComparison.Ordinal) ? client : null));
+        await RealCluster.UntilAsync("a request of the client is answered", () => client.Log[before..].Contains(ClientProgram.Served, StringComparison.Ordinal));
     }
 }

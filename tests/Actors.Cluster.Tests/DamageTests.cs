@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Text;
 
 namespace Actors.Cluster.Tests;
@@ -92,19 +91,18 @@ public class DamageTests(ITestOutputHelper output)
         var node = cluster.Nodes.First(n => n != primary);
         FlipBit(node);
 
-        var at = cluster.Nodes.First(n => n != node).Http.Url;
-        var verified = await NodeProgram.RunAsync(Path.GetDirectoryName(node.DataFolder)!, "verify", "--at", at);
+        var other = cluster.Nodes.First(n => n != node);
+        var verified = await other.CommandAsync("verify");
         output.WriteLine($"{verified}");
         Assert.Equal(1, verified.ExitCode);
         Assert.Contains($"{node} is out of service", verified.Error, StringComparison.Ordinal);
         await work.ProgressAsync();
 
-        var refused = await NodeProgram.RunAsync(Path.GetDirectoryName(node.DataFolder)!, "repair", "--config", node.ConfigFile);
-        Assert.Equal(2, refused.ExitCode);      // it runs
+        await node.RepairAsync().FailsAsync(2);      // the node still runs
         await node.TerminateAsync(StopLimit);
         await RepairAsync(node);
         await cluster.WholeAsync();
-        Assert.Equal(0, (await NodeProgram.RunAsync(Path.GetDirectoryName(node.DataFolder)!, "verify", "--at", at)).ExitCode);
+        await other.CommandAsync("verify").SucceedsAsync();
     });
 
     [LongFact]
@@ -131,7 +129,7 @@ public class DamageTests(ITestOutputHelper output)
             Assert.Equal(new string((char)('a' + i % 26), 50_000), (await node.Http.GetAsync($"state-{i}", "?read=stale")).Body);
     }, settings: SmallLog);
 
-    /// <summary>Runs for half a minute, or for <c>ACTORS_CHAOS_MINUTES</c> minutes, with a primary and two backups and with a chain.</summary>
+    /// <summary>Runs for <see cref="Chaos.Duration"/>, with a primary and two backups and with a chain.</summary>
     [LongTheory]
     [InlineData(0)]
     [InlineData(5)]
@@ -139,13 +137,10 @@ public class DamageTests(ITestOutputHelper output)
         output,
         async (cluster, work) =>
         {
-            var minutes = Environment.GetEnvironmentVariable("ACTORS_CHAOS_MINUTES") is { Length: > 0 } text ? double.Parse(text, CultureInfo.InvariantCulture) : 0.5;
-            var seed = Random.Shared.Next();
-            output.WriteLine($"seed {seed}");
-            var random = new Random(seed);
+            var random = new Random(Chaos.Seed(output));
             var (kills, all) = (0, 0);
             await cluster.WholeAsync();
-            for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalMinutes < minutes;)
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < Chaos.Duration;)
             {
                 var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
                 if (node.IsRunning)
@@ -171,15 +166,14 @@ public class DamageTests(ITestOutputHelper output)
 
     private static async Task RepairAsync(RealNode node)
     {
-        var repaired = await NodeProgram.RunAsync(Path.GetDirectoryName(node.DataFolder)!, "repair", "--config", node.ConfigFile);
-        Assert.True(repaired.ExitCode == 0, $"{repaired}");
+        await node.RepairAsync().SucceedsAsync();
         node.Start();
     }
 
     private static int Fetches(RealNode node) => node.Log.Split("fetches the state").Length - 1;
 
-    private static Task<RealNode> FetchesAsync(RealNode node, int times) =>
-        RealCluster.UntilAsync($"transfer {times} to {node}", () => Task.FromResult(Fetches(node) >= times ? node : null));
+    private static Task FetchesAsync(RealNode node, int times) =>
+        RealCluster.UntilAsync($"transfer {times} to {node}", () => Fetches(node) >= times);
 
     /// <summary>Flips a bit of the value that was written as <see cref="Needle"/>, in the log entry that wrote it.</summary>
     private static void FlipBit(RealNode node)

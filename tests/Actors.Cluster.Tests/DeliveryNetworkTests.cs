@@ -51,11 +51,11 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
     public async Task With_TLS_an_edge_answers_only_peers_with_a_trusted_certificate()
     {
         using var certs = new Scratch();
-        await NodeProgram.RunAsync(certs.Path, "certs", "new", "own", "n1=127.0.0.1", "e1=127.0.0.1", "e2=127.0.0.1");
-        await NodeProgram.RunAsync(certs.Path, "certs", "new", "other", "e2=127.0.0.1");
+        await NodeProgram.RunAsync(certs.Path, "certs", "new", "own", "n1=127.0.0.1", "e1=127.0.0.1", "e2=127.0.0.1").SucceedsAsync();
+        await NodeProgram.RunAsync(certs.Path, "certs", "new", "other", "e2=127.0.0.1").SucceedsAsync();
         await RealEdges.WithAsync(output, 2, $"{Patient}, actors.tls.folder = \"{certs.File("own")}\"", async (network, folder) =>
         {
-            var created = await NodeProgram.RunAsync(folder.Path, "distribution", "create", "--origin", network.Origin, "shield=eu", "--at", network.Up.Urls[0].Replace("http:", "https:"));
+            var created = await NodeProgram.RunAsync(folder.Path, "distribution", "create", "--origin", network.Origin, "shield=eu", "--at", network.Up.Urls[0].Replace("http:", "https:")).SucceedsAsync();
             Assert.Equal(await network.GetAsync(2, $"http://{created.Output.Trim()}/news/a"), await network.GetAsync(1, $"http://{created.Output.Trim()}/news/a"));
             Assert.Equal(1, (await network.OriginRequestsAsync())["/news/a"]);
 
@@ -108,12 +108,12 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
 
         Task<string[]> AnswersAsync() => Task.WhenAll([.. signed.Select(each => network.GetAsync(1, each)), network.GetAsync(3, url, cookies), network.GetAsync(3, url, awsCookies)]);
 
-        async Task<string> OutputAsync(string[] command) => await NodeProgram.RunAsync(command, folder.Path) is var result && result.ExitCode == 0 ? result.Output.Trim() : throw new InvalidOperationException($"{result}");
+        async Task<string> OutputAsync(string[] command) => (await NodeProgram.RunAsync(command, folder.Path).SucceedsAsync()).Output.Trim();
     }
 
     private static async Task UseCertificatesAsync(RealEdges network, Scratch folder)
     {
-        await NodeProgram.RunAsync(folder.Path, "certs", "new", "certificates", "a=a.test", "b=b.test");
+        await NodeProgram.RunAsync(folder.Path, "certs", "new", "certificates", "a=a.test", "b=b.test").SucceedsAsync();
         foreach (var name in new[] { "a", "b" })
         {
             await network.RunAsync("distribution", "create", "--origin", network.Origin, $"hosts={name}.test", $"certificate={name}");
@@ -129,7 +129,7 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
         var (peers, question) = ($"http://127.0.0.1:{network.FreePort + 1}", ("Actors-Edge", "question"));
         Assert.Equal(("404", "404"), (await network.GetAsync(1, "http://b.test/report/0", question), await network.GetAsync(1, "http://b.test/v1/status")));
         Assert.Equal(("403", "403"), (await network.GetAsync($"{peers}/news/0"), await network.GetAsync($"{peers}/news/0", question, ("Host", "b.test"))));
-        Assert.Equal(2, (await network.Up.CommandAsync("distribution", "create", "--origin", peers)).ExitCode);
+        await network.Up.CommandAsync("distribution", "create", "--origin", peers).FailsAsync(2);
 
         // The same listeners under a name that the check of the settings does not know.
         foreach (var (port, status) in new[] { (network.Port, "508"), (network.FreePort + 1, "403"), (new Uri(network.Up.Urls[^1]).Port, "403") })

@@ -42,7 +42,7 @@ public sealed class DescriptorTests : IDisposable
             }
 
             await RealCluster.UntilAsync("the limit in the log", () =>
-                Task.FromResult(node.Log.Contains(FormattableString.Invariant($"of this process's {Few} file descriptors"), StringComparison.Ordinal) ? node : null));
+                node.Log.Contains(FormattableString.Invariant($"of this process's {Few} file descriptors"), StringComparison.Ordinal));
             // Uses the first connection, with enough writes for new files of the store.
             for (var i = 0; i < 500; i++)
                 Assert.True(await IsWrittenAsync(client), node.Log);

@@ -12,7 +12,7 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     private const int MiB = 1 << 20;
 
     private readonly Scratch _scratch = new();
-    /// <summary>Of the origin. The next ones are for clients, and for purges.</summary>
+    /// <summary>The origin's port. The next two ports are for clients and for purges.</summary>
     private readonly int _port = Ports.FreeInARow(3);
     private readonly TaskCompletionSource _broken = new();
     private readonly HttpClient _client = new();
@@ -57,7 +57,7 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task An_edge_killed_during_a_fill_has_what_was_complete_and_nothing_of_the_rest()
+    public async Task An_edge_killed_during_a_fill_keeps_only_the_complete_responses()
     {
         await StartAsync();
         await AssertWholeAsync("/1");
@@ -108,7 +108,7 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     }
 
     [LongFact]
-    public async Task Ten_gigabytes_which_the_disk_has_no_room_for_pass_through_256_MiB_of_memory()
+    public async Task Ten_gigabytes_that_do_not_fit_on_the_disk_pass_through_256_MiB_of_memory()
     {
         await StartAsync();
         await AssertWholeAsync("/10240");
@@ -182,6 +182,8 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     private async Task AssertWholeAsync(string path)
     {
         using var response = await _client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.Equal(long.Parse(path.Split('/')[1], CultureInfo.InvariantCulture) * MiB, response.Content.Headers.ContentLength);
         var body = await response.Content.ReadAsStreamAsync();
         var block = new byte[MiB];
         for (var i = 0; i < response.Content.Headers.ContentLength / MiB; i++)

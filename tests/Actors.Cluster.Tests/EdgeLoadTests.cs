@@ -24,8 +24,7 @@ public sealed class EdgeLoadTests(ITestOutputHelper output)
     [LongFact]
     public Task No_answer_contradicts_a_confirmation_while_edges_are_killed_paused_and_cut_off() => RealEdges.WithAsync(output, 4, "actors.edges { edge-lease = 2 s, peer-timeout = 500 ms }", async (network, _) =>
     {
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("SEED"), out var given) ? given : Random.Shared.Next();
-        output.WriteLine($"SEED={seed}");
+        var seed = Chaos.Seed(output);
         await using var site = await ChangingSite.StartAsync();
         await network.RunAsync("distribution", "create", "--origin", site.Origin, $"hosts={ChangingSite.Host}", "shield=eu", "when-cut-off=ask");
 

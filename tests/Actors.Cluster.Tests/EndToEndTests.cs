@@ -13,11 +13,8 @@ public class EndToEndTests(ITestOutputHelper output)
     {
         Needs.Words();
         var lines = await File.ReadAllLinesAsync(Needs.WordList);
-        using var folder = new Scratch();
-        using var up = new RealUp(folder.Path, data: folder.File("data"));
-        try
+        await RealUp.WithAsync(output, async (up, _) =>
         {
-            await up.StartAsync();
             var loading = up.CommandAsync("load", Needs.WordList);
             var status = await RealCluster.UntilAsync($"{LoadedBeforeKill} lines", async () =>
                 await up.StatusAsync() is { } now && now.Groups.Single().Members.Max(member => member.CommitIndex) > LoadedBeforeKill ? now : null);
@@ -36,14 +33,7 @@ public class EndToEndTests(ITestOutputHelper output)
             await up.WholeAsync();
             await RequireAllLinesAsync(up, lines);
             Assert.Equal(0, await up.EndAsync(Signal.Terminate));
-        }
-        catch
-        {
-            output.WriteLine(up.Log);
-            foreach (var log in Directory.EnumerateFiles(folder.Path, "n*.log", SearchOption.AllDirectories))
-                output.WriteLine($"---- {log} ----\n{string.Join('\n', (await File.ReadAllLinesAsync(log)).TakeLast(60))}");
-            throw;
-        }
+        });
     }
 
     private async Task RequireAllLinesAsync(RealUp up, string[] lines)

@@ -1,5 +1,3 @@
-using Actors.TestKit;
-
 namespace Actors.Cluster.Tests;
 
 /// <summary>Kills, pauses and stops real processes while clients work at every node. No acknowledged write may be lost, none may be applied twice, and every history must be linearizable.</summary>
@@ -20,7 +18,7 @@ public class FaultTests(ITestOutputHelper output)
 
         backup.Start();
         await cluster.WholeAsync();
-        await RealCluster.UntilAsync("word of the state that it fetched", () => Task.FromResult(backup.Log.Contains("fetches the state", StringComparison.Ordinal) ? backup : null));
+        await backup.LoggedAsync("fetches the state");
         await work.ProgressAsync();
     }, settings: "actors.groups.default.log-limit-bytes = 64 KiB");
 
@@ -58,22 +56,9 @@ public class FaultTests(ITestOutputHelper output)
     {
         var primary = await cluster.WholeAsync();
         var others = cluster.Nodes.Where(node => node != primary).ToArray();
-        var clients = Enumerable.Range(0, 4 * RegisterClient.Keys.Count).Select(_ => work.ClientAt(primary)).ToArray();
-
-        primary.Pause();
-        var pause = Task.Delay(TimeSpan.FromSeconds(5));
-        await work.ProgressAsync();     // there is another primary, which has made progress
-
-        // These requests wait in the sockets of the paused process. It handles them first when it continues and still believes that it is the primary.
-        var late = clients.Select((client, i) => client.DoAsync(Operation(RegisterClient.Keys[i % RegisterClient.Keys.Count], i))).ToArray();
-        await pause;
-        primary.Resume();
-        await Task.WhenAll(late);
-        output.WriteLine($"asked while it stood still: {string.Join(", ", late.CountBy(answer => answer.Result.Status).Select(count => $"{count.Value} x {count.Key}"))}");
+        await work.AskWhilePausedAsync(primary, TimeSpan.FromSeconds(5));
         await cluster.WholeAsync();
         Assert.Contains(await RealCluster.PrimaryAsync(cluster.Nodes), others);
-
-        static KeyValueOperation Operation(string key, int i) => i % 4 == 3 ? new KeyValueOperation.Increment(key, 1) : new KeyValueOperation.Get(key);
     });
 
     [Fact]

@@ -14,11 +14,11 @@ public partial class JoiningTests(ITestOutputHelper output)
     {
         var (first, before) = await RestartFirstInSilenceAsync(cluster, keepsData: true, async (first, before) =>
         {
-            await LoggedAsync(first, before, "Started up successfully");
+            await first.LoggedAsync("Started up successfully", before);
             await Task.Delay(Silence);
         });
 
-        await LoggedAsync(first, before, "Welcome from");
+        await first.LoggedAsync("Welcome from", before);
 
         Assert.DoesNotMatch(Founding(), first.Log[before..]);
         await cluster.WholeAsync();
@@ -27,9 +27,9 @@ public partial class JoiningTests(ITestOutputHelper output)
     [LongFact]
     public Task The_first_node_without_its_data_founds_a_cluster_alone_and_later_joins_the_others() => WithJoinedAsync(async cluster =>
     {
-        var (first, before) = await RestartFirstInSilenceAsync(cluster, keepsData: false, (first, before) => LoggedAsync(first, before, "forming a new cluster"));
+        var (first, before) = await RestartFirstInSilenceAsync(cluster, keepsData: false, (first, before) => first.LoggedAsync("forming a new cluster", before));
 
-        await LoggedAsync(first, before, "Welcome from");
+        await first.LoggedAsync("Welcome from", before);
 
         Assert.True(first.IsRunning);
         await cluster.WholeAsync();
@@ -57,11 +57,11 @@ public partial class JoiningTests(ITestOutputHelper output)
         var before = cluster.Nodes.ToDictionary(node => node, node => node.Log.Length);
         others.ForEach(node => node.Start());
         await RealCluster.UntilAsync("a cluster of those that restarted", () =>
-            Task.FromResult(others.Any(node => node.Log[before[node]..].Contains("Welcome from", StringComparison.Ordinal)) ? cluster : null));
-        Assert.Equal(204, (await RealCluster.UntilAsync("a write", async () => await others[0].Http.PutAsync("key", "value") is { Status: 204 } done ? done : null)).Status);
+            others.Any(node => node.Log[before[node]..].Contains("Welcome from", StringComparison.Ordinal)));
+        await RealCluster.UntilAsync("a write", async () => await others[0].Http.PutAsync("key", "value") is { Status: 204 } done ? done : null);
         first.Resume();
 
-        await LoggedAsync(first, before[first], "Welcome from");
+        await first.LoggedAsync("Welcome from", before[first]);
 
         Assert.Contains("most nodes are in another Akka cluster", first.Log, StringComparison.Ordinal);
         await cluster.WholeAsync();
@@ -76,7 +76,7 @@ public partial class JoiningTests(ITestOutputHelper output)
         others.ForEach(node => node.Start());
 
         foreach (var node in others)
-            await LoggedAsync(node, before[node], "Welcome from");
+            await node.LoggedAsync("Welcome from", before[node]);
 
         Assert.All(others, node => Assert.DoesNotMatch(Founding(), node.Log[before[node]..]));
         await cluster.WholeAsync();
@@ -94,7 +94,7 @@ public partial class JoiningTests(ITestOutputHelper output)
                 var before = node.Log.Length;
                 node.Start(NodeBuild.Current);
 
-                await LoggedAsync(node, before, "Welcome from");
+                await node.LoggedAsync("Welcome from", before);
 
                 Assert.DoesNotMatch(Founding(), node.Log[before..]);
                 await cluster.WholeAsync();
@@ -116,9 +116,6 @@ public partial class JoiningTests(ITestOutputHelper output)
         others.ForEach(node => node.Resume());
         return (first, before);
     }
-
-    private static Task<RealNode> LoggedAsync(RealNode node, int after, string text) =>
-        RealCluster.UntilAsync($"'{text}' in the log of {node}", () => Task.FromResult(node.Log[after..].Contains(text, StringComparison.Ordinal) ? node : null));
 
     private Task WithJoinedAsync(Func<RealCluster, Task> test, NodeBuild? build = null) => RealCluster.WithAsync(output, async cluster =>
     {

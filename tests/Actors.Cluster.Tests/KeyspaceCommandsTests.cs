@@ -21,7 +21,7 @@ public class KeyspaceCommandsTests(ITestOutputHelper output)
         var first = JsonNode.Parse(await RunAsync("watch", "--position", "orders:0:0", "--json", "--count", "1"))!;
         Assert.Equal("tea", (string?)first["value"]);
 
-        Assert.Equal(0, (await up.CommandAsync("shards", "split", "s1")).ExitCode);
+        await up.CommandAsync("shards", "split", "s1").SucceedsAsync();
         var revision = await RunAsync("cas", "orders/1", "tea", "coffee");
         Assert.Equal($"{revision}\tput\torders/1\tcoffee", await RunAsync("watch", "--position", (string)first["position"]!, "--count", "1"));
         Assert.Equal("1", await RunAsync("incr", "orders/2"));
@@ -31,8 +31,7 @@ public class KeyspaceCommandsTests(ITestOutputHelper output)
 
         async Task<string> RunAsync(params string[] command)
         {
-            var result = await up.CommandAsync([.. command, "--keyspace", "orders"]);
-            Assert.True(result.ExitCode == 0, result.ToString());
+            var result = await up.CommandAsync([.. command, "--keyspace", "orders"]).SucceedsAsync();
             return result.Output.Trim();
         }
     }

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Actors.Cluster.Tests;
 
 /// <summary>A keyspace on five real nodes, of which three hold each shard.</summary>
@@ -28,14 +26,12 @@ public class KeyspaceTests(ITestOutputHelper output)
         settings: $"actors.keyspaces.orders {{ shards = {Shards}, copies = {Copies} }}\nactors.balance.replace-after = 3 s",
         spares: 2);
 
-    /// <summary>Runs for half a minute, or for <c>ACTORS_CHAOS_MINUTES</c> minutes.</summary>
+    /// <summary>Runs for <see cref="Chaos.Duration"/>.</summary>
     [LongFact]
     public async Task While_ranges_move_and_nodes_are_killed_paused_and_cut_off_no_write_is_lost_or_repeated()
     {
         Needs.RootAndNetworkNamespaces();
-        var minutes = Environment.GetEnvironmentVariable("ACTORS_CHAOS_MINUTES") is { Length: > 0 } text ? double.Parse(text, CultureInfo.InvariantCulture) : 0.5;
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed of faults and moves {seed}");
+        var seed = Chaos.Seed(output);
         using var network = Network.Create(Network.OfThisProcess, 5);
         await RealCluster.WithAsync(
             output,
@@ -44,7 +40,7 @@ public class KeyspaceTests(ITestOutputHelper output)
                 await BeginAsync(cluster);
                 await Workload.RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], async work =>
                 {
-                    using var end = new CancellationTokenSource(TimeSpan.FromMinutes(minutes));
+                    using var end = new CancellationTokenSource(Chaos.Duration);
                     var moves = MoveAsync(cluster, new Random(seed), end.Token);
                     var faults = await FaultsAsync(cluster, network, new Random(seed + 1), end.Token);
                     var moved = await moves;

@@ -13,10 +13,10 @@ public class MembersTests(ITestOutputHelper output)
             var others = cluster.Nodes.Where(n => n != node).ToArray();
             await RemoveAsync(cluster, node, others[0]);
             await work.ProgressAsync();     // the clients at the removed node are served too
-            await RequireAsync(1, "of at least 2 members (min-in-view)", others[0], "remove", others[1].Name);
+            await others[0].CommandAsync("remove", others[1].Name).FailsAsync(1, "of at least 2 members (min-in-view)");
             await JoinAsync(cluster, node, others[0]);
-            await RequireAsync(1, $"{node} is a member of group 'default' already", others[0], "join", node.Name);
-            await RequireAsync(1, "n9 is not one of actors.nodes: n1, n2, n3", others[0], "join", "n9");
+            await others[0].CommandAsync("join", node.Name).FailsAsync(1, $"{node} is a member of group 'default' already");
+            await others[0].CommandAsync("join", "n9").FailsAsync(1, "n9 is not one of actors.nodes: n1, n2, n3");
         }
     });
 
@@ -37,7 +37,7 @@ public class MembersTests(ITestOutputHelper output)
             var node = cluster.Nodes.First(n => n != primary);
             using var second = cluster.SecondOf(node);
             second.Start();
-            await RealCluster.UntilAsync($"a word of the second {node}", () => Task.FromResult(second.Log.Contains($"no node has answered {node}", StringComparison.Ordinal) ? second : null));
+            await second.LoggedAsync($"no node has answered {node}");
             await work.ProgressAsync();
             Assert.DoesNotContain("taken in as", second.Log, StringComparison.Ordinal);
             Assert.Equal(node.Pid, (await primary.Http.StatusAsync())!.Nodes.Single(n => n.Name == node.Name).Pid);
@@ -69,23 +69,17 @@ public class MembersTests(ITestOutputHelper output)
 
     private static async Task JoinAsync(RealCluster cluster, RealNode node, RealNode at)
     {
-        await RequireAsync(0, $"{node} is a member of the group now", at, "join", node.Name);
+        await at.CommandAsync("join", node.Name).SucceedsAsync($"{node} is a member of the group now");
         cluster.Outside--;
         await cluster.WholeAsync();
     }
 
     private static async Task RemoveAsync(RealCluster cluster, RealNode node, RealNode at)
     {
-        await RequireAsync(0, $"{node} does not belong to the group any more", at, "remove", node.Name);
+        await at.CommandAsync("remove", node.Name).SucceedsAsync($"{node} does not belong to the group any more");
         cluster.Outside++;
         await cluster.WholeAsync();
     }
 
     private static async Task<IEnumerable<string>> MembersAsync(RealNode at) => (await at.Http.StatusAsync())!.Default.Members.Select(member => member.Node);
-
-    private static async Task RequireAsync(int exitCode, string line, RealNode at, params string[] command)
-    {
-        var result = await NodeProgram.RunAsync(Path.GetDirectoryName(at.DataFolder)!, [.. command, "--at", at.Http.Url]);
-        Assert.True(result.ExitCode == exitCode && result.Error.Contains(line, StringComparison.Ordinal), $"actors {string.Join(' ', command)}: {result}");
-    }
 }

@@ -47,7 +47,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         var empty = Directory.CreateDirectory(_scratch.File("empty")).FullName;
         using var up = new RealUp(empty, program: [Path.Combine(tools, "actors")]);
         await up.StartAsync();
-        Assert.Equal(0, (await up.CommandAsync("put", "greeting", "hello")).ExitCode);
+        await up.CommandAsync("put", "greeting", "hello").SucceedsAsync();
         Assert.Equal("hello", (await up.CommandAsync("get", "greeting")).Output);
         var nodes = (await up.WholeAsync()).Nodes;
         Assert.Equal(0, await up.EndAsync(Signal.Terminate));
@@ -104,9 +104,8 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
 
         public async Task InitializeAsync()
         {
-            var pack = await NodeProgram.RunAsync(
-                [NodeProgram.DotNet, "pack", Path.Combine(SourceTree.Root, "Actors.sln"), "--no-build", "--configuration", SourceTree.Configuration, "--output", Folder, .. NothingStays], Folder);
-            Assert.True(pack.ExitCode == 0, $"{pack}");
+            await NodeProgram.RunAsync(
+                [NodeProgram.DotNet, "pack", Path.Combine(SourceTree.Root, "Actors.sln"), "--no-build", "--configuration", SourceTree.Configuration, "--output", Folder, .. NothingStays], Folder).SucceedsAsync();
             const string Library = "Actors.";
             Version = Directory.EnumerateFiles(Folder, "*.nupkg").Select(file => Path.GetFileNameWithoutExtension(file)!).Single(name => name.StartsWith(Library, StringComparison.Ordinal) && char.IsDigit(name[Library.Length]))[Library.Length..];
         }

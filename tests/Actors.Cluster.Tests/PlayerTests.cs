@@ -42,7 +42,7 @@ public sealed class PlayerTests(ITestOutputHelper output)
         var source = folder.File("source");
         SystemTool.Run("git", "clone", "--quiet", "--no-hardlinks", SourceTree.Root, source);
         SystemTool.Run("git", "-C", source, "apply", Path.Combine(source, "tests/Museum/acknowledge-before-sync.patch"));
-        SystemTool.Run("dotnet", "build", Path.Combine(source, "src/Actors.Node"), "-c", "Release", "-o", folder.File("out"), "-v", "q", "-nologo", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false");
+        SystemTool.Run("dotnet", "build", Path.Combine(source, "src/Actors.Node"), "-c", "Release", "-o", folder.File("out"), "-v", "q", "-nologo", "-nodeReuse:false", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false");
         var failing = new NodeBuild(folder.File("out"));
         var simulated = await NodeProgram.RunAsync([.. failing.CommandLine, "simulate", "--seed", "1", "--view", "run.html"], folder.Path);
         output.WriteLine($"{simulated}");

@@ -31,7 +31,8 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
             await RealCluster.UntilAsync("nginx", async () =>
             {
                 Assert.True(nginx.IsRunning, nginx.Log);
-                return await new HttpNode(browser.BaseAddress.GetLeftPart(UriPartial.Authority), null).StatusAsync();
+                using var proxy = new HttpNode(browser.BaseAddress.GetLeftPart(UriPartial.Authority), null);
+                return await proxy.StatusAsync();
             });
 
             await using var watch = await browser.GetStreamAsync("watch");

@@ -35,16 +35,16 @@ public class RollingRestartTests(ITestOutputHelper output)
     public Task A_cluster_with_a_missing_node_is_not_restarted() => WithUpAsync(async (up, _) =>
     {
         var before = await up.WholeAsync();
-        Assert.Equal(0, (await up.CommandAsync("stop", "n2")).ExitCode);
+        await up.CommandAsync("stop", "n2").SucceedsAsync();
         var refused = await up.CommandAsync("restart", "--rolling");
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("n2 is not running (stopped)", refused.Error, StringComparison.Ordinal);
-        Assert.Equal(0, (await up.CommandAsync("start", "n2")).ExitCode);
+        await up.CommandAsync("start", "n2").SucceedsAsync();
         var after = await up.WholeAsync();
         Assert.Equal(before.Nodes.Where(node => node.Name != "n2"), after.Nodes.Where(node => node.Name != "n2"));
 
-        Assert.Equal(2, (await up.CommandAsync("restart")).ExitCode);
-        Assert.Equal(0, (await up.CommandAsync("restart", "n3")).ExitCode);
+        await up.CommandAsync("restart").FailsAsync(2);
+        await up.CommandAsync("restart", "n3").SucceedsAsync();
     });
 
     private Task WithUpAsync(Func<RealUp, Scratch, Task> test) => RealUp.WithAsync(output, test);

@@ -17,24 +17,24 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _scratch.Dispose();
 
     [Fact]
-    public Task Clients_with_certificates_and_token_are_served_and_others_learn_what_is_missing() => RunAsync(async cluster =>
+    public Task Clients_with_certificates_and_token_are_served_and_others_learn_the_reason_of_their_refusal() => RunAsync(async cluster =>
     {
         var token = (await File.ReadAllTextAsync(Path.Combine(Certs, "token"))).Trim();
         var at = cluster["n1"].Http.Url;
-        Assert.Equal(0, (await ActorsAsync("put", "greeting", "hello", "--at", at, "--certs", Certs)).ExitCode);
+        await ActorsAsync("put", "greeting", "hello", "--at", at, "--certs", Certs).SucceedsAsync();
         Assert.Equal("hello", (await ActorsAsync("get", "greeting", "--at", cluster["n2"].Http.Url, "--certs", Certs)).Output);
 
         var none = _scratch.File("none");
         Directory.CreateDirectory(none);
         File.Copy(Path.Combine(Certs, "trusted.pem"), Path.Combine(none, "trusted.pem"));
-        await RefusedAsync(2, "this node requires its token", "get", "greeting", "--at", at, "--certs", none);
-        await RefusedAsync(2, "the token is wrong", "get", "greeting", "--at", at, "--certs", none, "--token", "0123456789abcdef");
+        await ActorsAsync("get", "greeting", "--at", at, "--certs", none).FailsInOneLineAsync(2, "this node requires its token");
+        await ActorsAsync("get", "greeting", "--at", at, "--certs", none, "--token", "0123456789abcdef").FailsInOneLineAsync(2, "the token is wrong");
         Assert.Equal("hello", (await ActorsAsync("get", "greeting", "--at", at, "--certs", none, "--token", token)).Output);
-        await RefusedAsync(3, "no trusted certificates are known", "get", "greeting", "--at", at);
+        await ActorsAsync("get", "greeting", "--at", at).FailsInOneLineAsync(3, "no trusted certificates are known");
 
         var other = _scratch.File("other");
-        Assert.Equal(0, (await ActorsAsync("certs", "new", other)).ExitCode);
-        await RefusedAsync(3, "is not in this node's list of trusted certificates", "get", "greeting", "--at", at, "--certs", other, "--token", token);
+        await ActorsAsync("certs", "new", other).SucceedsAsync();
+        await ActorsAsync("get", "greeting", "--at", at, "--certs", other, "--token", token).FailsInOneLineAsync(3, "is not in this node's list of trusted certificates");
         Assert.NotEqual(0, (await ActorsAsync("get", "greeting", "--at", at.Replace("https", "http", StringComparison.Ordinal))).ExitCode);
         Assert.Equal("live\n", (await cluster["n1"].Http.SendAsync(HttpMethod.Get, "/healthz/live")).Body);
     });
@@ -43,11 +43,11 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
     public Task A_node_with_a_certificate_of_another_set_and_one_without_are_refused() => RunAsync(async cluster =>
     {
         var other = _scratch.File("other");
-        Assert.Equal(0, (await ActorsAsync("certs", "new", other)).ExitCode);
+        await ActorsAsync("certs", "new", other).SucceedsAsync();
         var n3 = cluster["n3"];
         await RefusedWithAsync(cluster, n3, $"actors.tls.folder = \"{other}\"", "refused the certificate of");
         var plain = (await File.ReadAllTextAsync(n3.ConfigFile)).Replace($"actors.tls.folder = \"{Certs}\"", "", StringComparison.Ordinal);
-        await RefusedWithAsync(cluster, n3, plain, "");
+        await RefusedWithAsync(cluster, n3, plain);
 
         n3.Start();
         await cluster.WholeAsync();
@@ -86,15 +86,15 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
     [InlineData("expired", "CN=n1 expired on 20")]
     [InlineData("of another node", "the certificate CN=n1 is not for this host, but for 10.9.9.9")]
     [InlineData("not in the set", "CN=n1 is not in this node's list of trusted certificates: no other node would accept it")]
-    public async Task An_unusable_certificate_is_reported_in_one_line_at_the_start(string what, string error)
+    public async Task An_unusable_certificate_is_reported_in_one_line_at_the_start(string flaw, string error)
     {
         Directory.CreateDirectory(Certs);
         var now = DateTimeOffset.UtcNow;
-        if (what != "missing")
+        if (flaw != "missing")
         {
-            var host = what == "of another node" ? "10.9.9.9" : "127.0.0.1";
-            var (certificate, key) = SelfSigned(host, now.AddDays(what == "expired" ? -2 : 9));
-            var trusted = what == "not in the set" ? SelfSigned(host, now.AddDays(9)).Certificate : certificate;
+            var host = flaw == "of another node" ? "10.9.9.9" : "127.0.0.1";
+            var (certificate, key) = SelfSigned(host, now.AddDays(flaw == "expired" ? -2 : 9));
+            var trusted = flaw == "not in the set" ? SelfSigned(host, now.AddDays(9)).Certificate : certificate;
             await File.WriteAllTextAsync(Path.Combine(Certs, "n1.pem"), certificate);
             await File.WriteAllTextAsync(Path.Combine(Certs, "n1.key"), key);
             await File.WriteAllTextAsync(Path.Combine(Certs, "trusted.pem"), trusted);
@@ -110,11 +110,11 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
             actors.http.port = {{port + 1}}
             actors.tls.folder = "{{Certs}}"
             """));
-        await RefusedAsync(2, error, "node", "--config", file);
+        await ActorsAsync("node", "--config", file).FailsInOneLineAsync(2, error);
     }
 
     /// <summary>Starts <paramref name="node"/> with wrong settings, and checks that the cluster works without it.</summary>
-    private static async Task RefusedWithAsync(RealCluster cluster, RealNode node, string settings, string logged)
+    private static async Task RefusedWithAsync(RealCluster cluster, RealNode node, string settings, string? logged = null)
     {
         node.Kill();
         var config = await File.ReadAllTextAsync(node.ConfigFile);
@@ -123,8 +123,9 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
         await File.WriteAllTextAsync(node.ConfigFile + ".good", config);
         await File.WriteAllTextAsync(node.ConfigFile, settings.Contains("include", StringComparison.Ordinal) ? settings : $"include \"{node.ConfigFile}.good\"\n{settings}");
         node.Start();
-        await RealCluster.UntilAsync($"{node} serves", () => Task.FromResult(node.Log[before..].Contains("serving", StringComparison.Ordinal) ? node : null));
-        await RealCluster.UntilAsync("its refusal is logged", () => Task.FromResult(node.Log[before..].Contains(logged, StringComparison.Ordinal) ? node : null));
+        await node.LoggedAsync("serving", before);
+        if (logged is not null)
+            await node.LoggedAsync(logged, before);
         var others = cluster.Nodes.Where(other => other != node).ToArray();
         await RealCluster.PrimaryAsync(others);
         for (var i = 0; i < 20; i++)
@@ -152,17 +153,9 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
 
     private async Task RunAsync(Func<RealCluster, Task> test)
     {
-        var made = await ActorsAsync("certs", "new", Certs);
-        Assert.True(made.ExitCode == 0, $"{made}");
+        await ActorsAsync("certs", "new", Certs).SucceedsAsync();
         await RealCluster.WithAsync(output, test, certs: Certs);
     }
 
     private Task<CommandResult> ActorsAsync(params string[] arguments) => NodeProgram.RunAsync(_scratch.Path, arguments);
-
-    private async Task RefusedAsync(int exitCode, string error, params string[] arguments)
-    {
-        var result = await ActorsAsync(arguments);
-        Assert.True(result.ExitCode == exitCode, $"{result}");
-        Assert.Contains(error, Assert.Single(result.Error.TrimEnd().Split('\n')), StringComparison.Ordinal);
-    }
 }

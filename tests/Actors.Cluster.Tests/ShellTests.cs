@@ -15,7 +15,7 @@ public class ShellTests(ITestOutputHelper output)
     public Task A_command_ends_when_its_pipe_closes_and_names_a_full_disk_in_one_line() => RealUp.WithAsync(output, async (up, folder) =>
     {
         await up.WholeAsync();
-        Assert.Equal(0, (await up.CommandAsync("put", "a", "x")).ExitCode);
+        await up.CommandAsync("put", "a", "x").SucceedsAsync();
         var key = (await up.CommandAsync("scan")).Output;
         Assert.Equal("a\tx\n", key);
 
@@ -28,7 +28,7 @@ public class ShellTests(ITestOutputHelper output)
             Assert.Equal((3, "the output cannot be written: No space left on device\n"), (full.ExitCode, full.Error));
         }
 
-        Assert.Equal(1, (await ShellAsync("\"$@\" get missing --at $AT 2> /dev/full")).ExitCode);
+        await ShellAsync("\"$@\" get missing --at $AT 2> /dev/full").FailsAsync(1);
 
         Task<CommandResult> ShellAsync(string line) =>
             NodeProgram.RunAsync(["timeout", "60", "env", $"AT={string.Join(',', up.Urls)}", "bash", "-c", line, "bash", .. NodeProgram.Built], folder.Path);

@@ -1,6 +1,6 @@
 namespace Actors.Cluster.Tests;
 
-/// <summary>Somebody starts the same cluster a second time, on the same ports but with other data.</summary>
+/// <summary>The same cluster is started a second time, on the same ports but with other data.</summary>
 [Collection(nameof(Undisturbed))]
 public class StartedTwiceTests(ITestOutputHelper output)
 {

@@ -19,13 +19,13 @@ public sealed class TracingTests(ITestOutputHelper output)
             for (var i = 0; i < 3; i++)
                 Assert.Equal(204, (await cluster["n2"].Http.PutAsync("k", "untraced")).Status);
             Assert.Equal(204, (await cluster["n2"].Http.PutAsync("k", "v", ("traceparent", $"00-{TraceId}-b7ad6b7169203331-01"))).Status);
-            await RealCluster.UntilAsync("spans of three nodes", () => Task.FromResult(cluster.Nodes.All(node => collector.Has(node.Name, TraceId)) ? collector : null));
+            await RealCluster.UntilAsync("spans of three nodes", () => cluster.Nodes.All(node => collector.Has(node.Name, TraceId)));
         }, settings: $"actors.telemetry {{ otlp = \"{collector.Url}\", share = 0 }}");
         // The collector got only the requested trace.
         Assert.All(collector.Bodies, body => Assert.True(Collector.Contains(body, Convert.FromHexString(TraceId))));
     }
 
-    /// <summary>Takes what is posted to it.</summary>
+    /// <summary>Keeps the body of each request.</summary>
     private sealed class Collector : IDisposable
     {
         private readonly HttpListener _listener = new();

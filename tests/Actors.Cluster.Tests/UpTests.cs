@@ -13,14 +13,14 @@ public class UpTests(ITestOutputHelper output)
     {
         var before = await up.WholeAsync();
         var primary = before.Groups.Single().Primary!;
-        await RequireAsync(0, up.CommandAsync("put", "greeting", "hello"));
+        await up.CommandAsync("put", "greeting", "hello").SucceedsAsync();
 
-        await RequireAsync(0, up.CommandAsync("kill", primary));
-        await RequireAsync(1, up.CommandAsync("kill", primary));     // it does not run
-        var read = await RequireAsync(0, up.CommandAsync("get", "greeting"));
+        await up.CommandAsync("kill", primary).SucceedsAsync();
+        await up.CommandAsync("kill", primary).FailsAsync(1);     // it does not run
+        var read = await up.CommandAsync("get", "greeting").SucceedsAsync();
         Assert.Equal("hello", read.Output.Trim());
 
-        await RequireAsync(0, up.CommandAsync("start", primary));
+        await up.CommandAsync("start", primary).SucceedsAsync();
         var after = await up.WholeAsync();
         Assert.NotEqual(Pid(before, primary), Pid(after, primary));
         Assert.Equal(0, await up.EndAsync(Signal.Terminate));
@@ -31,12 +31,12 @@ public class UpTests(ITestOutputHelper output)
     public Task A_primary_that_was_just_killed_is_repaired_after_the_others_have_a_new_primary() => WithUpAsync(async up =>
     {
         var primary = (await up.WholeAsync()).Groups.Single().Primary!;
-        await RequireAsync(0, up.CommandAsync("put", "greeting", "hello"));
-        await RequireAsync(0, up.CommandAsync("kill", primary));
-        var repaired = await RequireAsync(0, up.CommandAsync("repair", primary));
+        await up.CommandAsync("put", "greeting", "hello").SucceedsAsync();
+        await up.CommandAsync("kill", primary).SucceedsAsync();
+        var repaired = await up.CommandAsync("repair", primary).SucceedsAsync();
         Assert.Contains("is a member again", repaired.Error, StringComparison.Ordinal);
         await up.WholeAsync();
-        await RequireAsync(0, up.CommandAsync("verify"));
+        await up.CommandAsync("verify").SucceedsAsync();
     });
 
     [Fact]
@@ -65,8 +65,8 @@ public class UpTests(ITestOutputHelper output)
         using var up = new RealUp(folder.Path, program: ["env", "XDG_DATA_HOME=/proc/none", .. NodeProgram.Built]);
         await up.StartAsync();
         Assert.Contains("warning: /proc/none/actors/run cannot be written", up.Log, StringComparison.Ordinal);
-        await RequireAsync(0, up.CommandAsync("put", "greeting", "hello"));
-        await RequireAsync(3, up.CommandAsync("kill", "n1"));
+        await up.CommandAsync("put", "greeting", "hello").SucceedsAsync();
+        await up.CommandAsync("kill", "n1").FailsAsync(3);
         Assert.Equal(0, await up.EndAsync(Signal.Terminate));
     }
 
@@ -85,36 +85,29 @@ public class UpTests(ITestOutputHelper output)
         var before = await up.WholeAsync();
         Assert.Equal(["chain", "primary-backup", "primary-backup"], before.Groups.Select(group => group.Protocol).Order());
         foreach (var group in before.Groups)
-            await RequireAsync(0, up.CommandAsync("put", "--group", group.Name, "k", group.Name));
+            await up.CommandAsync("put", "--group", group.Name, "k", group.Name).SucceedsAsync();
         var links = before.Groups.Single(group => group.Name == "ledger").Members.Select(member => member.Node).ToArray();
-        Assert.Contains($"writes -> {links[0]} head -> {links[1]} middle -> {links[2]} tail -> answers\n", (await RequireAsync(0, up.CommandAsync("group", "show", "ledger"))).Output, StringComparison.Ordinal);
+        Assert.Contains($"writes -> {links[0]} head -> {links[1]} middle -> {links[2]} tail -> answers\n", (await up.CommandAsync("group", "show", "ledger").SucceedsAsync()).Output, StringComparison.Ordinal);
 
-        await RequireAsync(0, up.CommandAsync("kill", links[0]));
-        await RequireAsync(0, up.CommandAsync("put", "--group", "ledger", "k2", "v2"));
-        Assert.Equal("ledger", (await RequireAsync(0, up.CommandAsync("get", "--group", "ledger", "k"))).Output);
-        await RequireAsync(0, up.CommandAsync("start", links[0]));
+        await up.CommandAsync("kill", links[0]).SucceedsAsync();
+        await up.CommandAsync("put", "--group", "ledger", "k2", "v2").SucceedsAsync();
+        Assert.Equal("ledger", (await up.CommandAsync("get", "--group", "ledger", "k").SucceedsAsync()).Output);
+        await up.CommandAsync("start", links[0]).SucceedsAsync();
         var after = await up.WholeAsync();
         Assert.Equal([.. links[1..], links[0]], after.Groups.Single(group => group.Name == "ledger").Members.Select(member => member.Node));
 
-        await RequireAsync(0, up.CommandAsync("restart", links[1]));
-        await RequireAsync(0, up.CommandAsync("verify", "--group", "ledger"));
+        await up.CommandAsync("restart", links[1]).SucceedsAsync();
+        await up.CommandAsync("verify", "--group", "ledger").SucceedsAsync();
         var backup = folder.File("ledger.backup");
-        await RequireAsync(0, up.CommandAsync("backup", "--group", "ledger", backup));
-        await RequireAsync(0, up.CommandAsync("group", "create", "copy", "protocol=chain"));
-        await RequireAsync(0, up.CommandAsync("restore", "--group", "copy", backup));
-        Assert.Equal("k\tledger\nk2\tv2\n", (await RequireAsync(0, up.CommandAsync("scan", "--group", "copy"))).Output);
-        var refused = await RequireAsync(1, up.CommandAsync("transfer", "--group", "ledger", links[0]));
+        await up.CommandAsync("backup", "--group", "ledger", backup).SucceedsAsync();
+        await up.CommandAsync("group", "create", "copy", "protocol=chain").SucceedsAsync();
+        await up.CommandAsync("restore", "--group", "copy", backup).SucceedsAsync();
+        Assert.Equal("k\tledger\nk2\tv2\n", (await up.CommandAsync("scan", "--group", "copy").SucceedsAsync()).Output);
+        var refused = await up.CommandAsync("transfer", "--group", "ledger", links[0]).FailsAsync(1);
         Assert.Contains("it has no hand-over", refused.Error, StringComparison.Ordinal);
     }, config: "config/groups.conf");        // the folder of the start has no such file, so up uses the example that comes with the program
 
     private Task WithUpAsync(Func<RealUp, Task> test) => RealUp.WithAsync(output, (up, _) => test(up), keepsData: false);
-
-    private static async Task<CommandResult> RequireAsync(int exitCode, Task<CommandResult> command)
-    {
-        var result = await command;
-        Assert.True(result.ExitCode == exitCode, $"{result}");
-        return result;
-    }
 
     private static int Pid(ClusterStatus status, string name) => status.Nodes.Single(node => node.Name == name).Pid;
 }

@@ -26,7 +26,7 @@ public sealed partial class ShownCommandsTests(ITestOutputHelper output)
         foreach (var command in CommandsOf(page))
         {
             if (!shell.HasCluster && NeedsCluster().IsMatch(command.Line))
-                Assert.Equal(0, (await shell.RunAsync("actors up")).ExitCode);
+                await shell.RunAsync("actors up").SucceedsAsync();
             var (line, clock) = (string.Join(' ', command.Line.Split(' ').Select(word => ids.GetValueOrDefault(word, word))), Stopwatch.StartNew());
             var result = await shell.RunAsync(line);
             while (!IsAsShown() && ShowsState().IsMatch(line) && clock.Elapsed < Patience)

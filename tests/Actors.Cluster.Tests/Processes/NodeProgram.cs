@@ -2,12 +2,6 @@ using System.Diagnostics;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>How a command of the program ended, and what it printed.</summary>
-internal sealed record CommandResult(int ExitCode, string Output, string Error)
-{
-    public override string ToString() => $"exit code {ExitCode}\n{Output}{Error}";
-}
-
 /// <summary>The program under test, <c>actors</c>, as it was built beside the tests, and others that it needs.</summary>
 internal static class NodeProgram
 {
@@ -36,8 +30,7 @@ internal static class NodeProgram
     /// <summary>Runs a program to its end.</summary>
     /// <param name="commandLine">Program and arguments.</param>
     /// <param name="folder">See <see cref="StartInfo"/>.</param>
-    /// <param name="onError">Sees every line of standard error as it comes.</param>
-    public static async Task<CommandResult> RunAsync(IReadOnlyList<string> commandLine, string folder, Action<string>? onError = null)
+    public static async Task<CommandResult> RunAsync(IReadOnlyList<string> commandLine, string folder)
     {
         using var process = new Process { StartInfo = StartInfo(commandLine, folder) };
         process.StartInfo.RedirectStandardOutput = true;
@@ -45,10 +38,8 @@ internal static class NodeProgram
         var error = new System.Text.StringBuilder();
         process.ErrorDataReceived += (_, line) =>
         {
-            if (line.Data is not { } text)
-                return;
-            error.AppendLine(text);
-            onError?.Invoke(text);
+            if (line.Data is { } text)
+                error.AppendLine(text);
         };
         process.Start();
         process.BeginErrorReadLine();

@@ -163,11 +163,14 @@ internal sealed class RealCluster : IDisposable
     public Task JoinedAsync(IReadOnlyDictionary<RealNode, int>? after = null) => UntilAsync("all are in the Akka cluster", () =>
     {
         var logs = string.Concat(Nodes.Select(node => node.Log[(after?[node] ?? 0)..]));
-        var isJoined = Enumerable.Range(_port, Nodes.Count).All(port => logs.Contains($":{Text(port)}] to [Up]", StringComparison.Ordinal));
-        return Task.FromResult(isJoined ? this : null);
+        return Enumerable.Range(_port, Nodes.Count).All(port => logs.Contains($":{Text(port)}] to [Up]", StringComparison.Ordinal));
     });
 
-    /// <summary>Waits until one of <paramref name="among"/> is the primary by what these nodes say.</summary>
+    /// <summary>Changes the group as soon as it accepts the change. After a start, the directory must elect its primary and the levels must rise.</summary>
+    public Task ChangeAsync(string query) => UntilAsync($"a change to {query}", async () =>
+        await Nodes[0].Http.SendAsync(HttpMethod.Post, $"/v1/groups/default/change?{query}") is { Status: 200 } answer ? answer : null);
+
+    /// <summary>Waits until one of <paramref name="among"/> is the primary in the status of the first of them.</summary>
     public static Task<RealNode> PrimaryAsync(IReadOnlyList<RealNode> among) => UntilAsync("a primary", () => PrimaryOrNoneAsync(among));
 
     /// <summary>Asks until there is an answer.</summary>
@@ -182,6 +185,9 @@ internal sealed class RealCluster : IDisposable
 
         throw new TimeoutException($"not within {Limit.TotalSeconds} s: {what}");
     }
+
+    /// <summary>Waits until a condition holds.</summary>
+    public static Task UntilAsync(string what, Func<bool> isTrue) => UntilAsync(what, () => Task.FromResult(isTrue() ? what : null));
 
     public void Dispose()
     {

@@ -38,8 +38,7 @@ internal sealed class RealEdges(RealUp up, int port, int count, HttpClient http)
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(params string[] arguments)
     {
-        var result = await up.CommandAsync(arguments);
-        Assert.True(result.ExitCode == 0, result.ToString());
+        var result = await up.CommandAsync(arguments).SucceedsAsync();
         return result.Output.Trim();
     }
 

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 internal sealed class RealNode : IDisposable
 {
     private readonly LoggedProcess _process;
+    private readonly string _folder;
     private readonly string? _networkNamespace;
 
     /// <param name="name">Its name.</param>
@@ -15,6 +16,7 @@ internal sealed class RealNode : IDisposable
     /// <param name="build">The program; null for the one under test.</param>
     public RealNode(string name, string configFile, string http, string folder, string? networkNamespace, string? certs = null, NodeBuild? build = null)
     {
+        _folder = folder;
         _networkNamespace = networkNamespace;
         Name = name;
         ConfigFile = configFile;
@@ -64,6 +66,17 @@ internal sealed class RealNode : IDisposable
         _process.Send(Signal.Terminate);
         return _process.EndAsync(limit);
     }
+
+    /// <summary>Runs a command of the program against this node's HTTP API.</summary>
+    public Task<CommandResult> CommandAsync(params string[] arguments) => NodeProgram.RunAsync(_folder, [.. arguments, "--at", Http.Url]);
+
+    /// <summary>Runs <c>actors repair</c> on this node's data.</summary>
+    public Task<CommandResult> RepairAsync() => NodeProgram.RunAsync(_folder, "repair", "--config", ConfigFile);
+
+    /// <summary>Waits until the log contains a text.</summary>
+    /// <param name="after">The position in the log at which the search begins.</param>
+    public Task LoggedAsync(string text, int after = 0) =>
+        RealCluster.UntilAsync($"'{text}' in the log of {this}", () => Log.AsSpan(after).Contains(text, StringComparison.Ordinal));
 
     public void Dispose()
     {

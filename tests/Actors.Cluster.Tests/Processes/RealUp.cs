@@ -68,7 +68,7 @@ internal sealed class RealUp : IDisposable
         await RealCluster.UntilAsync("'actors up' ready", () =>
         {
             Assert.True(_process.IsRunning, $"'actors up' ended: {Log[before..]}");
-            return Task.FromResult(Log[before..].Contains("ready", StringComparison.Ordinal) ? this : null);
+            return Log[before..].Contains("ready", StringComparison.Ordinal);
         });
     }
 
@@ -89,11 +89,8 @@ internal sealed class RealUp : IDisposable
     }
 
     /// <summary>Runs another command of the program against this cluster.</summary>
-    public Task<CommandResult> CommandAsync(params string[] arguments) => CommandAsync(_ => { }, arguments);
-
-    /// <summary>As <see cref="CommandAsync(string[])"/>, with a look at standard error.</summary>
-    public Task<CommandResult> CommandAsync(Action<string> onError, params string[] arguments) =>
-        NodeProgram.RunAsync([.. _program, .. arguments, "--at", string.Join(',', Urls)], _folder, onError);
+    public Task<CommandResult> CommandAsync(params string[] arguments) =>
+        NodeProgram.RunAsync([.. _program, .. arguments, "--at", string.Join(',', Urls)], _folder);
 
     /// <summary>Sends a signal and returns the exit code.</summary>
     public Task<int> EndAsync(Signal signal)

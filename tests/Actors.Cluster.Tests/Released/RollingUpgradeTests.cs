@@ -35,8 +35,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 else if (node == cluster.Nodes[^2])
                     Assert.Equal(409, (await node.Http.SendAsync(HttpMethod.Post, "/v1/groups/default/change?protocol=primary-backup")).Status);
                 await BroadcastAsync($"{node} is new");
-                var verified = await NodeProgram.RunAsync(Path.GetDirectoryName(node.DataFolder)!, "verify", "--at", node.Http.Url);
-                Assert.True(verified.ExitCode == 0, $"{verified}");
+                await node.CommandAsync("verify").SucceedsAsync();
             }
 
             foreach (var node in cluster.Nodes)
@@ -46,7 +45,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             }
 
             if (links > 0)
-                await ChangeTests.ChangeAsync(cluster, "protocol=primary-backup");
+                await cluster.ChangeAsync("protocol=primary-backup");
 
             // The new program reads back what both have written.
             Parallel.ForEach(cluster.Nodes, node => node.Kill());
@@ -67,7 +66,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
                 foreach (var node in cluster.Nodes)
                 {
                     messages.Add($"{text}, says {node}");
-                    await RealCluster.UntilAsync($"a broadcast at {node}", async () => await BroadcastTests.PostAsync(http, node, messages[^1]) ? node : null);
+                    await RealCluster.UntilAsync($"a broadcast at {node}", async () => await NewsGroup.PostAsync(http, node, messages[^1]) ? node : null);
                 }
             }
         }, settings: News, links: links, build: released);
@@ -77,8 +76,8 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         {
             using var end = new CancellationTokenSource();
             var delivered = cluster.Nodes.Select(_ => new ConcurrentQueue<string>()).ToArray();
-            var listening = cluster.Nodes.Select((node, i) => BroadcastTests.ListenAsync(http, node, delivered[i], end.Token)).ToArray();
-            await RealCluster.UntilAsync("the last message at every node", () => Task.FromResult(delivered.All(texts => texts.Contains(messages[^1])) ? delivered : null));
+            var listening = cluster.Nodes.Select((node, i) => NewsGroup.ListenAsync(http, node, delivered[i], end.Token)).ToArray();
+            await RealCluster.UntilAsync("the last message at every node", () => delivered.All(texts => texts.Contains(messages[^1])));
             await end.CancelAsync();
             await Task.WhenAll(listening);
             Assert.All(delivered, texts => Assert.Equal(messages, texts.Distinct()));

@@ -64,7 +64,7 @@ internal sealed class Workload : IDisposable
     public static Task RunAsync(ITestOutputHelper output, Func<RealCluster, Workload, Task> test, Network? network = null, string settings = "", int links = 0, int spares = 0, NodeBuild? build = null) =>
         RealCluster.WithAsync(output, cluster => RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], work => test(cluster, work)), network, settings, links: links, spares: spares, build: build);
 
-    /// <summary>As the other one, on nodes that run already.</summary>
+    /// <summary>Runs <paramref name="test"/> with clients at nodes that run already, and then checks the clients' answers.</summary>
     public static async Task RunAsync(ITestOutputHelper output, IReadOnlyList<HttpNode> nodes, Func<Workload, Task> test)
     {
         using var work = new Workload(nodes, output, Random.Shared.Next(), Pause);
@@ -73,11 +73,6 @@ internal sealed class Workload : IDisposable
         await work.ProgressAsync();
         await work.FinishAsync();
     }
-
-    /// <summary>Another client for the history at <paramref name="node"/>, so that the test can choose the time of its operations.</summary>
-    public RegisterClient ClientAt(RealNode node) => ClientAt(node.Http);
-
-    private RegisterClient ClientAt(HttpNode node) => new(Interlocked.Increment(ref _nextClient), node, History, new Random(0));
 
     /// <summary>Waits until this many further steps have been acknowledged.</summary>
     public async Task ProgressAsync(int steps = Steps)
@@ -89,6 +84,24 @@ internal sealed class Workload : IDisposable
                 await _clients;
             Assert.True(clock.Elapsed < ProgressLimit, $"{_sums.Count - start} of {steps} steps acknowledged within {ProgressLimit.TotalSeconds} s");
         }
+    }
+
+    /// <summary>Pauses a node for at least <paramref name="time"/>. When the others have made progress without it, it gets reads and increments for the history.</summary>
+    public async Task AskWhilePausedAsync(RealNode node, TimeSpan time)
+    {
+        var clients = Enumerable.Range(0, 4 * RegisterClient.Keys.Count).Select(_ => ClientAt(node.Http)).ToArray();
+        node.Pause();
+        var pause = Task.Delay(time);
+        await ProgressAsync();
+
+        // These requests wait in the sockets of the paused process. It handles them first when it continues, and still believes in its old role.
+        var late = clients.Select((client, i) => client.DoAsync(Operation(RegisterClient.Keys[i % RegisterClient.Keys.Count], i))).ToArray();
+        await pause;
+        node.Resume();
+        var answers = await Task.WhenAll(late);
+        _output.WriteLine($"asked {node} while it stood still: {string.Join(", ", answers.CountBy(answer => answer.Status).Select(count => $"{count.Value} x {count.Key}"))}");
+
+        static KeyValueOperation Operation(string key, int i) => i % 4 == 3 ? new KeyValueOperation.Increment(key, 1) : new KeyValueOperation.Get(key);
     }
 
     public void Dispose() => _stop.Dispose();
@@ -113,6 +126,8 @@ internal sealed class Workload : IDisposable
         var result = Linearizability.Check(new KeyValueModel(), History);
         Assert.True(result.IsLinearizable, $"{result.Verdict}: {result.Explanation}");
     }
+
+    private RegisterClient ClientAt(HttpNode node) => new(Interlocked.Increment(ref _nextClient), node, History, new Random(0));
 
     private async Task RequireCountedOnceAsync()
     {

@@ -2,7 +2,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>A group with durability = memory and commit = one: it continues to serve, and reports its losses.</summary>
 [Collection(nameof(Undisturbed))]
-public class LossyTests(ITestOutputHelper output)
+public class LossyGroupTests(ITestOutputHelper output)
 {
     private const int Writes = 20;
 
@@ -31,7 +31,7 @@ public class LossyTests(ITestOutputHelper output)
 
         var next = await RealCluster.UntilAsync("another primary", async () =>
             await others[0].Http.StatusAsync() is { } status && others.FirstOrDefault(other => other.Name == status.Default.Primary) is { } found ? found : null);
-        Assert.Equal(204, (await RealCluster.UntilAsync("a write", async () => await next.Http.PutAsync("after", "1") is { Status: 204 } answer ? answer : null)).Status);
+        await RealCluster.UntilAsync("a write", async () => await next.Http.PutAsync("after", "1") is { Status: 204 } answer ? answer : null);
         var kept = 0;
         for (var i = 0; i < Writes; i++)
             kept += (await next.Http.GetAsync($"k{i}")).Status == 200 ? 1 : 0;
@@ -62,6 +62,6 @@ public class LossyTests(ITestOutputHelper output)
         cluster.StartAll();
         await cluster.WholeAsync();
         Assert.Equal(404, (await cluster.Nodes[0].Http.GetAsync("k")).Status);
-        Assert.Equal(1, Assert.Single((await cluster.Nodes[0].Http.StatusAsync())!.Default.DataLoss, loss => loss.Index == 1).Index);
+        Assert.Single((await cluster.Nodes[0].Http.StatusAsync())!.Default.DataLoss, loss => loss.Index == 1);
     }, settings: Settings.Replace("3 s", "1 s", StringComparison.Ordinal));
 }

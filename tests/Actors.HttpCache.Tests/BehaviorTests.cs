@@ -13,14 +13,10 @@ public sealed class BehaviorTests
     [InlineData("/images/a.png", "no-store", "fwd-status=200")]
     [InlineData("/images/a.gif", "max-age=1", "ttl=1")]
     [InlineData("/Images/a.png", "max-age=1", "ttl=1")]
-    public async Task Times_of_a_path_limit_what_the_origin_says(string path, string control, string end)
+    public async Task Times_of_a_path_limit_the_time_that_the_origin_states(string path, string control, string end)
     {
         await using var site = await Site.StartAsync(
-            context =>
-            {
-                context.Response.Headers.CacheControl = control;
-                return context.Response.WriteAsync("hello");
-            },
+            Site.Text("hello", control),
             options => options.Behaviors.Add(new HttpCacheBehavior
             {
                 Path = "/images/*.png",
@@ -56,11 +52,7 @@ public sealed class BehaviorTests
     public async Task A_path_may_have_no_cache()
     {
         await using var site = await Site.StartAsync(
-            context =>
-            {
-                context.Response.Headers.CacheControl = "max-age=60";
-                return context.Response.WriteAsync("hello");
-            },
+            Site.Text("hello", "max-age=60"),
             options => options.Behaviors.Add(new HttpCacheBehavior { Path = "/api/*", IsCached = false }));
         for (var i = 1; i <= 2; i++)
         {

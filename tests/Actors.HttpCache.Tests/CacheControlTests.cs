@@ -18,7 +18,7 @@ public sealed class CacheControlTests
     [InlineData("max-age", 0L)]
     [InlineData("x-max-age=60", null)]
     [InlineData(",,", null)]
-    public void A_number_of_seconds_is_read_tolerantly_and_means_stale_if_it_is_none(string text, long? seconds) =>
+    public void Seconds_are_read_tolerantly_and_an_invalid_number_means_stale(string text, long? seconds) =>
         Assert.Equal(seconds, (long?)CacheControl.Parse(text).MaxAge?.TotalSeconds);
 
     [Theory]
@@ -41,7 +41,7 @@ public sealed class CacheControlTests
     }
 
     [Fact]
-    public void No_text_at_all_breaks_the_parsers() =>
+    public void The_parsers_accept_any_text_without_an_exception() =>
         Gen.String[Gen.Char["\"\\,;=()?:*-. a1m"], 0, 30].Sample(text =>
         {
             _ = CacheControl.Parse(text).MaxAge;

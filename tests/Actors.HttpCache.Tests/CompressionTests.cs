@@ -62,9 +62,7 @@ public sealed class CompressionTests
 
     private static async Task AssertTextAsync(Site site, string accepts, string coding)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/");
-        request.Headers.TryAddWithoutValidation("Accept-Encoding", accepts);
-        using var response = await site.Client.SendAsync(request);
+        using var response = await site.ResponseAsync("/", ("Accept-Encoding", accepts));
         Assert.Equal(coding, string.Join(", ", response.Content.Headers.ContentEncoding));
         Assert.Equal("Accept-Encoding", string.Join(", ", response.Headers.Vary));
         var body = await response.Content.ReadAsStreamAsync();

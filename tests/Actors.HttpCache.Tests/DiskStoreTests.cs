@@ -8,10 +8,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Actors.HttpCache.Tests;
 
-public sealed class DiskStoreTests
+public sealed class DiskStoreTests : IDisposable
 {
     private static readonly HeaderDictionary NoHeaders = [];
     private static readonly MemoryStore Memory = new(long.MaxValue, maxVariants: 1);
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("http-cache-");
 
     private enum Act
     {
@@ -23,11 +25,13 @@ public sealed class DiskStoreTests
         Restart,
     }
 
+    public void Dispose() => _folder.Delete(recursive: true);
+
     [Fact]
     public Task After_any_stores_purges_and_restarts_a_url_has_its_newest_response_or_none_if_it_was_purged() =>
         Gen.Select(Gen.Enum<Act>(), Gen.Int[0, 8]).Array[1, 40].SampleAsync(async steps =>
         {
-            var folder = Directory.CreateTempSubdirectory("http-cache-").FullName;
+            var folder = _folder.CreateSubdirectory($"{Guid.NewGuid():n}").FullName;
             var expected = new Dictionary<CacheKey, int>();
             var store = Open(folder);
             try
@@ -74,65 +78,48 @@ public sealed class DiskStoreTests
     public async Task A_hundred_thousand_responses_are_there_again_within_a_second()
     {
         const int Count = 100_000;
-        var folder = Directory.CreateTempSubdirectory("http-cache-").FullName;
-        try
+        using (var store = Open(_folder.FullName, capacity: 1 << 30))
         {
-            using (var store = Open(folder, capacity: 1 << 30))
-            {
-                var response = await ResponseAsync(1, 1, () => new DiskChunks(store, Key(0)));
-                for (var i = 0; i < Count; i++)
-                    await store.SaveAsync(Key(i), response, () => true);
-            }
+            var response = await ResponseAsync(1, 1, () => new DiskChunks(store, Key(0)));
+            for (var i = 0; i < Count; i++)
+                await store.SaveAsync(Key(i), response, () => true);
+        }
 
-            // The fastest of three shows what it takes. The others may have waited for a processor.
-            var fastest = Enumerable.Range(0, 3).Min(_ =>
-            {
-                var clock = Stopwatch.StartNew();
-                Open(folder, capacity: 1 << 30).Dispose();
-                return clock.ElapsedMilliseconds;
-            });
-            Assert.InRange(fastest, 0, 1000);
-            using var again = Open(folder, capacity: 1 << 30);
-            Assert.Equal(Count, again.Count);
-            Assert.Equal(1, await FindAsync(again, Key(Count - 1)));
-        }
-        finally
+        // The fastest of three starts counts, because the others may have waited for a processor.
+        var fastest = Enumerable.Range(0, 3).Min(_ =>
         {
-            Directory.Delete(folder, recursive: true);
-        }
+            var clock = Stopwatch.StartNew();
+            Open(_folder.FullName, capacity: 1 << 30).Dispose();
+            return clock.ElapsedMilliseconds;
+        });
+        Assert.InRange(fastest, 0, 1000);
+        using var again = Open(_folder.FullName, capacity: 1 << 30);
+        Assert.Equal(Count, again.Count);
+        Assert.Equal(1, await FindAsync(again, Key(Count - 1)));
     }
 
     [Fact]
     public async Task Purges_do_not_pile_up_on_a_disk_that_never_fills()
     {
-        var folder = Directory.CreateTempSubdirectory("http-cache-");
-        try
+        using var store = Open(_folder.FullName, capacity: 16 << 20);
+        for (var round = 0; round < 20; round++)
         {
-            using var store = Open(folder.FullName, capacity: 16 << 20);
-            for (var round = 0; round < 20; round++)
-            {
-                await store.SaveAsync(Key(0), await ResponseAsync(round, round, () => new DiskChunks(store, Key(0))), () => true);
-                Assert.Equal(round, await FindAsync(store, Key(0)));
-                store.RemoveAll(PurgeTarget.Parse("http://a.test/0/*"));
-                for (var i = 0; i < 1_000; i++)
-                    store.RemoveAll(PurgeTarget.Parse($"tag:product-{round}-{i}"));
+            await store.SaveAsync(Key(0), await ResponseAsync(round, round, () => new DiskChunks(store, Key(0))), () => true);
+            Assert.Equal(round, await FindAsync(store, Key(0)));
+            store.RemoveAll(PurgeTarget.Parse("http://a.test/0/*"));
+            for (var i = 0; i < 1_000; i++)
+                store.RemoveAll(PurgeTarget.Parse($"tag:product-{round}-{i}"));
 
-                Assert.True(await store.SyncAsync());
-                Assert.Null(await FindAsync(store, Key(0)));
-                Assert.InRange(folder.GetFiles("*.purges").Sum(file => file.Length), 0, 256 << 10);
-            }
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
+            Assert.True(await store.SyncAsync());
+            Assert.Null(await FindAsync(store, Key(0)));
+            Assert.InRange(_folder.GetFiles("*.purges").Sum(file => file.Length), 0, 256 << 10);
         }
     }
 
     [Fact]
     public async Task A_response_that_was_replaced_stays_away_when_the_newer_one_had_to_make_room()
     {
-        var folder = Directory.CreateTempSubdirectory("http-cache-").FullName;
-        var store = Open(folder, capacity: 16 << 20);
+        var store = Open(_folder.FullName, capacity: 16 << 20);
         try
         {
             // The newer response begins to arrive first, so that its first bytes are older than the whole other response.
@@ -147,13 +134,12 @@ public sealed class DiskStoreTests
             {
                 Assert.Null(await FindAsync(store, Key(0)));
                 store.Dispose();
-                store = Open(folder, capacity: 16 << 20);
+                store = Open(_folder.FullName, capacity: 16 << 20);
             }
         }
         finally
         {
             store.Dispose();
-            Directory.Delete(folder, recursive: true);
         }
 
         Task SaveAsync(int number, StoredResponse response) => store.SaveAsync(Key(number), response, () => true);

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Tests;
 
-/// <summary>What clients see of the disk: after a restart, after a purge, and after damage.</summary>
+/// <summary>Responses from the disk after a restart, a purge, or damage.</summary>
 public sealed class DiskTests : IDisposable
 {
     private const string Host = "shop.test";
@@ -320,11 +320,6 @@ public sealed class DiskTests : IDisposable
     /// <summary>The disk is written after the client has its answer.</summary>
     private static Task UntilSavedAsync(Site site) => Site.UntilAsync(() => site.IsIdle);
 
-    private static async Task<HttpResponseMessage> GetAsync(Site site, string path, params (string Name, string Value)[] headers)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Get, path) { Headers = { Host = Host } };
-        foreach (var (name, value) in headers)
-            request.Headers.TryAddWithoutValidation(name, value);
-        return await site.Client.SendAsync(request);
-    }
+    private static Task<HttpResponseMessage> GetAsync(Site site, string path, params (string Name, string Value)[] headers) =>
+        site.ResponseAsync(path, [("Host", Host), .. headers]);
 }

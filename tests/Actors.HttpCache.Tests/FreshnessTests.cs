@@ -63,7 +63,7 @@ public sealed class FreshnessTests
     [InlineData("0", 0)]
     [InlineData("Fri, 02 Jan 2026 03:05:05", 0)]
     [InlineData("Fri, 02 Jan 2026 03:00:00 GMT", 0)]
-    public void An_unreadable_expiry_means_stale(string expires, int seconds) =>
+    public void Expires_is_read_in_the_date_formats_of_HTTP_and_any_other_text_means_stale(string expires, int seconds) =>
         Assert.Equal(seconds, Freshness.Of(200, new HeaderDictionary { ["Expires"] = expires, ["Date"] = Now.ToString("r") }, Now, Now).Lifetime.TotalSeconds);
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class FreshnessTests
     [InlineData(302, "", 0)]
     [InlineData(302, "public", 100)]
     [InlineData(500, "", 0)]
-    public void Without_a_stated_time_it_is_a_tenth_of_the_time_since_the_last_change(int status, string control, int seconds)
+    public void Without_a_stated_time_the_lifetime_is_a_tenth_of_the_time_since_the_last_change(int status, string control, int seconds)
     {
         var headers = new HeaderDictionary
         {

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Tests;
 
-/// <summary>What no client can do to the origin or to other clients.</summary>
+/// <summary>The cache protects the origin and other clients from a bad client.</summary>
 public sealed class GuardTests
 {
     [Fact]
@@ -37,6 +37,15 @@ public sealed class GuardTests
             Assert.Contains("fine", head, StringComparison.Ordinal);
             Assert.DoesNotContain("evil", head, StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task Headers_outside_the_key_cannot_change_the_response_for_other_clients()
+    {
+        await using var site = await Site.StartAsync(context =>
+            Site.Text(context.Request.Headers["X-Forwarded-Host"] + context.Request.Headers["X-Original-URL"], "max-age=60")(context));
+        var evil = await site.GetAsync("/", ("X-Forwarded-Host", "evil.test"), ("X-Original-URL", "/evil"));
+        Assert.Equal(site.Client.BaseAddress!.Authority, evil.Text);
     }
 
     [Theory]
@@ -123,7 +132,7 @@ public sealed class GuardTests
         Assert.Equal(2, most);
     }
 
-    /// <summary>An edge whose origin tells what it receives.</summary>
+    /// <summary>An edge whose origin reports the head of each request.</summary>
     private static Task<Site> StartAsync(Action<string> received) => Site.StartRawAsync((head, stream) =>
     {
         received(head);

@@ -30,9 +30,8 @@ public sealed class HitTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var originPort = 0;
         _origin = await ServeAsync(_ => { }, server => server.Listen(IPAddress.Loopback, 0), app => app.Run(AnswerAsync));
-        originPort = new Uri(_origin.Urls.Single()).Port;
+        var originPort = new Uri(_origin.Urls.Single()).Port;
         _server = await ServeAsync(
             services => services.AddRoutingCore().AddHttpCache(options => options.TimeProvider = _clock),
             server =>

@@ -1,9 +1,10 @@
 using System.Net;
 using System.Text;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Tests;
 
-/// <summary>What clients see when the origin fails or breaks the rules of HTTP.</summary>
+/// <summary>The answers to clients when the origin fails or breaks the rules of HTTP.</summary>
 public sealed class OriginTests
 {
     [Theory]
@@ -138,6 +139,60 @@ public sealed class OriginTests
         else
             Assert.Equal(status, (await site.GetAsync("/")).Status);
         await Site.UntilAsync(() => site.IsIdle);
+    }
+
+    [Fact]
+    public async Task A_dead_origin_is_a_bad_gateway()
+    {
+        await using var site = await Site.StartWithoutOriginAsync();
+        Assert.Equal((HttpStatusCode.BadGateway, "The origin does not answer.\n"), ((await site.GetAsync("/")).Status, (await site.GetAsync("/")).Text));
+    }
+
+    [Fact]
+    public async Task A_304_for_a_request_without_a_condition_is_a_bad_gateway()
+    {
+        await using var site = await Site.StartAsync(context =>
+        {
+            context.Response.StatusCode = 304;
+            return Task.CompletedTask;
+        });
+        Assert.Equal(HttpStatusCode.BadGateway, (await site.GetAsync("/")).Status);
+    }
+
+    [Fact]
+    public async Task An_origin_that_leads_back_to_the_cache_is_noticed()
+    {
+        Site? site = null;
+        site = await Site.StartAsync(async context =>
+        {
+            var answer = await site!.GetAsync("/", ("CDN-Loop", context.Request.Headers["CDN-Loop"].ToString()));
+            context.Response.StatusCode = (int)answer.Status;
+        });
+        await using (site)
+            Assert.Equal(HttpStatusCode.LoopDetected, (await site.GetAsync("/")).Status);
+    }
+
+    [Fact]
+    public async Task A_response_that_breaks_off_never_looks_complete_and_is_not_stored()
+    {
+        using var arrived = new SemaphoreSlim(0);
+        await using var site = await Site.StartAsync(async context =>
+        {
+            context.Response.Headers.CacheControl = "max-age=60";
+            await context.Response.WriteAsync("first");
+            await context.Response.Body.FlushAsync();
+            await arrived.WaitAsync();
+            context.Abort();
+        });
+        for (var i = 1; i <= 2; i++)
+        {
+            using var response = await site.Client.GetAsync("/", HttpCompletionOption.ResponseHeadersRead);
+            var body = await response.Content.ReadAsStreamAsync();
+            await body.ReadExactlyAsync(new byte[5]);
+            arrived.Release();
+            await Assert.ThrowsAnyAsync<IOException>(() => body.ReadExactlyAsync(new byte[1]).AsTask());
+            Assert.Equal(i, site.Requests);
+        }
     }
 
     private static Task WriteAsync(Stream stream, string text) => stream.WriteAsync(Encoding.Latin1.GetBytes(text)).AsTask();

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Actors.HttpCache.Tests;
 
-/// <summary>Purges by tag, and soft ones. Those of URLs are in <see cref="EdgeTests"/> and <see cref="DiskTests"/>.</summary>
+/// <summary>Purges by URL and by tag, and soft purges. <see cref="DiskTests"/> has purges of URLs on the disk.</summary>
 public sealed class PurgeTests : IDisposable
 {
     /// <summary>The edge has another port after a restart.</summary>
@@ -13,6 +13,32 @@ public sealed class PurgeTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("http-cache-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_purge_removes_stored_responses_and_those_that_still_arrive()
+    {
+        var release = new TaskCompletionSource();
+        await using var site = await Site.StartAsync(async context =>
+        {
+            if (context.Request.Path == "/images/slow")
+                await release.Task;
+            await Site.Text("hello", "max-age=60")(context);
+        });
+        var root = site.Client.BaseAddress!.ToString();
+        foreach (var path in new[] { "/images/a", "/images/b", "/c" })
+            await site.GetAsync(path);
+        var slow = site.GetAsync("/images/slow");
+        await Site.UntilAsync(() => site.Requests == 4);
+
+        Assert.Equal(2, await site.PurgeAsync(root + "images/*"));
+        Assert.Equal(1, await site.PurgeAsync(root + "c"));
+        Assert.Equal(0, await site.PurgeAsync(root + "c"));
+        await Assert.ThrowsAsync<ArgumentException>(() => site.PurgeAsync("/c"));
+        release.SetResult();
+        Assert.Equal("hello", (await slow).Text);
+        foreach (var path in new[] { "/images/a", "/images/slow", "/c" })
+            Assert.Contains("uri-miss", (await site.GetAsync(path)).Cache, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_tag_removes_the_responses_that_name_it_also_after_a_restart()

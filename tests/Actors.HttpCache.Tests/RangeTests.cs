@@ -51,7 +51,7 @@ public sealed class RangeTests
         Assert.Equal(["", "bytes=20971520-22020095"], _asked);
         await AssertRangeAsync(site, (20 * Megabyte) + 50, 10, "actors; hit; ttl=60");
         Assert.Equal(2, site.Requests);
-        await Site.UntilAsync(() => site.IsIdle); // the rest of the object does not arrive for nobody
+        await Site.UntilAsync(() => site.IsIdle); // the fetch of the whole object ends without a client
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class RangeTests
     }
 
     [Fact]
-    public async Task Parts_of_two_versions_never_meet()
+    public async Task Parts_of_two_versions_are_never_joined()
     {
         await using var site = await StartAsync(options => options.MaxObjectBytes = Megabyte);
         await AssertRangeAsync(site, 5 * Megabyte, 100, "actors; fwd=uri-miss");

@@ -39,17 +39,15 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>The edge fetches and stores nothing at the moment.</summary>
     public bool IsIdle => _servers[^1].Services.GetRequiredService<Fetches>().Count == 0;
 
-    /// <summary>Lets time pass once the edge has stored what its clients got: they get it a moment earlier.</summary>
+    /// <summary>Lets time pass when the edge is idle. Clients get a response a moment before the edge has stored it.</summary>
     public async Task AdvanceAsync(int seconds)
     {
         await UntilAsync(() => IsIdle);
         Clock.Advance(seconds);
     }
 
-    /// <summary>Of the edge.</summary>
     public HttpCacheStatistics Statistics => _servers[^1].Services.GetRequiredService<HttpCacheStatistics>();
 
-    /// <summary>Of the edge.</summary>
     public ResponseStore Store => _servers[^1].Services.GetRequiredService<ResponseStore>();
 
     /// <summary>Tells the meters of this edge from those of others.</summary>
@@ -122,6 +120,13 @@ internal sealed class Site : IAsyncDisposable
         return site;
     }
 
+    /// <summary>An origin that always answers with the same text.</summary>
+    public static RequestDelegate Text(string text, string cacheControl) => context =>
+    {
+        context.Response.Headers.CacheControl = cacheControl;
+        return context.Response.WriteAsync(text);
+    };
+
     /// <summary>Waits for a state that other threads bring about.</summary>
     public static async Task UntilAsync(Func<bool> condition)
     {
@@ -132,11 +137,17 @@ internal sealed class Site : IAsyncDisposable
 
     public async Task<(HttpStatusCode Status, string Text, string Cache)> GetAsync(string path, params (string Name, string Value)[] headers)
     {
+        using var response = await ResponseAsync(path, headers);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync(), CacheStatusOf(response));
+    }
+
+    /// <summary>Sends a GET request, and returns the whole response.</summary>
+    public async Task<HttpResponseMessage> ResponseAsync(string path, params (string Name, string Value)[] headers)
+    {
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         foreach (var (name, value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);
-        using var response = await Client.SendAsync(request);
-        return (response.StatusCode, await response.Content.ReadAsStringAsync(), CacheStatusOf(response));
+        return await Client.SendAsync(request);
     }
 
     /// <summary>Without the key, which depends on the port.</summary>
@@ -215,21 +226,4 @@ internal sealed class Site : IAsyncDisposable
         await app.StartAsync();
         return app.Urls.Single();
     }
-}
-
-/// <summary>Time moves only when a test says so.</summary>
-internal sealed class ManualClock : TimeProvider
-{
-    private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
-
-    private TimeSpan _elapsed;
-
-    /// <summary>How far the wall clock is ahead.</summary>
-    public TimeSpan Error { get; set; }
-
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-    public override long GetTimestamp() => _elapsed.Ticks;
-    public override DateTimeOffset GetUtcNow() => Start + _elapsed + Error;
-    public void Advance(int seconds) => _elapsed += TimeSpan.FromSeconds(seconds);
 }

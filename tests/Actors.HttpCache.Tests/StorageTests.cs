@@ -53,7 +53,7 @@ public sealed class StorageTests
     }
 
     [Fact]
-    public async Task A_body_that_is_kept_no_longer_still_has_what_its_only_reader_lacks()
+    public async Task A_body_that_is_no_longer_kept_still_has_the_unread_bytes_of_its_only_reader()
     {
         var body = new Body(Memory, long.MaxValue, () => { });
         Assert.True(body.TryHold());
@@ -61,11 +61,15 @@ public sealed class StorageTests
         await body.AppendAsync(new byte[2 * Body.Behind], default); // far ahead of the reader, as long as the body is kept
         body.StopKeeping();
         for (long read = 0; read < 2 * Body.Behind;)
-            read += (await reader.ReadAsync(default)).Length;
+        {
+            var bytes = await reader.ReadAsync(default);
+            Assert.False(bytes.IsEmpty, $"the body ends after {read} bytes");
+            read += bytes.Length;
+        }
     }
 
     [Fact]
-    public async Task A_body_that_nobody_keeps_or_reads_is_abandoned()
+    public async Task A_body_that_is_neither_kept_nor_read_is_abandoned()
     {
         var abandoned = false;
         var body = new Body(Memory, long.MaxValue, () => abandoned = true);

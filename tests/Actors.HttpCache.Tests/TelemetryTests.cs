@@ -4,11 +4,11 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Tests;
 
-/// <summary>What operators and applications learn about the cache.</summary>
+/// <summary>The cache's statistics, metrics, traces and events.</summary>
 public sealed class TelemetryTests
 {
     [Fact]
-    public async Task Each_answer_is_counted_once_by_what_the_cache_did()
+    public async Task Each_answer_is_counted_once_by_its_result()
     {
         var told = new List<HttpCacheResult>();
         await using var site = await Site.StartAsync(Hello, options => options.Events.OnAnswered = (_, result) => told.Add(result));
@@ -30,7 +30,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    public async Task The_meter_says_the_same_with_names_and_units()
+    public async Task The_meter_exports_the_statistics_with_names_and_units()
     {
         await using var site = await Site.StartAsync(Hello);
         await site.GetAsync("/a");

@@ -36,7 +36,7 @@ public sealed class ValuesTests
     [InlineData(599, "max-age=9", true)]
     [InlineData(206, "max-age=9", false)]
     [InlineData(304, "max-age=9", false)]
-    public void A_status_that_the_cache_must_understand_is_one_it_knows(int status, string control, bool allowed)
+    public void With_must_understand_only_a_known_status_is_stored(int status, string control, bool allowed)
     {
         var headers = Headers("Cache-Control: " + control);
         Assert.Equal(allowed, Storability.Allows(new HeaderDictionary(), status, headers, Freshness.Of(status, headers, Now, Now)));
@@ -111,7 +111,7 @@ public sealed class ValuesTests
     [InlineData("/a\\b|%5c", "/a%5Cb%7C%5C")]
     [InlineData("/100%", "/100%25")]
     [InlineData("/%C3%a4", "/%C3%A4")]
-    public async Task Equal_urls_have_one_spelling_and_others_never_meet(string target, string spelling)
+    public async Task Equal_urls_have_one_spelling_and_different_urls_stay_different(string target, string spelling)
     {
         var asked = "";
         await using var site = await Site.StartRawAsync((head, stream) =>

@@ -23,23 +23,23 @@ internal static class Program
     {
         var root = new RootCommand("Measures replicated systems side by side on this machine. docs/benchmarks.md explains the measurements.")
         {
-            Throughput("writes", "Throughput, latency and server CPU of acknowledged writes", Operation.Write, args),
-            Throughput("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),
+            ThroughputCommand("writes", "Throughput, latency and server CPU of acknowledged writes", Operation.Write, args),
+            ThroughputCommand("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),
             FailoverCommand(args),
             ShardsCommand(args),
-            Moves(args),
-            Near(args),
-            Soak(args),
-            Busy(args),
-            Idle(args),
+            MovesCommand(args),
+            NearCommand(args),
+            SoakCommand(args),
+            BusyCommand(args),
+            IdleCommand(args),
             PageCommand(args),
-            Links(args),
-            Transfer(args),
-            Change(args),
-            Start(args),
-            Journal(args),
-            Bytes(args),
-            Laws(args),
+            DeliveryCommand(args),
+            TransferCommand(args),
+            ChangeCommand(args),
+            StartCommand(args),
+            PersistenceCommand(args),
+            BytesCommand(args),
+            LawsCommand(args),
             BroadcastCommand(args),
             EdgeCommand(args),
             NetworkCommand(args),
@@ -48,8 +48,8 @@ internal static class Program
             Hidden<JournalOrder, JournalResult>(JournalApplication.Command, JournalApplication.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
             Hidden<LawOrder, LawResult>(LawProbe.Command, LawProbe.RunAsync),
-            AkkaNode(),
-            LinkEnd(),
+            AkkaNodeCommand(),
+            DeliveryReceiverCommand(),
             BroadcastMemberCommand(),
         };
         try
@@ -70,7 +70,7 @@ internal static class Program
         }
     }
 
-    private static Command Throughput(string name, string description, Operation operation, string[] args)
+    private static Command ThroughputCommand(string name, string description, Operation operation, string[] args)
     {
         var against = Names("--against", "The other systems to compare with. Each ratio is our value divided by theirs", "etcd,redis");
         var outstanding = Numbers("--outstanding", "Requests in flight", "1,64,256");
@@ -106,7 +106,7 @@ internal static class Program
             (parsed, report, cancellation) => ShardFailoverRun.RunAsync(new ShardFailoverRun.Options(parsed.GetRequiredValue(times)), report, cancellation));
     }
 
-    private static Command Moves(string[] args)
+    private static Command MovesCommand(string[] args)
     {
         var times = Number("--times", "How many times the keys move", 6);
         var megabytes = Number("--megabytes", "The size of all values, in MB", 100);
@@ -117,7 +117,7 @@ internal static class Program
                 new MoveRun.Options(parsed.GetRequiredValue(times), parsed.GetRequiredValue(megabytes), parsed.GetRequiredValue(outstanding), !parsed.GetValue(alone)), report, cancellation));
     }
 
-    private static Command Near(string[] args)
+    private static Command NearCommand(string[] args)
     {
         var times = Number("--times", "The number of keys", 200);
         var shared = new Option<bool>("--shared") { Description = "With near-copies = region" };
@@ -125,7 +125,7 @@ internal static class Program
             (parsed, report, cancellation) => NearRun.RunAsync(parsed.GetRequiredValue(times), parsed.GetValue(shared), report, cancellation));
     }
 
-    private static Command Soak(string[] args)
+    private static Command SoakCommand(string[] args)
     {
         var system = new Option<string>("--system") { Description = "The system to measure", DefaultValueFactory = _ => Ours };
         var minutes = Number("--minutes", "Length of the run in minutes", 10);
@@ -135,7 +135,7 @@ internal static class Program
                 new SoakRun.Options(parsed.GetRequiredValue(system), parsed.GetRequiredValue(minutes), parsed.GetRequiredValue(outstanding)), report, cancellation));
     }
 
-    private static Command Busy(string[] args)
+    private static Command BusyCommand(string[] args)
     {
         var against = Names("--against", "The other systems to compare with", "etcd");
         var loops = Numbers("--loops", "Number of busy programs that compete for the processor", "10,40");
@@ -147,7 +147,7 @@ internal static class Program
                 report, cancellation));
     }
 
-    private static Command Idle(string[] args)
+    private static Command IdleCommand(string[] args)
     {
         var against = Names("--against", "The other systems to compare with. akka is a three-node Akka.Cluster without further actors", "akka");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 30);
@@ -164,7 +164,7 @@ internal static class Program
             (parsed, report, cancellation) => PageRun.RunAsync(parsed.GetRequiredValue(seconds), report, cancellation));
     }
 
-    private static Command Links(string[] args)
+    private static Command DeliveryCommand(string[] args)
     {
         var bursts = Numbers("--bursts", "Number of messages that are sent at once", "1,200,1000,3000,20000");
         var loss = Numbers("--loss", "Percentages of messages between the processes that are lost. A run without loss is always included", "1,10,30");
@@ -180,7 +180,7 @@ internal static class Program
                 report, cancellation));
     }
 
-    private static Command Change(string[] args)
+    private static Command ChangeCommand(string[] args)
     {
         var times = Number("--times", "How often each change is made", 10);
         var outstanding = Number("--outstanding", "Writes in flight", 64);
@@ -189,7 +189,7 @@ internal static class Program
             (parsed, report, cancellation) => ChangeRun.RunAsync(parsed.GetRequiredValue(times), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(megabytes), report, cancellation));
     }
 
-    private static Command Transfer(string[] args)
+    private static Command TransferCommand(string[] args)
     {
         var system = new Option<string>("--system") { Description = "actors (primary-backup) or chain", DefaultValueFactory = _ => Ours };
         var megabytes = Number("--megabytes", "The size of the state, in MB", 1000);
@@ -198,7 +198,7 @@ internal static class Program
             (parsed, report, cancellation) => TransferRun.RunAsync(new TransferRun.Options(parsed.GetRequiredValue(system), parsed.GetRequiredValue(megabytes), parsed.GetRequiredValue(outstanding)), report, cancellation));
     }
 
-    private static Command Journal(string[] args)
+    private static Command PersistenceCommand(string[] args)
     {
         var against = Names("--against", "The journals to compare with: postgresql, sqlite, or backup for ours with the actors on a backup's node", "backup,postgresql");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
@@ -209,7 +209,7 @@ internal static class Program
                 parsed.GetRequiredValue(against), new JournalOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(entities)), report, cancellation));
     }
 
-    private static Command Start(string[] args)
+    private static Command StartCommand(string[] args)
     {
         var gigabytes = Number("--gigabytes", "The size of the state, in GB", 10);
         var times = Number("--times", "How many times the server is started after each kind of stop", 3);
@@ -217,7 +217,7 @@ internal static class Program
             (parsed, report, cancellation) => StartRun.RunAsync(new StartRun.Options(parsed.GetRequiredValue(gigabytes), parsed.GetRequiredValue(times)), report, cancellation));
     }
 
-    private static Command Bytes(string[] args)
+    private static Command BytesCommand(string[] args)
     {
         var replicas = Number("--replicas", "Number of replicas", 7);
         var outstanding = Number("--outstanding", "Writes in flight", 64);
@@ -229,7 +229,7 @@ internal static class Program
                 report, cancellation));
     }
 
-    private static Command Laws(string[] args)
+    private static Command LawsCommand(string[] args)
     {
         var replicas = Numbers("--replicas", "Number of replicas", "2,3,5,7");
         var oneWay = Number("--one-way-ms", "One-way latency of the network in milliseconds", 10);
@@ -318,7 +318,7 @@ internal static class Program
         return command;
     }
 
-    private static Command AkkaNode()
+    private static Command AkkaNodeCommand()
     {
         var port = new Argument<int>("port");
         var seedPort = new Argument<int>("seed-port");
@@ -328,13 +328,13 @@ internal static class Program
         return command;
     }
 
-    private static Command LinkEnd()
+    private static Command DeliveryReceiverCommand()
     {
         var system = new Argument<string>("system");
         var port = new Argument<int>("port");
-        var command = new Command(DeliveryEnd.Command) { system, port };
+        var command = new Command(DeliveryReceiver.Command) { system, port };
         command.Hidden = true;
-        command.SetAction((parsed, cancellation) => DeliveryEnd.RunAsync(parsed.GetRequiredValue(system), parsed.GetRequiredValue(port), cancellation));
+        command.SetAction((parsed, cancellation) => DeliveryReceiver.RunAsync(parsed.GetRequiredValue(system), parsed.GetRequiredValue(port), cancellation));
         return command;
     }
 

@@ -30,6 +30,9 @@ internal sealed class Report : IDisposable
     /// <summary>A line on standard error while the run goes on.</summary>
     public static void Progress(string line) => Console.Error.WriteLine(line);
 
+    /// <summary>The version of the library that has this type.</summary>
+    public static string? VersionOf(Type type) => type.Assembly.GetName().Version?.ToString(3);
+
     /// <summary>Notes a program that took part.</summary>
     public void Measured(string version) => _versions.Add(version);
 

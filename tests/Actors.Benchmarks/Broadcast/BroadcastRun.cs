@@ -60,7 +60,7 @@ internal static class BroadcastRun
             }
         }
 
-        report.Measured($"Akka.Cluster.Tools {typeof(Akka.Cluster.Tools.PublishSubscribe.DistributedPubSub).Assembly.GetName().Version?.ToString(3)}");
+        report.Measured($"Akka.Cluster.Tools {Report.VersionOf(typeof(Akka.Cluster.Tools.PublishSubscribe.DistributedPubSub))}");
         Report.Table(
             $"One of three processes broadcasts 100 bytes for {options.Seconds} s; delivered by all; latency from the broadcast to the delivery at another member",
             ["system", "outstanding", "messages/s", "p50 ms", "p99 ms"],

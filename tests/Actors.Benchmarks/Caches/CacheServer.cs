@@ -86,8 +86,8 @@ internal sealed class CacheServer : IDisposable
             }
             """);
         return new CacheServer(
-            Ours, $"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}", port,
-            ["dotnet", Path.Combine(AppContext.BaseDirectory, "Actors.Node.dll"), "edge", "serve", "--config", config]);
+            Ours, NodeProgram.Version, port,
+            NodeProgram.CommandLine("edge", "serve", "--config", config));
     }
 
     /// <summary>Our cache as the only node of a delivery network, with the rules of a distribution.</summary>

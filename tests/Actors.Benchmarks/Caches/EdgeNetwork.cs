@@ -44,7 +44,7 @@ internal sealed class EdgeNetwork : IDisposable
               behaviors = [{ path = "/api/*", cache = off }, { path = "/private/*", signed-by = readers }, { path = "*.jpg", min-time = 1 h }]
             }
             """, .. settings]);
-        return ["dotnet", Path.Combine(AppContext.BaseDirectory, "Actors.Node.dll"), "node", "--config", file];
+        return NodeProgram.CommandLine("node", "--config", file);
     }
 
     public async Task StartAsync(HttpClient http, CancellationToken cancellation)

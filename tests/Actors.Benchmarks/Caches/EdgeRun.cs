@@ -3,7 +3,7 @@ using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Caches;
 
-/// <summary>What is measured of HTTP caches.</summary>
+/// <summary>The measurements of HTTP caches.</summary>
 internal enum EdgePart
 {
     /// <summary>Hits of one object, of 1 kB and of 100 kB, and misses.</summary>
@@ -12,7 +12,7 @@ internal enum EdgePart
     /// <summary>The share of hits where ten times as much is asked for as the memory holds.</summary>
     Mix,
 
-    /// <summary>What many small objects cost.</summary>
+    /// <summary>The cost of many small objects.</summary>
     Objects,
 }
 
@@ -170,17 +170,15 @@ internal static class EdgeRun
         }
     }
 
-    /// <summary>Of a cache that keeps the objects that were used last, for the same mix.</summary>
+    /// <summary>The hit ratio of an LRU cache for the same mix.</summary>
     private static double LruHitRatio(int count, int room)
     {
-        const double Exponent = 0.9;
         var random = new Random(1);
-        var most = Math.Pow(count, 1 - Exponent);
         var (places, order) = (new Dictionary<int, LinkedListNode<int>>(), new LinkedList<int>());
         var hits = 0;
         for (var i = 0; i < 6 * count; i++)
         {
-            var name = (int)Math.Pow(1 + (random.NextDouble() * (most - 1)), 1 / (1 - Exponent));
+            var name = Zipf.Next(random, count);
             if (places.TryGetValue(name, out var place))
             {
                 order.Remove(place);

@@ -11,7 +11,6 @@ internal sealed class NetworkRun(Report report, OriginServer origin, HttpClient 
     private const long Memory = 16 << 20;
     private const int Objects = 10_000;
     private const int Requests = 20_000;
-    private const double Exponent = 0.9;
 
     private int _folders;
 
@@ -124,5 +123,5 @@ internal sealed class NetworkRun(Report report, OriginServer origin, HttpClient 
         return times[count..];
     }
 
-    private static string ZipfPath(Random random) => $"/16000/{(int)Math.Pow(1 + (random.NextDouble() * (Math.Pow(Objects, 1 - Exponent) - 1)), 1 / (1 - Exponent))}";
+    private static string ZipfPath(Random random) => $"/16000/{Zipf.Next(random, Objects)}";
 }

@@ -15,7 +15,7 @@ internal static class DeliveryRun
 
     public static async Task RunAsync(Options options, Report report, CancellationToken cancellation)
     {
-        report.Measured($"Akka.Delivery {typeof(Akka.Delivery.ProducerController).Assembly.GetName().Version?.ToString(3)}");
+        report.Measured($"Akka.Delivery {Report.VersionOf(typeof(Akka.Delivery.ProducerController))}");
         var samples = new List<Sample>();
         for (var round = 1; round <= options.Rounds; round++)
         {
@@ -30,9 +30,9 @@ internal static class DeliveryRun
             async Task MeasureAsync(string system, Options o, int lossPercent, IReadOnlyList<int> bursts, int tails)
             {
                 var port = Site.FreePorts(1)[0].ToString(CultureInfo.InvariantCulture);
-                using var receiver = new ServerProcess("receiver", [.. ChildProgram.CommandLine, DeliveryEnd.Command, system, port]);
+                using var receiver = new ServerProcess("receiver", [.. ChildProgram.CommandLine, DeliveryReceiver.Command, system, port]);
                 receiver.Start();
-                await Wait.ForAsync("the receiver does not start", [receiver], () => Task.FromResult(receiver.Tail.Contains(DeliveryEnd.ReadyLine, StringComparison.Ordinal) ? receiver : null), cancellation);
+                await Wait.ForAsync("the receiver does not start", [receiver], () => Task.FromResult(receiver.Tail.Contains(DeliveryReceiver.ReadyLine, StringComparison.Ordinal) ? receiver : null), cancellation);
                 using var sender = DeliverySender.Start(system, int.Parse(port, CultureInfo.InvariantCulture), seed: round);
                 for (var i = 0; i < 3; i++)
                     await sender.SendAsync(5_000, o.MessageBytes, WarmupLimit, cancellation);       // gives both processes time to be compiled

@@ -30,7 +30,7 @@ internal sealed class AkkaSharding : IShardedSystem
 
     public string Name => "Akka.Cluster.Sharding";
 
-    public string Version { get; } = $"Akka.Cluster.Sharding {typeof(ClusterSharding).Assembly.GetName().Version?.ToString(3)}";
+    public string Version { get; } = $"Akka.Cluster.Sharding {Report.VersionOf(typeof(ClusterSharding))}";
 
     public async Task StartAsync(CancellationToken cancellation)
     {

@@ -12,14 +12,13 @@ internal static class NearRun
 
     public static async Task RunAsync(int times, bool isShared, Report report, CancellationToken cancellation)
     {
-        var node = Path.Combine(AppContext.BaseDirectory, "Actors.Node.dll");
         var config = Path.Combine(Site.Loopback(report.DataFolder).NewFolder("near"), "regions.conf");
-        File.Copy(Path.Combine(FindConfig(), "base.conf"), Path.Combine(Path.GetDirectoryName(config)!, "base.conf"));
-        File.Copy(Path.Combine(FindConfig(), "regions.conf"), config);
+        File.Copy(NodeProgram.ConfigOf("base.conf"), Path.Combine(Path.GetDirectoryName(config)!, "base.conf"));
+        File.Copy(NodeProgram.ConfigOf("regions.conf"), config);
         await File.AppendAllTextAsync(config, $"actors.keyspaces.articles.near-copies = {(isShared ? "region" : "node")}\n", cancellation);
-        using var up = new ServerProcess("up", ["dotnet", node, "up", "--config", config]);
+        using var up = new ServerProcess("up", NodeProgram.CommandLine("up", "--config", config));
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        report.Measured($"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}");
+        report.Measured(NodeProgram.Version);
         up.Start();
         await Wait.ForAsync("the regions do not start", [up], () => Task.FromResult(up.Tail.Contains("ready:", StringComparison.Ordinal) ? up : null), cancellation);
         for (var i = 0; i < times; i++)
@@ -62,16 +61,4 @@ internal static class NearRun
 
     private static string[] Row(string what, List<double> milliseconds)
         => [what, .. new[] { 50, 99 }.Select(percentile => Statistics.Percentile(milliseconds, percentile).ToString("F1", CultureInfo.InvariantCulture))];
-
-    /// <summary>The folder with the example configurations, above the program.</summary>
-    private static string FindConfig()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "config", "regions.conf")))
-                return Path.Combine(folder.FullName, "config");
-        }
-
-        throw new BenchmarkException("config/regions.conf not found: run the benchmarks from the repository");
-    }
 }

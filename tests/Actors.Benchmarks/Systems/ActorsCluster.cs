@@ -42,14 +42,14 @@ internal sealed class ActorsCluster : IElectsLeader
         (_isChain, _groups, _reads, _isDirected, _shards) = (isChain, groups, reads, isChain || isDirected, shards);
         Name = isMajority ? "majority" : shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
         var count = site.Machines.Count;
-        Version = $"Actors {typeof(Replication.IReplication).Assembly.GetName().Version?.ToString(3)}";
+        Version = NodeProgram.Version;
         _folder = site.NewFolder(Name);
         var ports = Site.FreePorts(2 * count);
         var addresses = site.Machines.Select((machine, i) => $"{machine.Address}:{ports[i]}").ToArray();
         _endpoints = [.. addresses.Select((address, i) => $"n{i + 1}={address}")];
         _urls = [.. site.Machines.Select((machine, i) => $"http://{machine.Address}:{ports[count + i]}")];
         Servers = [.. site.Machines.Select((machine, i) => new ServerProcess($"{Name}-{i + 1}", machine.CommandLine(
-            "env", "DOTNET_GCgen0size=4000000", "dotnet", Path.Combine(AppContext.BaseDirectory, "Actors.Node.dll"), "node", "--config", WriteConfig(i, addresses, machine.Address, ports[count + i]))))];
+            ["env", "DOTNET_GCgen0size=4000000", .. NodeProgram.CommandLine("node", "--config", WriteConfig(i, addresses, machine.Address, ports[count + i]))])))];
     }
 
     /// <summary>As it stands in the report.</summary>
@@ -203,7 +203,7 @@ internal sealed class ActorsCluster : IElectsLeader
     {
         var file = Path.Combine(_folder, $"n{server + 1}.conf");
         File.WriteAllText(file, $$"""
-            include "{{Path.Combine(AppContext.BaseDirectory, "config", _example)}}"
+            include "{{NodeProgram.ConfigOf(_example)}}"
             actors {
               node = n{{server + 1}}
               data-directory = "{{DataOf(server)}}"

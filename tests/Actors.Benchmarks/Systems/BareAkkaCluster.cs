@@ -20,7 +20,7 @@ internal sealed class BareAkkaCluster : ISystemUnderTest
             new ServerProcess($"akka-{i + 1}", machine.CommandLine([.. ChildProgram.CommandLine, NodeCommand, ports[i], ports[0]])))];
     }
 
-    public string Version { get; } = $"Akka.Cluster {typeof(Cluster).Assembly.GetName().Version?.ToString(3)}";
+    public string Version { get; } = $"Akka.Cluster {Report.VersionOf(typeof(Cluster))}";
 
     public IReadOnlyList<ServerProcess> Servers { get; }
 

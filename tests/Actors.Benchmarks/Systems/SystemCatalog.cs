@@ -38,6 +38,7 @@ internal static class SystemCatalog
         system.Dispose();
         throw new BenchmarkException(typeof(T) == typeof(IElectsLeader)
             ? $"'{name}' elects no leader by itself, so there is no failover to measure"
+            : typeof(T) == typeof(ActorsCluster) ? $"'{name}' is not a system of this library, which this measurement needs"
             : $"'{name}' takes no writes or reads, so there is nothing to measure");
     }
 }

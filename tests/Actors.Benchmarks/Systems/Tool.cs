@@ -13,7 +13,6 @@ internal sealed partial record Tool(string Executable, string Package)
     public static readonly Tool Varnish = new("varnishd", "varnish");
     public static readonly Tool TrafficServer = new("traffic_server", "trafficserver");
     public static readonly Tool Wrk = new("wrk", "wrk");
-    public static readonly Tool Ip = new("ip", "iproute2");
 
     /// <summary>The full path.</summary>
     /// <exception cref="BenchmarkException">It is not installed.</exception>

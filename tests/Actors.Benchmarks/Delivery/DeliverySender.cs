@@ -2,24 +2,7 @@ using Akka.Actor;
 
 namespace Actors.Benchmarks.Delivery;
 
-/// <summary>The receiving process.</summary>
-internal static class DeliveryEnd
-{
-    /// <summary>The hidden command that runs it: <c>delivery-end SYSTEM PORT</c>.</summary>
-    public const string Command = "delivery-end";
-
-    public const string ReadyLine = "ready to receive";
-
-    public static async Task RunAsync(string system, int port, CancellationToken cancellation)
-    {
-        using var actors = DeliverySystems.CreateSystem("receiver", system, port);
-        DeliverySystems.StartReceiver(actors, system);
-        Console.WriteLine(ReadyLine);
-        await Task.Delay(Timeout.Infinite, cancellation);
-    }
-}
-
-/// <summary>The sending process's side, in this process.</summary>
+/// <summary>The sender. It runs in the benchmark's own process.</summary>
 internal sealed class DeliverySender : IDisposable
 {
     private readonly ActorSystem _actors;

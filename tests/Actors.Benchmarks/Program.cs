@@ -102,7 +102,7 @@ internal static class Program
     private static Command ShardsCommand(string[] args)
     {
         var times = Number("--times", "How many times a node is killed", 20);
-        return Run(new Command("shards", "Time from kill -9 of a node that leads a third of the shards of a keyspace until all shards take writes") { times }, args,
+        return Run(new Command("shards", "Time from kill -9 of a node that leads a third of the shards of a keyspace until all shards take writes, compared with a Redis cluster") { times }, args,
             (parsed, report, cancellation) => ShardFailoverRun.RunAsync(new ShardFailoverRun.Options(parsed.GetRequiredValue(times)), report, cancellation));
     }
 

@@ -17,7 +17,7 @@ internal static class MoveRun
     {
         var site = Site.Loopback(report.DataFolder);
         var rows = new List<string[]>();
-        foreach (var system in options.HasPeer ? (Func<IShardedSystem>[])[() => new ActorsShards(site), () => new RedisCluster(site), () => new AkkaSharding()] : [() => new ActorsShards(site)])
+        foreach (var system in options.HasPeer ? (Func<IShardedSystem>[])[() => new ActorsShards(site), () => new RedisShards(site), () => new AkkaSharding()] : [() => new ActorsShards(site)])
         {
             await using var sharded = system();
             report.Measured(sharded.Version);

@@ -15,6 +15,7 @@ internal static class SystemCatalog
         ["chain-lease"] = site => new ActorsCluster(site, isChain: true, reads: "lease"),
         ["etcd"] = site => new EtcdCluster(site),
         ["redis"] = site => new RedisTrio(site),
+        ["redis-cluster"] = site => new RedisCluster(site, replicas: 2),
         ["akka"] = site => new BareAkkaCluster(site),
     };
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
@@ -35,13 +36,16 @@ internal static class UpNodeCommand
             ?? throw new CommandException(ExitCode.Unavailable, $"none of your 'actors up' clusters serves {string.Join(" or ", urls.Select(url => url.OriginalString))}");
     }
 
-    /// <summary>Waits until <paramref name="isDone"/> accepts the state of a node, and returns that state.</summary>
+    /// <summary>Waits until <paramref name="isDone"/> accepts the state of a node, and returns that state. The time that the node waits for a processor does not count.</summary>
     public static async Task<RunNode> WaitAsync(string file, string name, Func<RunNode, Task<bool>> isDone, string otherwise)
     {
-        for (var start = Environment.TickCount64; Environment.TickCount64 - start < Patience.TotalMilliseconds; await Task.Delay(50))
+        var (wait, start) = (new WorkingTime(), Stopwatch.GetTimestamp());
+        for (var counted = TimeSpan.Zero; counted < Patience; await Task.Delay(50))
         {
-            if (ClusterRun.Read(file)?.Named(name) is { } node && await isDone(node))
+            var node = ClusterRun.Read(file)?.Named(name);
+            if (node is not null && await isDone(node))
                 return node;
+            counted += wait.SinceLast(Stopwatch.GetElapsedTime(start), node is { Pid: > 0 } ? ProcessorDelay.Of(node.Pid) : TimeSpan.Zero);
         }
 
         throw new CommandException(ExitCode.Unavailable, otherwise);

@@ -17,9 +17,8 @@ internal readonly record struct StartingNode(string Name, long LogLines, TimeSpa
 /// </remarks>
 internal sealed class StartWait
 {
+    private readonly WorkingTime _time = new();
     private string _signs = "";
-    private TimeSpan _delay;
-    private TimeSpan _last;
 
     /// <summary>What the cluster waits for, in a few words; null when every group has a primary or a head.</summary>
     public string? Missing { get; private set; } = "the first node to answer";
@@ -37,10 +36,8 @@ internal sealed class StartWait
         var delay = nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.Delay);
         var signs = string.Join(' ', silent.Select(node => string.Create(CultureInfo.InvariantCulture, $"{node.Name}:{node.LogLines}"))) + " | "
             + string.Join(' ', status?.Groups.SelectMany(group => group.Members.Select(member => $"{group.Name} {member}")) ?? []);
-        var waited = delay > _delay ? delay - _delay : TimeSpan.Zero;        // the sum shrinks when threads end
-        var counted = now - _last - waited;
-        Quiet = signs != _signs ? TimeSpan.Zero : counted > TimeSpan.Zero ? Quiet + counted : Quiet;
-        (_signs, _delay, _last) = (signs, delay, now);
+        var counted = _time.SinceLast(now, delay);
+        (Quiet, _signs) = (signs != _signs ? TimeSpan.Zero : Quiet + counted, signs);
     }
 
     private static string Describe(StatusDocument? status, StartingNode[] silent)

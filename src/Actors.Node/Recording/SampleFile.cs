@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Actors.Node.Recording;
 
-/// <summary>The samples of the last 15 minutes in a file of 239 KB. They survive a crash of the process. A second always has the same place in the file, so each sample replaces the one of 15 minutes before.</summary>
+/// <summary>The samples of the last 15 minutes in a file of 238 kB. They survive a crash of the process. A second always has the same place in the file, so each sample replaces the one of 15 minutes before.</summary>
 /// <remarks>The file is never synced: after a crash of the machine the samples may be gone, and nothing else depends on them. Another process may read it at any time.</remarks>
 internal sealed class SampleFile(string path) : IDisposable
 {

@@ -202,7 +202,7 @@ public sealed record GroupSettings
     /// </summary>
     public long MaxTokenBytes { get; init; } = 2L << 30;
 
-    /// <summary>The number of published changes that are held in memory for watchers that resume. Default 10,000; above 0.</summary>
+    /// <summary>The number of published changes that are kept for watchers that resume. Default 10,000; above 0.</summary>
     public int EventsKept { get; init; } = 10_000;
 
     /// <summary>Makes the state machine of a replica. It is called once for each run of the replica.</summary>

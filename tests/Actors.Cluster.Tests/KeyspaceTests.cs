@@ -111,10 +111,13 @@ public class KeyspaceTests(ITestOutputHelper output)
                 await RealCluster.UntilAsync($"the copy is at version {version}", async () => await away.SendAsync(HttpMethod.Get, $"{Key}?read=near") is { Status: 200 } answer && answer.Body == $"{version}" ? answer : null);
             }
 
+            var written = await away.SendAsync(HttpMethod.Put, Key, "3");
+            Assert.Equal(written.ETag, (await away.SendAsync(HttpMethod.Get, $"{Key}?read=near&at-least={written.ETag.Trim('"')}")).ETag);
             foreach (var node in home)
                 node.Kill();
             await RealCluster.UntilAsync("the copy is too old to be confirmed", async () => await away.SendAsync(HttpMethod.Get, $"{Key}?read=near") is { Status: 200, Body: "3" } answer && answer.Age > TimeSpan.FromSeconds(5) ? answer : null);
             Assert.Equal(503, (await away.SendAsync(HttpMethod.Get, Key)).Status);
+            Assert.Equal(503, (await away.SendAsync(HttpMethod.Get, $"{Key}?read=near&max-age-ms=5000")).Status);
             foreach (var node in home)
                 node.Start();
             await RealCluster.UntilAsync("the copy is fresh again", async () => await away.SendAsync(HttpMethod.Get, $"{Key}?read=near") is { Status: 200, Body: "3" } answer && answer.Age < TimeSpan.FromSeconds(5) ? answer : null);

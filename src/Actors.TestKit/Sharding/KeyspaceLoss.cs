@@ -21,11 +21,13 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
 
     /// <summary>Runs until the map has confirmed the range of the shard.</summary>
     /// <exception cref="SimulationFailedException">A step did not succeed.</exception>
-    public void Run(int copies)
+    public void Run()
     {
         var random = simulation.RandomFor("loss");
         var shard = outside.Keyspace.Map!.Shards[random.Next(outside.Keyspace.Map.Shards.Count)].Group;
-        var members = EqualMembersOf(shard, copies);
+        foreach (var other in outside.Keyspace.Groups.Append(ShardMaps.Group))
+            EqualMembersOf(other);
+        var members = EqualMembersOf(shard);
         var left = members[random.Next(members.Count)];
         var cut = SplitWithout(left, shard, members);
         end.Require(Property, () => AcceptLossAsync(shard, left));
@@ -35,16 +37,17 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
         end.Require(Property, () => ConfirmAsync(shard));
     }
 
-    /// <summary>Waits until all members have the same log.</summary>
-    private IReadOnlyList<NodeId> EqualMembersOf(GroupId shard, int copies)
+    /// <summary>Waits until all nodes of a group are members with the same log. The group then continues without any one of them.</summary>
+    private IReadOnlyList<NodeId> EqualMembersOf(GroupId group)
     {
-        List<ReplicaStatus> members = [];
-        end.Require(Property, async () =>
+        IReadOnlyList<NodeId> members = [];
+        end.Require("Every Member Comes Back", async () =>
         {
-            members = [.. (await outside.Handle(shard).StatusAsync(CopyPlacer.Patience).ConfigureAwait(false)).Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Backup)];
-            return members.Count == copies && members.DistinctBy(member => (member.LastEpoch, member.LastIndex)).Count() == 1;
+            var replicas = (await outside.Handle(group).StatusAsync(CopyPlacer.Patience).ConfigureAwait(false)).Where(replica => replica.Role is not ReplicaRole.Outside).ToList();
+            members = replicas.Find(replica => replica.Role is ReplicaRole.Primary)?.Members ?? [];
+            return members.Count == replicas.Count && replicas.DistinctBy(replica => (replica.LastEpoch, replica.LastIndex)).Count() == 1;
         });
-        return [.. members.Select(member => member.Node)];
+        return members;
     }
 
     /// <summary>Splits the shard, and cuts a member off when the copy begins. An earlier cut would keep the new group from being founded.</summary>

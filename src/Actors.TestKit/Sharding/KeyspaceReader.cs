@@ -34,13 +34,37 @@ internal sealed class KeyspaceReader(Simulation simulation, ShardHistory history
             begin(ScanAsync);
         if (context.Random.Next(2) == 0)
             begin(WatchAsync);
-        if (!HasCopies)
-            return;
-        begin(ReadNearAsync);
-        begin(ReadRecentAsync);
+        if (HasCopies)
+            begin(UseCopiesAsync);
     }
 
     // ---- Near reads ----
+
+    private async Task UseCopiesAsync()
+    {
+        if (context.Random.Next(3) == 0)
+        {
+            await ReadNearAsync(keys[0]).ConfigureAwait(false);     // the node begins to follow the changes
+            await PauseAsync(1_000).ConfigureAwait(false);
+            await Task.WhenAll(keys.Select(FetchLateAsync)).ConfigureAwait(false);
+        }
+
+        await Task.WhenAny(ReadNearAsync(), ReadRecentAsync()).Unwrap().ConfigureAwait(false);      // neither ends, unless it throws
+    }
+
+    /// <summary>Makes the copy of a key by a fetch that returns late. A key is fetched only once, so random delays seldom let a change overtake that fetch.</summary>
+    private Task FetchLateAsync(string name)
+    {
+        var key = Encoding.UTF8.GetBytes(name);
+        return keyspace.NearOf(key)!.GetAsync(key, FetchAsync, ReadLimit);
+
+        async Task<GroupReply> FetchAsync(TimeSpan? limit)
+        {
+            var reply = await keyspace.Keys.QueryAsync(KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = key }), timeout: limit).ConfigureAwait(false);
+            await PauseAsync(3_000).ConfigureAwait(false);
+            return reply;
+        }
+    }
 
     private async Task ReadNearAsync()
     {

@@ -120,7 +120,7 @@ internal sealed class KeyspaceSwarm
             if (_balance is not null)
                 _end.Require("Balancing Ends", _balance.HasEndedAsync);
             if (_endsWithLoss)
-                new KeyspaceLoss(_simulation, _outside!, _history, _end).Run(_settings.Copies);
+                new KeyspaceLoss(_simulation, _outside!, _history, _end).Run();
             _end.RequireAllInPlace();
             var check = Linearizability.Check(new KeyValueModel(), _load.History, MaxStates);
             if (check.Verdict is LinearizabilityVerdict.NotLinearizable)

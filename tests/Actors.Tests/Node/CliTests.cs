@@ -73,6 +73,7 @@ public sealed class CliTests : CommandTest
     {
         await RunAsync("put", "a", "x");
         Assert.Equal((0, "x", "index 1, 12 ms since the last message from the primary\n"), await RunAsync("get", "a", "--stale"));
+        Assert.Equal((0, "x", "index 1, 0 ms since the last message from the primary\n"), await RunAsync("get", "a", "--stale", "--at-least", "1", "--max-age-ms", "11"));
     }
 
     [Fact]

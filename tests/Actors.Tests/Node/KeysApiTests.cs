@@ -249,6 +249,18 @@ public sealed class KeysApiTests : IAsyncLifetime
         await (await _node.SendAsync(HttpMethod.Put, Keys + "n?read=stale", "x")).ProblemAsync(400, "bad-parameter", "not-applied");
     }
 
+    [Theory]
+    [InlineData("at-least=1&max-age-ms=12", ReadMode.Stale)]
+    [InlineData("at-least=2", ReadMode.Linearizable)]
+    [InlineData("max-age-ms=11", ReadMode.Linearizable)]
+    public async Task A_linearizable_read_replaces_a_stale_answer_that_is_too_old(string bounds, ReadMode last)
+    {
+        await _node.PutAsync("a", "x");
+        Assert.Equal("x", await (await _node.GetAsync($"{Keys}a?read=stale&{bounds}")).TextAsync());
+        Assert.Equal(last, _node.Group.LastMode);
+        await (await _node.GetAsync(Keys + "a?read=stale&at-least=-1")).ProblemAsync(400, "bad-parameter");
+    }
+
     [Fact]
     public async Task A_stale_read_says_how_old_it_may_be()
     {

@@ -8,21 +8,24 @@ namespace Actors.Museum;
 /// <summary>The part that runs in the copied tree, with the mistake in it: seed after seed until a property does not hold.</summary>
 internal static class SeedSweep
 {
-    /// <summary>The program's first argument for this part; the second is the protocol, the third the number of seeds.</summary>
+    /// <summary>The program's first argument for this part. The protocol, the first seed and the last seed follow.</summary>
     public const string Command = "sweep-here";
 
-    public static int Run(string protocol, string seeds)
+    public static int Run(string protocol, string from, string to)
     {
-        var sweep = new SwarmSweep(1, long.Parse(seeds, CultureInfo.InvariantCulture)) { Swarm = NetworkSwarm.Find(protocol)!, StopsAtFirst = true };
-        sweep.RunAsync().GetAwaiter().GetResult();
-        var found = sweep.Violations.Count > 0 ? sweep.Violations[0] : null;
-        if (found is not null)
-            Console.Error.WriteLine(found.Failure!.Message);
-        Console.WriteLine(JsonSerializer.Serialize(new Finding(found?.Failure!.Property, found?.Seed ?? sweep.To, Environment.CpuUsage.TotalTime.TotalSeconds)));
+        Console.WriteLine(JsonSerializer.Serialize(Find(protocol, long.Parse(from, CultureInfo.InvariantCulture), long.Parse(to, CultureInfo.InvariantCulture))));
         return 0;
     }
 
-    /// <summary>The finding in what <see cref="Run"/> has printed; null when there is none.</summary>
+    /// <summary>Sweeps the source with which this program was built.</summary>
+    public static Finding Find(string protocol, long from, long to)
+    {
+        var sweep = new SwarmSweep(from, to) { Swarm = NetworkSwarm.Find(protocol)!, StopsAtFirst = true };
+        sweep.RunAsync().GetAwaiter().GetResult();
+        return sweep.Violations is [var found, ..] ? new Finding(found.Failure!.Property, found.Seed) : new Finding(null, to);
+    }
+
+    /// <summary>The finding in the output of <see cref="Run"/>; null when there is none.</summary>
     public static Finding? Parse(string output)
     {
         var line = output.Split('\n').FirstOrDefault(line => line.StartsWith('{'));

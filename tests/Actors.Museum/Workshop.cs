@@ -9,6 +9,10 @@ internal sealed class Workshop : IDisposable
 {
     private static readonly string[] Copied = ["src", "tests/Actors.Museum"];
 
+    // The rules for shipped code do not bind mistakes: a variable that became unused is no error here. Without the checks, a build is also much shorter.
+    private static readonly string[] Unchecked =
+        ["-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false", "-p:Nullable=annotations", "-p:DebugType=none", "-p:EmbedAllSources=false"];
+
     private readonly string _folder = Directory.CreateTempSubdirectory("museum-").FullName;
     private readonly TimeSpan _limit;
     private readonly string? _problem;
@@ -23,19 +27,20 @@ internal sealed class Workshop : IDisposable
         _problem = Build("tests/Actors.Museum");
     }
 
-    /// <summary>Sweeps the shipped source as it is.</summary>
-    public Finding SweepShipped(string protocol, long seeds) =>
-        (_problem ?? Build(protocol == NetworkSwarm.Edges.Protocol ? "src/Actors.Edge" : "src/Actors", "--no-restore")) is { } problem ? new Finding(null, 0, 0, problem) : Sweep(protocol, seeds);
-
     /// <summary>Puts the mistake in, sweeps until it is found, and takes it out again.</summary>
-    public Finding Sweep(Exhibit exhibit, long seeds)
+    /// <param name="exhibit">The mistake.</param>
+    /// <param name="known">A seed that found the mistake before. It runs first.</param>
+    /// <param name="seeds">The last seed of the sweep.</param>
+    public Finding Sweep(Exhibit exhibit, long? known, long seeds)
     {
         var (code, output) = Run("git", ["apply", exhibit.Path], _limit);
         if (code != 0)
-            return new Finding(null, 0, 0, $"the patch does not apply: {FirstLine(output)}");
+            return new Finding(null, 0, $"the patch does not apply: {FirstLine(output)}");
         try
         {
-            return SweepShipped(exhibit.Protocol, seeds);
+            if ((_problem ?? BuildFor(exhibit.Protocol)) is { } problem)
+                return new Finding(null, 0, problem);
+            return known is { } seed && Sweep(exhibit.Protocol, seed, seed) is { IsCaught: true } again ? again : Sweep(exhibit.Protocol, 1, seeds);
         }
         finally
         {
@@ -45,21 +50,22 @@ internal sealed class Workshop : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
+    private string? BuildFor(string protocol) => Build(protocol == NetworkSwarm.Edges.Protocol ? "src/Actors.Edge" : "src/Actors", "--no-restore");
+
     private string? Build(string project, params string[] more)
     {
-        // The rules for shipped code do not bind mistakes: a variable that became unused is no error here.
         var (code, output) = Run(
             "dotnet",
-            ["build", project, .. more, "-c", "Release", "-o", "out", "-v", "q", "-nologo", "-clp:ErrorsOnly", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false"],
+            ["build", project, .. more, "-c", "Release", "-o", "out", "-v", "q", "-nologo", "-clp:ErrorsOnly", .. Unchecked],
             _limit);
         return code switch { 0 => null, null => "the build took too long", _ => $"the build fails: {FirstLine(output)}" };
     }
 
     // In a process of its own: a mistake may well never end, or end the process.
-    private Finding Sweep(string protocol, long seeds)
+    private Finding Sweep(string protocol, long from, long to)
     {
-        var (code, output) = Run("dotnet", ["out/Actors.Museum.dll", SeedSweep.Command, protocol, seeds.ToString(CultureInfo.InvariantCulture)], _limit);
-        return SeedSweep.Parse(output) ?? new Finding(null, 0, 0, code is null ? $"the sweep was not over after {_limit.TotalSeconds} s" : $"the sweep ended with {code}: {FirstLine(output)}");
+        var (code, output) = Run("dotnet", ["out/Actors.Museum.dll", SeedSweep.Command, protocol, from.ToString(CultureInfo.InvariantCulture), to.ToString(CultureInfo.InvariantCulture)], _limit);
+        return SeedSweep.Parse(output) ?? new Finding(null, 0, code is null ? $"the sweep was not over after {_limit.TotalSeconds} s" : $"the sweep ended with {code}: {FirstLine(output)}");
     }
 
     /// <summary>Runs a program in the copied tree; no exit code when it took too long and was ended.</summary>

@@ -12,6 +12,7 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly SeededRandom _random = simulation.RandomFor("views");
+    private readonly bool _hasRivals = simulation.RandomFor("rivals").Chance(0.25);      // each change competes with others for the next view
     private readonly SortedDictionary<long, GroupView> _views = [];
     private readonly Dictionary<NodeId, BroadcastView> _known = [];
     private readonly HashSet<(NodeId At, int Life, int Number)> _pending = [];      // requested changes without an answer
@@ -95,7 +96,7 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
         {
             if (_views.Values.LastOrDefault() is { } view)
             {
-                for (var changes = _random.Chance(0.2) ? 2 : 1; changes > 0; changes--)
+                for (var changes = _hasRivals ? 4 : _random.Chance(0.2) ? 2 : 1; changes > 0; changes--)
                     Change(view);
             }
 

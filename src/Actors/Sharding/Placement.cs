@@ -130,7 +130,7 @@ internal sealed class Placement(int copies, IReadOnlySet<NodeId> up, IReadOnlySe
         var led = settled.AggregateBy(shard => shard.Primary, 0.0, (sum, shard) => sum + WeightOf(shard)).ToDictionary();
         foreach (var shard in settled.OrderByDescending(shard => led[shard.Primary]))
         {
-            var target = shard.Members.Where(node => up.Contains(node) && !gone.Contains(node)).MinBy(node => led.GetValueOrDefault(node));
+            var target = shard.Members.Where(node => up.Contains(node) && !gone.Contains(node)).OrderBy(node => led.GetValueOrDefault(node)).FirstOrDefault();
             if (target.IsNone || led[shard.Primary] - led.GetValueOrDefault(target) <= Hysteresis * WeightOf(shard))
                 continue;
             led[shard.Primary] -= WeightOf(shard);

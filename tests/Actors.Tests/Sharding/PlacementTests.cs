@@ -76,6 +76,16 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    public void A_shard_that_only_its_drained_node_can_lead_does_not_keep_other_shards_from_moving()
+    {
+        var placement = new Placement(2, Nodes(1, 2, 3), Nodes(3), _ => "");
+        var stuck = Led("s1", 3, 4);       // nodes 4 and 5 may be restarting
+        Assert.Contains(new PlacementStep(new GroupId("s2"), PlacementAction.Lead, Node(2)), placement.Plan([stuck with { Nodes = [Node(3), Node(4), Node(5)] }, Led("s2", 1, 2), Led("s3", 1, 2)]));
+
+        static PlacedShard Led(string name, int primary, int backup) => new(new GroupId(name), Node(primary), [Node(primary), Node(backup)], [Node(primary), Node(backup)], IsChanging: false);
+    }
+
+    [Fact]
     public void The_load_of_the_led_shards_becomes_equal_and_the_steps_end() => Gen.Select(Gen.Int[2, 6], Gen.Double[0, 5_000].Array[1, 40]).Sample((nodes, loads) =>
     {
         List<NodeId> all = [.. Enumerable.Range(1, nodes).Select(Node)];

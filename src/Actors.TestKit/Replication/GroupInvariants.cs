@@ -20,6 +20,7 @@ internal sealed class GroupInvariants
     private readonly GroupSightings? _sightings;        // only for a group that is not lossy
     private readonly QuorumInvariants? _quorums;        // only for a group that decides on its views itself
     private readonly ReadConfirmations? _reads;         // only for primary-backup
+    private readonly VoteInvariants? _votes;            // only for a group that decides on its views itself
     private readonly DirectedInvariants? _directed;     // only for a group whose views come from the directory
     private readonly ChangeInvariants? _changes;        // only for a group that changes its mode
     private readonly AnswerInvariants _answers;
@@ -45,6 +46,8 @@ internal sealed class GroupInvariants
             _quorums = new QuorumInvariants(simulation, _keys, sent, _sightings);
         if (settings.Protocol is Protocol.PrimaryBackup && _sightings is not null)
             _reads = new ReadConfirmations(simulation);
+        if (_quorums is not null)
+            _votes = new VoteInvariants(simulation, _keys);
         _directed?.Expect();
         _hitsReader = simulation.RandomFor("target").Chance(settings.HasLeases ? 0.8 : 0.5);
         _lossy?.Expect();
@@ -56,6 +59,8 @@ internal sealed class GroupInvariants
             _answers.OnHandled(actor, message);
             if (message is Requests requests && actor.Name.EndsWith(replica, StringComparison.Ordinal))
                 _directed?.OnRequests(actor.Life!.Node.Id, requests);
+            if (message is RequestVote vote && actor.Name.EndsWith(replica, StringComparison.Ordinal))
+                _votes?.OnHandled(actor.Life!.Node, vote);
             if (message is Appended m && actor.Life is { } life && actor.Name.EndsWith(replica, StringComparison.Ordinal))
             {
                 _directed?.OnHandled(life, m);
@@ -128,6 +133,7 @@ internal sealed class GroupInvariants
 
         _sightings?.OnMessage(message);
         _changes?.OnMessage(message);
+        _votes?.OnMessage(message);
         switch (message)
         {
             case Append m: OnAppend(m); break;

@@ -55,6 +55,8 @@ public static class GroupSwarm
         var losses = new SwarmLosses(simulation, group);
         plan ??= options.Change(SwarmScenarios.DrawPlan(simulation, group));
         Watch(simulation, group, load);
+        if (group.Settings.Protocol is Protocol.Chain && simulation.RandomFor("echoes").Chance(0.5))
+            wiring.Observer += new RefusalEchoes(simulation).OnMessage;
         try
         {
             // Before disks are lost for good, some operations must be complete.

@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
 
@@ -28,10 +29,15 @@ internal sealed class LogOnDisk(SimNode node, GroupKeys keys)
     public byte[]? Genesis => node.Disk.Get(Table.Meta, keys.Genesis);
 
     /// <summary>The member id that the replica would have after a crash at this instant. None without a membership.</summary>
-    public Actors.Membership.MemberId Member => node.Disk.GetDurable(Table.Meta, keys.Membership) is { } bytes ? MembershipRecord.Decode(bytes).Id : default;
+    public MemberId Member => Membership.Id;
+
+    /// <summary>The position of the view that has left the replica out, as the disk would have it after a crash at this instant. Zero when there is none.</summary>
+    public LogPosition LeftOutBy => Membership.LeftOutBy;
 
     /// <summary>The keys of the state that is in use.</summary>
     public StateKeys State => keys.State(DurableBase.Generation);
+
+    private MembershipRecord Membership => node.Disk.GetDurable(Table.Meta, keys.Membership) is { } bytes ? MembershipRecord.Decode(bytes) : default;
 
     private static LogEntry? Decode(byte[]? frame) => frame is null ? null : LogEntry.FromFrame(frame);
 }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Globalization;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Storage.Disk;
 using Actors.HttpCache.Values;
@@ -75,7 +75,7 @@ public sealed class DiskStoreTests : IDisposable
         }, iter: 30);
 
     [Fact]
-    public async Task A_hundred_thousand_responses_are_there_again_within_a_second()
+    public async Task A_start_with_a_hundred_thousand_responses_reads_only_their_index_and_in_few_calls()
     {
         const int Count = 100_000;
         using (var store = Open(_folder.FullName, capacity: 1 << 30))
@@ -85,17 +85,15 @@ public sealed class DiskStoreTests : IDisposable
                 await store.SaveAsync(Key(i), response, () => true);
         }
 
-        // The fastest of three starts counts, because the others may have waited for a processor.
-        var fastest = Enumerable.Range(0, 3).Min(_ =>
-        {
-            var clock = Stopwatch.StartNew();
-            Open(_folder.FullName, capacity: 1 << 30).Dispose();
-            return clock.ElapsedMilliseconds;
-        });
-        Assert.InRange(fastest, 0, 1000);
+        var (bytes, calls) = (OfThisThread("rchar"), OfThisThread("syscr"));
         using var again = Open(_folder.FullName, capacity: 1 << 30);
+        Assert.InRange(OfThisThread("rchar") - bytes, Count * DiskEntry.Size, 1.05 * Count * DiskEntry.Size);
+        Assert.InRange(OfThisThread("syscr") - calls, 1, Count / 1_000);
         Assert.Equal(Count, again.Count);
         Assert.Equal(1, await FindAsync(again, Key(Count - 1)));
+
+        static long OfThisThread(string counter)
+            => long.Parse(File.ReadLines("/proc/thread-self/io").First(line => line.StartsWith(counter, StringComparison.Ordinal)).Split(' ')[1], CultureInfo.InvariantCulture);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using PublicApiGenerator;
 
 namespace Actors.Tests.Api;
@@ -13,7 +14,8 @@ public sealed class PublicApiTests
     [InlineData("Actors.Hosting")]
     public void The_public_types_of_a_package_are_the_approved_ones(string package)
     {
-        var options = new ApiGeneratorOptions { IncludeAssemblyAttributes = false };
+        // The excluded attribute names a class that the compiler numbers. A new method changes the numbers of all later ones.
+        var options = new ApiGeneratorOptions { IncludeAssemblyAttributes = false, ExcludeAttributes = [typeof(AsyncIteratorStateMachineAttribute).FullName!] };
         var api = Assembly.Load(package).GeneratePublicApi(options).ReplaceLineEndings("\n").TrimEnd().Split('\n');
         Approved.Require(package, api, "Programs that were written against a release must still compile and run.");
     }

@@ -53,7 +53,7 @@ public sealed class RefusedPeersTests : IDisposable
         var group = ReplicationClient.Connect(system, new Dictionary<string, string> { ["n1"] = $"127.0.0.1:{listener.Port}" }, "default", new ClientSettings { RequestTimeout = 2 * Limit });
         _ = group.QueryAsync(new byte[1]);      // asks again and again
 
-        await listener.RefusedAsync(3).WaitAsync(Limit);
+        await listener.TriedAgain.WaitAsync(Limit);
 
         await StillServesAsync(system);
         await system.Terminate().WaitAsync(Limit);
@@ -66,7 +66,7 @@ public sealed class RefusedPeersTests : IDisposable
         using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(Remoting).And(_identity.ToSetup()));
         new ReliableDelivery(system).Sender("desk", $"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders", PayloadCodec.Text).Tell("three apples");
 
-        await listener.RefusedAsync(3).WaitAsync(Limit);
+        await listener.TriedAgain.WaitAsync(Limit);
 
         await StillServesAsync(system);
         await system.Terminate().WaitAsync(Limit);
@@ -86,7 +86,7 @@ public sealed class RefusedPeersTests : IDisposable
         var system = host.Services.GetRequiredService<ActorSystem>();
         host.Services.GetRequiredService<IRequiredActor<RefusedPeersTests>>().ActorRef.Tell("three apples");
 
-        await listener.RefusedAsync(3).WaitAsync(Limit);
+        await listener.TriedAgain.WaitAsync(Limit);
 
         await StillServesAsync(system);
         await host.StopAsync().WaitAsync(Limit);
@@ -107,11 +107,11 @@ public sealed class RefusedPeersTests : IDisposable
         Assert.Equal("hello", await echo.Ask<string>("hello", Limit));
     }
 
-    /// <summary>Accepts every connection and ends it during the handshake.</summary>
+    /// <summary>Ends three connections during the handshake, and leaves the next one without an answer.</summary>
     private sealed class RefusingListener : IAsyncDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-        private readonly SemaphoreSlim _refused = new(0);
+        private readonly TaskCompletionSource<TcpClient> _last = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly NodeIdentity _other;
         private readonly Peer _peer;
         private readonly Task _run;
@@ -128,29 +128,28 @@ public sealed class RefusedPeersTests : IDisposable
 
         public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-        public async Task RefusedAsync(int times)
-        {
-            for (var i = 0; i < times; i++)
-                await _refused.WaitAsync();
-        }
+        /// <summary>Completes when the client connects after the last refusal. While the client handles a refusal, its system has a reason for a shutdown for a moment.</summary>
+        public Task TriedAgain => _last.Task;
 
         public async ValueTask DisposeAsync()
         {
             _listener.Dispose();
             await _run;
-            _refused.Dispose();
+            if (_last.Task.IsCompleted)
+                (await _last.Task).Dispose();
         }
 
         private async Task RunAsync()
         {
             try
             {
-                while (true)
+                for (var refusals = 0; refusals < 3; refusals++)
                 {
                     using var connection = await _listener.AcceptTcpClientAsync();
                     await RefuseAsync(connection.GetStream());
-                    _refused.Release();
                 }
+
+                _last.SetResult(await _listener.AcceptTcpClientAsync());
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

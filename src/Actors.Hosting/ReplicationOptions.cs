@@ -204,9 +204,9 @@ public sealed class ReplicationOptions
         var keyspaces = Keyspaces(groups);
         var broadcastGroups = _broadcastGroups.ConvertAll(g => BroadcastGroup(g.Name, g.With));
         if (broadcastGroups.Exists(g => g.MayJoin is not null))
-            groups.Add(ReplicatedRegister.GroupOn(ReplicatedRegister.Views, FewNodes()).Validated());
+            groups.Add(Registers(ReplicatedRegister.Views));
         if (keyspaces.Count > 0)
-            groups.Add(ReplicatedRegister.GroupOn(ShardMaps.Group, FewNodes()).Validated());
+            groups.Add(Registers(ShardMaps.Group));
         var logs = broadcastGroups.Where(g => g.Spec.OrderedBy is Orderer.Log).Select(g => ReplicatedOrderer.GroupFor(g.Id, g.Members, g.HeartbeatInterval, g.ElectionTimeout).Validated());
         return new NodeSettings(Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure) { Keyspaces = keyspaces, ReplaceAfter = ReplaceAfter, DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null, Note = Notes.Count > 0 ? string.Join("; ", Notes) : null };
     }
@@ -232,6 +232,8 @@ public sealed class ReplicationOptions
         }).Validated());
         return groups;
     }
+
+    private GroupSettings Registers(GroupId group) => (ReplicatedRegister.GroupOn(group, FewNodes()) with { HasDefaultMembers = true }).Validated();
 
     /// <summary>The first five nodes, or fewer, so that the number is odd. They hold the data that all nodes must agree on.</summary>
     /// <remarks>Edges come last. Otherwise five new edges would find each other empty, and found these groups a second time.</remarks>

@@ -81,7 +81,7 @@ public sealed record GroupSettings
     /// <summary>The initial member that founds the group, and usually leads it first. By default the first by name, because the settings of other nodes may name the members in another order.</summary>
     internal NodeId Founder { get => field.IsNone ? InitialMembers.Min() : field; init; }
 
-    /// <summary>For the directory: no setting names its members. So <see cref="InitialMembers"/> changes when the cluster grows, and may not be the founders.</summary>
+    /// <summary>For the cluster's own groups: no setting names the members. So <see cref="InitialMembers"/> changes when the cluster grows, and may not be the founders.</summary>
     internal bool HasDefaultMembers { get; init; }
 
     /// <summary>Default primary-backup.</summary>

@@ -55,6 +55,10 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment)
         }
     }
 
+    /// <summary>Tells a replica that looks for its group that the group is not here.</summary>
+    public void AnswerEmpty(Probe m)
+        => environment.Peers.Replica(m.Node, m.Group).Tell(new Probed(m.Group, environment.Cluster, environment.Node, environment.Incarnation, m.Round, default), ActorRefs.NoSender);
+
     private OperatorReply Refusal(GroupId group, long number) => new(group, number, $"{environment.Node} does not belong to group '{group}'");
 
     private void Reply(string to, ReplicationMessage message) => environment.Peers.Client(to).Tell(message, ActorRefs.NoSender);

@@ -11,6 +11,8 @@ namespace Actors.Replication.PrimaryBackup;
 /// So two wiped nodes of three can never found a second, empty group.
 /// A founder may also be wiped while its founding entry is on its way. A node that tells the founder that it is empty therefore starts a new round of its own.
 /// It then ignores that founding entry, which answers an earlier round.
+/// With <see cref="GroupSettings.HasDefaultMembers"/>, the group may live on nodes that are no initial members any more. The founder then waits a while for the other nodes too.
+/// An initial member that hears of the group keeps its first entry, and never counts as empty again.
 /// </remarks>
 internal sealed partial class PrimaryBackupReplica
 {
@@ -61,7 +63,7 @@ internal sealed partial class PrimaryBackupReplica
         if (!_settings.InitialMembers.Contains(_environment.Node))
             return;
         _empty[_environment.Node] = (_environment.Incarnation, Past);
-        Found();
+        FoundUnlessElsewhere();
     }
 
     private Join JoinRequest() => new(_settings.Id, _environment.Cluster, _environment.Node, _environment.Incarnation);
@@ -76,7 +78,7 @@ internal sealed partial class PrimaryBackupReplica
         if (m.Genesis.IsEmpty)
         {
             _empty[m.Node] = (m.Incarnation, m.Past);
-            Found();
+            FoundUnlessElsewhere();
             return;
         }
 
@@ -87,9 +89,19 @@ internal sealed partial class PrimaryBackupReplica
         }
 
         if (CheckedView(genesis).View.Of(_environment.Node, _environment.Incarnation) is { IsNone: false })
+        {
             StartWith(genesis);
-        else
-            Send(m.Node, JoinRequest());
+            return;
+        }
+
+        if (_settings.HasDefaultMembers && _settings.InitialMembers.Contains(_environment.Node))
+        {
+            _records.TakeGenesis(genesis.Frame);
+            _probes.AskAnew();      // the other answers of this round found no group
+            Save();
+        }
+
+        Send(m.Node, JoinRequest());
     }
 
     private static bool TryReadGenesis(ReadOnlyMemory<byte> frame, out LogEntry genesis)
@@ -105,6 +117,13 @@ internal sealed partial class PrimaryBackupReplica
         {
             return false;
         }
+    }
+
+    // A node that is silent for long may not exist yet, so it must not keep the cluster from starting.
+    private void FoundUnlessElsewhere()
+    {
+        if (!_settings.HasDefaultMembers || _environment.Nodes.All(_empty.ContainsKey) || Now - _joiningSince > 10 * _settings.ElectionTimeout)
+            Found();
     }
 
     private void Found()

@@ -97,6 +97,23 @@ public sealed class MembersStoryTests
     }
 
     [Fact]
+    public void The_primary_names_a_wiped_member_that_min_in_view_keeps_in_the_view()
+    {
+        using var story = new Story(3, s => s with { MinInView = 3 }).Begin();
+        story.Simulation.RunFor(Seconds(5));
+        Assert.Equal("", story.Status(story.Primary).Condition);
+
+        var wiped = story.Node(story.Backup);
+        wiped.Crash();
+        wiped.Disk.Wipe();
+        wiped.Restart();
+        story.Put(story.Primary, "k", "1");
+        story.Simulation.RunFor(Seconds(5));
+
+        Assert.StartsWith($"writes wait for {wiped.Id}, because min-in-view is 3", story.Status(story.Primary).Condition);
+    }
+
+    [Fact]
     public void A_node_that_did_not_found_the_group_is_outside_until_an_operator_takes_it_in()
     {
         using var story = new Story(3, spares: 1).Begin();

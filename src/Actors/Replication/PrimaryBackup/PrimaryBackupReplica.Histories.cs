@@ -16,7 +16,7 @@ internal sealed partial class PrimaryBackupReplica
 
     protected override string Condition
         => HasRivals ? $"the group went on in two ways after accepted losses, at {_history.Known[^1].At} and at {_history.Rivals[^1].At}: nothing is served until an operator chooses one (accept-loss --from NODE)"
-        : base.Condition;
+        : WhyWritesWait() ?? base.Condition;
 
     protected override ReplicationMessage WithLosses(ReplicationMessage message)
         => _settings.IsLossy || message is not ReplicaMessage between || _history.Known.Count == 0 ? message : between with { Losses = _history.Known };

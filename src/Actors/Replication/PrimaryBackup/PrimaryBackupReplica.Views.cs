@@ -52,6 +52,15 @@ internal sealed partial class PrimaryBackupReplica
     // three, so that it survives one more failure. A group of two cannot shrink, because its majority is both members.
     private bool MayShrink() => _views.Newest.Members.Count > (_settings.Commit is CommitRule.All ? Math.Max(2, _settings.MinInView) : _settings.Id == GroupSettings.Directory ? 3 : int.MaxValue);
 
+    /// <summary>Names the silent member that <c>min-in-view</c> keeps in the view. Null when writes wait for no such member.</summary>
+    private string? WhyWritesWait()
+    {
+        if (_role is not ReplicaRole.Primary || _settings.Commit is not CommitRule.All || _commit == _log.Last.Index || _views.Newest.Members.Count > _settings.MinInView)
+            return null;
+        var silent = _views.Newest.Members.FirstOrDefault(member => !IsOwn(member) && !HeardWithin(member, _settings.KickAfter));
+        return silent.IsNone ? null : $"writes wait for {silent.Node}, because min-in-view is {_settings.MinInView}: start it; if it has lost its data, lower min-in-view and restart all nodes";
+    }
+
     /// <summary>Appends a view entry. The view is in force from now on, and joint with the views before it until it is committed.</summary>
     private void ChangeView(View view)
     {

@@ -3,7 +3,6 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.Operations;
 using Actors.Sharding;
-using Actors.Wire;
 using Akka.Event;
 
 namespace Actors.Hosting;
@@ -31,9 +30,13 @@ internal sealed class ShardBalancer(IReplication replication, IReadOnlyList<Keys
             {
                 shards = await BalanceAsync().ConfigureAwait(false);
             }
-            catch (Exception e) when (e is KeyNotFoundException or InvalidOperationException or OperationFailedException or MalformedException)
+            catch (Exception e) when (e is KeyNotFoundException or OperationFailedException)
             {
                 log.Debug("the shards cannot be balanced now: {0}", e.Message);     // the node starts or stops
+            }
+            catch (Exception e) when (!end.IsCancellationRequested)
+            {
+                log.Error(e, "balancing the shards failed, and is tried again");
             }
 
             await Task.Delay(Interval + (shards * IntervalPerShard), end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

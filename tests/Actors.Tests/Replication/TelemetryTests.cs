@@ -132,6 +132,19 @@ public sealed class TelemetryTests
     }
 
     [Fact]
+    public void The_tail_of_a_chain_reports_its_lease_until_the_directory_stops_renewing_it()
+    {
+        using var figures = new Figures("leased-chain");
+        using var story = new Story(3, s => s with { Id = new GroupId("leased-chain"), Protocol = Protocol.Chain, Authority = ViewAuthority.Directory, Reads = ReadGuard.Lease }).Begin();
+        story.Simulation.RunFor(TimeSpan.FromSeconds(2));
+        Assert.Equal((1, 1), (figures.Of("actors.lease.held", node: new NodeId("n3")), figures.Of("actors.lease.held")));
+
+        story.Simulation.Network.Partition(story.Settings.InitialMembers);
+        story.Simulation.RunFor(story.Settings.LeaseDuration + (2 * story.Settings.HeartbeatInterval));
+        Assert.Equal(0, figures.Of("actors.lease.held"));
+    }
+
+    [Fact]
     public void A_new_primary_of_a_lossy_group_counts_the_entries_that_are_known_to_be_lost()
     {
         using var figures = new Figures("forgetful");

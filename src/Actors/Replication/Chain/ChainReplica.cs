@@ -119,6 +119,8 @@ internal sealed partial class ChainReplica : DirectedReplica
             KeepTerms(_record!.View, []);
         Forward(greet: true);
         AdvanceCommit();        // commits entries that waited while the tail had to be silent
+        if (UsesLeases)
+            _meter.Lease(ReadsHere);
     }
 
     protected override KnownLevels LevelKnown => KnownLevels.Common(base.LevelKnown, _down?.LevelKnown ?? base.LevelKnown);

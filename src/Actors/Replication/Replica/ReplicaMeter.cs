@@ -45,7 +45,7 @@ internal sealed class ReplicaMeter
         Meter.CreateObservableGauge("actors.queue.size", () => Each(r => Interlocked.Read(ref r._pendingBytes)), "By", "Bytes of the writes at the primary that wait for their commit");
         Meter.CreateObservableGauge("actors.member.lag", Lags, "{entry}", "Entries of the primary's log that a member does not have on disk yet");
         Meter.CreateObservableGauge("actors.tokens.usage", () => Living.Keys.Select(r => new Measurement<double>(r._tokenUsage, r._tags)), null, "The share of max-token-bytes, or of max-tokens, that idempotency tokens take");
-        Meter.CreateObservableGauge("actors.lease.held", () => Living.Keys.Where(r => r._lease >= 0).Select(r => new Measurement<long>(r._lease, r._tags)), null, "1 where the primary may answer reads by its lease, 0 where a read would wait for a round; only with reads = lease");
+        Meter.CreateObservableGauge("actors.lease.held", () => Living.Keys.Where(r => r._lease >= 0).Select(r => new Measurement<long>(r._lease, r._tags)), null, "1 where a replica may answer reads by its lease, 0 where a read would wait for a round; only in groups with leases");
     }
 
     public ReplicaMeter(GroupId group, NodeId node)

@@ -30,8 +30,8 @@ public sealed class KeyspaceTests
                 Assert.Equal(expected, await StepAsync(keyspace, step, key));
             }
 
-            var all = await AllAsync(group, prefix, limit);
-            var found = await AllAsync(keyspace, prefix, limit);
+            var all = await group.ScanAllAsync(prefix, limit);
+            var found = await keyspace.ScanAllAsync(prefix, limit);
             Assert.Equal(all, found.Order(StringComparer.Ordinal));     // each key once, and none too many
             if (isSorted || ShardKey.TryGetCommon(Encoding.UTF8.GetBytes(prefix), parts, out _))
                 Assert.Equal(all, found);
@@ -43,8 +43,8 @@ public sealed class KeyspaceTests
         var keys = new KeyValueClient(Open(shards: 2, parts: 0).Keys);
         for (var i = 0; i < 5_000; i++)
             await keys.PutAsync($"other/{i}", "");
-        await keys.PutAsync("wanted/1", "");
-        Assert.Equal(["wanted/1"], await AllAsync(keys, "wanted", limit: 10));
+        await keys.PutAsync("wanted/1", "x");
+        Assert.Equal(["wanted/1 x"], await keys.ScanAllAsync("wanted", limit: 10));
     }
 
     [Fact]
@@ -71,15 +71,7 @@ public sealed class KeyspaceTests
         Assert.Equal("1: x", await CountAsync(second));
         Assert.Equal("0: ", await CountAsync(keyspace.Of("c"u8.ToArray())));
 
-        var seen = new List<string>();
-        await foreach (var change in first.WatchAsync(default, after: 0, default))
-        {
-            seen.Add(Encoding.UTF8.GetString(change.Key.Span));
-            if (seen.Count == 2)
-                break;
-        }
-
-        Assert.Equal(["x", "y"], seen);
+        Assert.Equal(["x", "y"], (await first.WatchAsync(default, after: 0, default).TakeAsync(2)).Select(change => change.Key.ToText()));
 
         static async Task<string> CountAsync(IReplicatedGroup group) => Encoding.UTF8.GetString((await group.QueryAsync(default)).Payload.Span);
     }
@@ -93,11 +85,11 @@ public sealed class KeyspaceTests
             await keys.PutAsync($"{(i % 2 == 0 ? "even" : "odd")}/{i}", "x");
         var start = $"orders:0:{string.Join('.', Enumerable.Repeat(0, 5))}";
 
-        var all = await TakeAsync(keyspace, "", start, 20);
+        var all = await keyspace.WatchAsync(default, start).TakeAsync(20);
         Assert.Equal(20, all.Select(change => change.Change.Key.ToText()).Distinct().Count());
-        var rest = await TakeAsync(keyspace, "", all[7].Position, 12);
+        var rest = await keyspace.WatchAsync(default, all[7].Position).TakeAsync(12);
         Assert.Equal(20, all.Take(8).Concat(rest).Select(change => change.Change.Key.ToText()).Distinct().Count());
-        Assert.All(await TakeAsync(keyspace, "odd", start, 10), change => Assert.StartsWith("odd/", change.Change.Key.ToText(), StringComparison.Ordinal));
+        Assert.All(await keyspace.WatchAsync("odd"u8.ToArray(), start).TakeAsync(10), change => Assert.StartsWith("odd/", change.Change.Key.ToText(), StringComparison.Ordinal));
     }
 
     [Theory]
@@ -108,21 +100,8 @@ public sealed class KeyspaceTests
     [InlineData("orders:0:0.0.x")]
     public async Task A_position_of_another_keyspace_is_refused(string position)
     {
-        var e = await Assert.ThrowsAsync<ArgumentException>(() => TakeAsync(Open(shards: 3, parts: 0), "", position, 1));
+        var e = await Assert.ThrowsAsync<ArgumentException>(() => Open(shards: 3, parts: 0).WatchAsync(default, position).TakeAsync(1));
         Assert.StartsWith($"'{position}' is not a position in keyspace 'orders'", e.Message, StringComparison.Ordinal);
-    }
-
-    private static async Task<List<KeyspaceChange>> TakeAsync(Keyspace keyspace, string prefix, string after, int count)
-    {
-        var changes = new List<KeyspaceChange>();
-        await foreach (var change in keyspace.WatchAsync(Encoding.UTF8.GetBytes(prefix), after))
-        {
-            changes.Add(change);
-            if (changes.Count == count)
-                break;
-        }
-
-        return changes;
     }
 
     private static Keyspace Open(int shards, int parts, Func<IStateMachine>? machine = null, bool isSorted = false, bool hasHomes = false)
@@ -152,14 +131,6 @@ public sealed class KeyspaceTests
         2 => (await client.DeleteAsync(key)) is var delete ? $"{delete.Changed}" : "",
         _ => (await client.PutAsync(key, "new", Precondition.IfMissing)) is var put ? $"{put.Changed} {put.ConditionFailed}" : "",
     };
-
-    private static async Task<List<string>> AllAsync(KeyValueClient client, string prefix, int limit)
-    {
-        var keys = new List<string>();
-        await foreach (var page in client.ScanPagesAsync(prefix, limit: limit))
-            keys.AddRange(page.Entries.Select(entry => entry.Key.ToText()));
-        return keys;
-    }
 
     /// <summary>Stores each command as a key, and counts its keys.</summary>
     private sealed class CountingMachine : IStateMachine

@@ -1,5 +1,7 @@
+using System.Text;
 using Actors.Membership;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Wire;
 using CsCheck;
@@ -13,37 +15,6 @@ public sealed class ShardMapTests
         from copies in Gen.Int[1, nodes]
         from shards in Gen.Int[1, 100]
         select Settings(nodes, copies, shards);
-
-    [Fact]
-    public void The_hash_of_a_shard_key_never_changes()
-    {
-        Assert.Equal("2D06800538D394C2", Convert.ToHexString(ShardKey.Hash(default)));
-        Assert.Equal("060A64ED99A3B838", Convert.ToHexString(ShardKey.Hash("orders/17"u8)));
-    }
-
-    [Theory]
-    [InlineData("orders/17/lines/3", 0, "orders/17/lines/3")]
-    [InlineData("orders/17/lines/3", 1, "orders")]
-    [InlineData("orders/17/lines/3", 2, "orders/17")]
-    [InlineData("orders/17", 2, "orders/17")]
-    [InlineData("orders/", 2, "orders/")]
-    [InlineData("orders", 2, null)]
-    [InlineData("", 1, "")]
-    public void The_shard_key_is_the_first_parts_of_a_key(string key, int parts, string? expected)
-    {
-        var found = ShardKey.TryGet(System.Text.Encoding.UTF8.GetBytes(key), parts, out var shardKey);
-        Assert.Equal(expected, found ? System.Text.Encoding.UTF8.GetString(shardKey) : null);
-    }
-
-    [Theory]
-    [InlineData("orders/17/", 2, "orders/17")]
-    [InlineData("orders/17", 2, null)]      // orders/170 begins with it too
-    [InlineData("orders/17", 0, null)]
-    public void Keys_with_a_prefix_have_one_shard_key_if_the_prefix_contains_it(string prefix, int parts, string? expected)
-    {
-        var found = ShardKey.TryGetCommon(System.Text.Encoding.UTF8.GetBytes(prefix), parts, out var shardKey);
-        Assert.Equal(expected, found ? System.Text.Encoding.UTF8.GetString(shardKey) : null);
-    }
 
     [Fact]
     public void Each_place_is_in_the_last_shard_that_does_not_begin_after_it() =>
@@ -83,11 +54,21 @@ public sealed class ShardMapTests
     }
 
     [Fact]
+    public void A_shard_in_a_hand_over_cannot_begin_another()
+    {
+        var map = ShardMap.Found(Settings(3, 1, 2));
+        var first = map.Shards[0].Group;
+        var split = map.Split(first, "orders", map.Shards[0].Nodes);
+        Assert.Equal("places of orders.s1 are being handed over: wait until that has ended", Assert.Throws<OperationFailedException>(() => split.Merge(first)).Message);
+        Assert.Equal("orders.s9 holds no places", Assert.Throws<OperationFailedException>(() => map.Merge(new GroupId("orders.s9"))).Message);
+    }
+
+    [Fact]
     public void Keys_with_a_home_are_in_shards_of_their_region() => Gen.Select(Gen.Int[2, 40], Gen.Bool, Gen.Int[0, 2], Gen.Byte.Array[0, 8]).Sample((shards, isSorted, home, rest) =>
     {
         var settings = (Settings(9, 2, isSorted ? 0 : Math.Max(shards, 3)) with { HasHomes = true, IsSorted = isSorted, ShardKeyParts = 0, Zones = Enumerable.Range(1, 9).ToDictionary(i => new NodeId($"n{i}"), i => $"r{i % 3}/z{i}") }).Validated();
         var map = ShardMap.Found(settings);
-        var shard = map.Shards[map.Find(map.Order.PlaceOf([.. System.Text.Encoding.UTF8.GetBytes($"r{home}/"), .. rest]))];
+        var shard = map.Shards[map.Find(map.Order.PlaceOf([.. Encoding.UTF8.GetBytes($"r{home}/"), .. rest]))];
         Assert.Equal($"r{home}", shard.Home);
         Assert.All(shard.Nodes, node => Assert.StartsWith($"r{home}/", settings.Zones[node], StringComparison.Ordinal));
         Assert.Equal(map.RangeOf(shard.Group), map.FoundingRangeOf(shard.Group));

@@ -1,7 +1,7 @@
 using Actors.Regions;
 using CsCheck;
 
-namespace Actors.Tests.Regions;
+namespace Actors.Tests.RegionsTests;
 
 public sealed class HedgingTests
 {
@@ -15,6 +15,17 @@ public sealed class HedgingTests
             hedging.Answered(TimeSpan.FromMilliseconds(i));
 
         Assert.Equal(TimeSpan.FromMilliseconds(95), hedging.Delay);
+    }
+
+    [Fact]
+    public void Twenty_answers_allow_one_hedged_request()
+    {
+        var hedging = new Hedging();
+        for (var i = 0; i < 20; i++)
+            hedging.Answered(TimeSpan.Zero);
+
+        Assert.True(hedging.TryHedge());
+        Assert.False(hedging.TryHedge());
     }
 
     [Fact]

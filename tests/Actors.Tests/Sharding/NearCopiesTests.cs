@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.Membership;
@@ -45,11 +46,11 @@ public sealed class NearCopiesTests
         for (var i = 2; i < 10; i++)
         {
             await Keys.PutAsync(Key, Encoding.UTF8.GetBytes($"{i}"));
-            await UntilAsync($"{i}");
+            await UntilReadAsync($"{i}");
         }
 
         await Keys.DeleteAsync(Key);
-        await UntilAsync(null);
+        await UntilReadAsync(null);
         Assert.Equal(fetches, _fetches);
     }
 
@@ -93,7 +94,7 @@ public sealed class NearCopiesTests
             return old;
         }, TimeSpan.FromMinutes(1));       // the other reads have another time-out, so they do not wait for this fetch
         await Keys.PutAsync(other, "new"u8.ToArray());
-        await UntilAsync("new", other);
+        await UntilReadAsync("new", other);
         late.SetResult();
         Assert.Equal("old", KeyValueCodec.ReadGetReply(await reading).Value.ToText());       // the answer was true when the read began
         Assert.Equal("new", KeyValueCodec.ReadGetReply(await _copies.GetAsync(other, _ => FetchAsync(other), null)).Value.ToText());
@@ -122,8 +123,8 @@ public sealed class NearCopiesTests
         Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).SubmitAsync(new RangeStep(RangeStepKind.Give) { Number = 2, Range = range }.Encode())).Outcome);
         Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).SubmitAsync(new RangeStep(RangeStepKind.Seal) { Number = 2 }.Encode())).Outcome);
         _time.Advance(TimeSpan.FromSeconds(4));
-        for (var refreshes = _refreshes; _refreshes < refreshes + 2;)
-            await Task.Delay(10);
+        var refreshes = _refreshes;
+        await UntilAsync("two requests for a later map", () => Task.FromResult(_refreshes >= refreshes + 2));
         Assert.InRange((await _copies.GetAsync(Key, _ => CutOffAsync(), null)).Age, TimeSpan.FromSeconds(4), TimeSpan.MaxValue);
     }
 
@@ -134,8 +135,7 @@ public sealed class NearCopiesTests
         await FollowedAsync();
         _keyspace.Open(_keyspace.Map!.Next());
         _time.Advance(TimeSpan.FromSeconds(4));
-        for (var age = TimeSpan.MaxValue; age > TimeSpan.FromSeconds(4); age = (await _copies.GetAsync(Key, _ => CutOffAsync(), null)).Age)
-            await Task.Delay(10);
+        await UntilAsync("a fresh copy", async () => await _copies.GetAsync(Key, _ => CutOffAsync(), null) is { Outcome: Outcome.Ok } reply && reply.Age <= TimeSpan.FromSeconds(4));
     }
 
     [Fact]
@@ -166,19 +166,19 @@ public sealed class NearCopiesTests
     private static Task<GroupReply> CutOffAsync() => Task.FromResult(new GroupReply(Outcome.Unavailable, default, 0, default, "cut off"));
 
     /// <summary>Reads until a read needs no fetch, because the copies follow the changes.</summary>
-    private async Task FollowedAsync()
+    private Task FollowedAsync() => UntilAsync("a read without a fetch", async () =>
     {
-        for (var fetches = -1; fetches != _fetches; await Task.Delay(1))
-        {
-            fetches = _fetches;
-            await ReadAsync();
-        }
-    }
+        var fetches = _fetches;
+        await ReadAsync();
+        return fetches == _fetches;
+    });
 
-    private async Task UntilAsync(string? value, byte[]? key = null)
+    private Task UntilReadAsync(string? value, byte[]? key = null) => UntilAsync($"the value {value ?? "(none)"}", async () => await ReadAsync(key) == value);
+
+    private static async Task UntilAsync(string awaited, Func<Task<bool>> hasCome)
     {
-        while (await ReadAsync(key) != value)
-            await Task.Delay(1);
+        for (var waited = Stopwatch.StartNew(); !await hasCome(); await Task.Delay(1))
+            Assert.True(waited.Elapsed < Reads.Limit, $"waited in vain for {awaited}");
     }
 
     /// <summary>The system's time, which the test can put forward.</summary>

@@ -51,6 +51,13 @@ public sealed class PlaceOrderTests
         => Assert.Equal(range, new PlaceOrder(0, HasHomes: true).RangeOf(Encoding.UTF8.GetBytes(prefix)).ToString());
 
     [Fact]
-    public void Bytes_that_are_no_place_are_found_out() => Gen.Select(AnyOrder, Gen.Byte.Array[0, 12]).Sample((order, bytes) =>
+    public void A_place_without_its_end_is_no_place() => Gen.Select(AnyOrder, AnyKey).Sample((order, key) =>
+    {
+        if (ShardKey.TryGet(key, order.Parts, out var shardKey) && order.PlaceOf(shardKey) is var place)
+            Assert.All(Enumerable.Range(0, place.Length), length => Assert.Equal(-1, order.LengthIn(place.AsSpan(0, length))));
+    });
+
+    [Fact]
+    public void A_place_in_any_bytes_ends_within_them() => Gen.Select(AnyOrder, Gen.Byte.Array[0, 12]).Sample((order, bytes) =>
         Assert.InRange(order.LengthIn(bytes), -1, bytes.Length));
 }

@@ -38,19 +38,28 @@ public sealed class ShardMapTests
     [Fact]
     public void A_map_is_read_back_with_all_its_fields() => AnySettings.Sample(settings =>
     {
-        var map = ShardMap.Found(settings);
+        var founded = ShardMap.Found(settings);
+        var split = founded.Split(founded.Shards[0].Group, "orders", settings.Nodes);
+        var taken = split.Decide(split.Version, isTaken: true, revision: 11, completeAt: 12);
+        var map = taken.Split(taken.Shards[1].Group, "orders", settings.Nodes);        // one hand-over is decided, and one is open
+        map = map with { Forgotten = 13, LossAt = 14, Shards = [map.Shards[0] with { Forgotten = (15, 16) }, .. map.Shards.Skip(1)] };
+
         var read = ShardMap.Decode("orders", map.Encode());
-        Assert.Equal(map.Founding.Order, read.Founding.Order);
+
+        Assert.Equal((map.Order, map.Founding.Count, map.Version, map.Forgotten, map.LossAt), (read.Order, read.Founding.Count, read.Version, read.Forgotten, read.LossAt));
+        Assert.Equal(map.Founding.Homes, read.Founding.Homes);
         Assert.Equal(map.Shards.Select(Text), read.Shards.Select(Text));
-        Assert.ThrowsAny<Exception>(() => ShardMap.Decode("orders", map.Encode().AsMemory()[..^1]));
+        Assert.Equal(Text(Assert.Single(map.Spares)), Text(Assert.Single(read.Spares)));
+        Assert.Equal(map.Moves, read.Moves);
+        Assert.Throws<MalformedException>(() => ShardMap.Decode("orders", map.Encode().AsMemory()[..^1]));
     });
 
     [Fact]
-    public void A_map_with_a_gap_at_its_beginning_is_refused()
+    public void A_map_with_a_gap_at_its_beginning_or_in_the_wrong_order_is_refused()
     {
         var map = ShardMap.Found(Settings(3, 3, 4));
         Assert.Throws<MalformedException>(() => ShardMap.Decode("orders", (map with { Shards = [.. map.Shards.Skip(1)] }).Encode()));
-        Assert.Throws<MalformedException>(() => ShardMap.Decode("orders", (map with { Shards = [.. map.Shards.Reverse()] }).Encode()));
+        Assert.Throws<MalformedException>(() => ShardMap.Decode("orders", (map with { Shards = [map.Shards[0], .. map.Shards.Skip(1).Reverse()] }).Encode()));
     }
 
     [Fact]
@@ -113,7 +122,7 @@ public sealed class ShardMapTests
         {
             settings = settings.Validated();
         }
-        catch (ArgumentException)
+        catch (ArgumentException) when (settings.Copies != 3 || regions < 3)        // three copies in three regions must be accepted
         {
             return;
         }
@@ -121,7 +130,7 @@ public sealed class ShardMapTests
         Assert.All(ShardMap.Found(settings).Shards, shard => Assert.All(shard.Nodes.GroupBy(settings.ZoneOf), region => Assert.True(2 * (shard.Nodes.Count - region.Count()) > shard.Nodes.Count)));
     });
 
-    private static string Text(Shard shard) => $"{Convert.ToHexString(shard.From)} {shard.Group} {string.Join(' ', shard.Nodes)}";
+    private static string Text(Shard shard) => $"{Convert.ToHexString(shard.From)} {shard.Group} {string.Join(' ', shard.Nodes)} {shard.Home} {shard.Forgotten}";
 
     private static KeyspaceSettings Settings(int nodes, int copies, int shards) => new KeyspaceSettings
     {

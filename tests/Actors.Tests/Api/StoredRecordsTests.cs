@@ -7,7 +7,10 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Replication.Order;
+using Actors.Replication.StateTransfer;
+using Actors.Sharding;
 using Actors.Storage;
+using Actors.Wire;
 using Akka.Actor;
 using Guarantee = Actors.Delivery.Guarantee;
 using Inbox = Actors.Delivery.Inbox;
@@ -30,7 +33,7 @@ public sealed class StoredRecordsTests
 
     [Fact]
     public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
-        Approved.Require("StoredRecords", [.. Group(), .. Log(), .. States(), .. StatesWithTerms(), .. Links(), .. Identity(), .. WriteAheadLog(), .. await BackupAsync()], Promise);
+        Approved.Require("StoredRecords", [.. Group(), .. Log(), .. States(), .. StatesWithTerms(), .. Keyspaces(), .. Links(), .. Identity(), .. WriteAheadLog(), .. await BackupAsync()], Promise);
 
     private static IEnumerable<string> Group()
     {
@@ -126,6 +129,29 @@ public sealed class StoredRecordsTests
         applier.Events.SaveTo(writes, Keys.Events, 1);
         store.Write(writes, sync: false);
         return [.. store.Scan(Table.State, [], null).Select(pair => Pair("state with terms", pair))];
+    }
+
+    /// <summary>The map of a keyspace, and the commands and the state of a shard.</summary>
+    private static IEnumerable<string> Keyspaces()
+    {
+        var (order, range) = (new PlaceOrder(1, HasHomes: true), new PlaceRange("from"u8.ToArray(), "to"u8.ToArray()));
+        var (source, target) = (new Shard([], new GroupId("orders.s1"), [N1]) { Home = "eu", Forgotten = (2, 3) }, new Shard([], new GroupId("orders.s2"), [N1]) { Home = "eu" });
+        var move = new RangeMove(7, range, source.Group, target.Group) { State = MoveState.GivenUp, Decision = 8, Revision = 9, CompleteAt = 10 };
+        var handover = new Handover(7, range, IsIncoming: true) { Copy = 2, Next = 3, Revision = 4, CompleteAt = 5 };
+        var chunk = new ByteWriter();
+        new RangeChunk([new StatePiece("key"u8.ToArray(), 2, 9, "piece"u8.ToArray())], ["removed"u8.ToArray()], [new KeptToken("token"u8.ToArray(), "record"u8.ToArray(), 3)]).Write(chunk);
+        var put = ShardRequest.In(order.PlaceOf("eu"u8), KeyValueCodec.WriteCommand(new KeyValueCommand { Op = KeyValueOp.Put, Key = "eu/key"u8, Value = "value"u8 }));
+        var confirm = new RangeStep(RangeStepKind.Decide) { Number = 1, Range = PlaceRange.All, Revision = 6 };        // the shard was restored at revision 6
+        return
+        [
+            Line("map of a keyspace", new ShardMap(new FoundingShards(order, 1, ["eu"]), [source]) { Version = 8, Forgotten = 4, LossAt = 5, Spares = [target], Moves = [move] }.Encode()),
+            Line("sorted place", new PlaceOrder(0, IsSorted: true).PlaceOf("a\0b"u8)),
+            Line("command to a shard", put),
+            .. Enum.GetValues<RangeStepKind>().Select(kind => Line($"step of a hand-over, {kind}", new RangeStep(kind) { Number = 7, Copy = 2, Chunk = 3, Revision = 4, Range = range, Content = "content"u8.ToArray() }.Encode())),
+            Line("chunk of a hand-over", chunk.ToArray()),
+            Line("range of a shard in a hand-over", new RangeOwner(6, PlaceRange.All, handover) { LostAt = 1 }.Encode()),
+            .. State("shard", new ShardMachine(new KeyValueMachine(), PlaceRange.All, order), StateSpace.OwnerSpace, confirm.Encode(), put),
+        ];
     }
 
     private static IEnumerable<string> Links()

@@ -7,7 +7,7 @@ namespace Actors.Sharding;
 /// <summary>The settings of a keyspace: data that is spread over many groups. All nodes of the cluster should have the same settings.</summary>
 public sealed record KeyspaceSettings
 {
-    /// <summary>The most shards that a keyspace can begin with.</summary>
+    /// <summary>The most shards that a keyspace can have, at its beginning and after splits.</summary>
     public const int MaxShards = 1024;
 
     private const int MaxParts = 16;

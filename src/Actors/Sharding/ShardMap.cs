@@ -304,12 +304,12 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         var shards = Read(ref reader);
         var spares = Read(ref reader);
         var moves = ByteReader.Array(ref reader, 8, (ref ByteReader r) => RangeMove.Read(ref r, number => GroupOf(keyspace, number)));
-        var remembered = ByteReader.Array(ref reader, 4 + 8 + 8, (ref ByteReader r) => (Group: GroupOf(keyspace, r.Int32()), Forgotten: (r.Int64(), r.Int64()))).ToDictionary(shard => shard.Group, shard => shard.Forgotten);
+        var remembered = ByteReader.Array(ref reader, 4 + 8 + 8, (ref ByteReader r) => (Group: GroupOf(keyspace, r.Int32()), Forgotten: (r.Int64(), r.Int64()))).ToLookup(shard => shard.Group, shard => shard.Forgotten);
         if (shards is not [{ From: [] }, ..] || shards.Zip(shards.Skip(1)).Any(pair => pair.First.From.AsSpan().SequenceCompareTo(pair.Second.From) >= 0))
             throw Malformed;
         return new ShardMap(founding, [.. shards.Select(Remembering)]) { Version = version, Forgotten = forgotten, LossAt = lossAt, Spares = [.. spares.Select(Remembering)], Moves = moves };
 
-        Shard Remembering(Shard shard) => shard with { Forgotten = remembered.GetValueOrDefault(shard.Group) };
+        Shard Remembering(Shard shard) => shard with { Forgotten = remembered[shard.Group].FirstOrDefault() };
 
         Shard[] Read(ref ByteReader from) => ByteReader.Array(ref from, 4 + 4 + 4 + 4, (ref ByteReader r) =>
         {

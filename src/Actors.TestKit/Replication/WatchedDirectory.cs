@@ -13,6 +13,8 @@ internal sealed class WatchedDirectory(Action<AuthorityRequest, AuthorityReply> 
 
     public byte HighestLevel => _machine.HighestLevel;
 
+    public bool NeedsTerms => _machine.NeedsTerms;
+
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         var answer = new ArrayBufferWriter<byte>(512);

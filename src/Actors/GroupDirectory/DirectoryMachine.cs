@@ -64,6 +64,9 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
     }
 
     /// <inheritdoc/>
+    public bool NeedsTerms => true;
+
+    /// <inheritdoc/>
     public void OnAcceptedLoss(ApplyContext context)
     {
         ArgumentNullException.ThrowIfNull(context);

@@ -36,6 +36,9 @@ public interface IStateMachine
 /// <summary>A state machine that must act when an operator has accepted the loss of a part of its group's log.</summary>
 internal interface ILossAware
 {
+    /// <summary>True when the first release has this machine too, and ignores losses. The machine then learns of a loss only in a group above the first level.</summary>
+    bool NeedsTerms => false;
+
     /// <summary>Called instead of a command, for the entry with which the group goes on.</summary>
     void OnAcceptedLoss(ApplyContext context);
 

@@ -35,10 +35,9 @@ internal sealed class AppliedGroup : IReplicatedGroup
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Task.FromResult(Reply(_applier.Query(query)));
 
-    /// <summary>An operator accepts the loss of what comes after the last entry.</summary>
+    /// <summary>An operator accepts the loss of all later entries. The group is still at the first level, like a new shard whose members have not all answered yet.</summary>
     public void AcceptLoss()
     {
-        _applier.Apply(_last = LogEntry.Create(new LogPosition(_last.Epoch, _last.Index + 1), _last.Hash, _last.Timestamp, new EntryDraft(EntryKind.Terms, default, 0, 0, default, new GroupTerms(GroupLevel.Newest, Limits, 1_000_000).Encode())));
         var at = new LogPosition(_last.Epoch, _last.Index + 1);
         Append(new EntryDraft(EntryKind.View, default, 0, 0, default, (new ViewRecord(View("n1"), CommitRule.All, Limits) with { Losses = [new Loss(at, 0)] }).Encode()));
     }

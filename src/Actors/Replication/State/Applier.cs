@@ -154,7 +154,7 @@ internal sealed class Applier
         {
             case EntryKind.View:
                 (View, ViewIndex) = (ViewRecord.Decode(entry.Payload), entry.Index);
-                if (Terms is not null && _machine is ILossAware machine && View.Losses is [.., var loss] && loss.At == entry.Position)
+                if (_machine is ILossAware machine && (Terms is not null || !machine.NeedsTerms) && View.Losses is [.., var loss] && loss.At == entry.Position)
                     machine.OnAcceptedLoss(_context);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Terms:

@@ -29,7 +29,8 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
             EqualMembersOf(other);
         var members = EqualMembersOf(shard);
         var left = members[random.Next(members.Count)];
-        var cut = SplitWithout(left, shard, members);
+        if (SplitWithout(left, shard, members) is not { } cut)
+            return;
         end.Require(Property, () => AcceptLossAsync(shard, left));
         simulation.Reached(Forgotten);
         simulation.RunFor(TimeSpan.FromSeconds(random.NextDouble()));
@@ -51,16 +52,20 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
     }
 
     /// <summary>Splits the shard, and cuts a member off when the copy begins. An earlier cut would keep the new group from being founded.</summary>
-    private NetworkFault SplitWithout(NodeId left, GroupId shard, IReadOnlyList<NodeId> members)
+    /// <returns>Null when a late order of a node has changed the shard first, and its copy had begun already.</returns>
+    private NetworkFault? SplitWithout(NodeId left, GroupId shard, IReadOnlyList<NodeId> members)
     {
         var (whole, cut) = (outside.Keyspace.Map!.RangeOf(shard), (NetworkFault?)null);
-        history.OnStep += (group, step) => cut ??= group == shard && (RangeStepKind)step[0] is RangeStepKind.Give ? simulation.Network.Isolate(left) : null;
+        history.OnStep += CutAtCopy;
         end.Require(Property, async () =>
         {
             var map = await outside.Table.ChangeAsync(map => IsMoving(map) || map.RangeOf(shard) != whole ? map : map.Split(shard, outside.Keyspace.Name, members)).ConfigureAwait(false);
             return !IsMoving(map);
         });
-        return cut!;
+        history.OnStep -= CutAtCopy;
+        return cut;
+
+        void CutAtCopy(GroupId group, byte[] step) => cut ??= group == shard && (RangeStepKind)step[0] is RangeStepKind.Give ? simulation.Network.Isolate(left) : null;
 
         static bool IsMoving(ShardMap map) => map.Moves.Any(move => move.IsUnderWay);
     }

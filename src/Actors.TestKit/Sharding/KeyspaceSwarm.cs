@@ -19,7 +19,7 @@ internal sealed class KeyspaceSwarm
     private const string Moved = "a range moved to another shard";
     private const string GivenUp = "a hand-over was given up";
     private const string Emptied = "a shard had no places left";
-    private const string ChangeDuringCopy = "a key changed during its copy";
+    private const string ChangeDuringCopy = "change of a key during its copy";
 
     /// <summary>The node outside. It has users, but no shards.</summary>
     private static readonly NodeId Client = new("client");

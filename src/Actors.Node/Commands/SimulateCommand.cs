@@ -160,7 +160,7 @@ internal static class SimulateCommand
         var text = new StringWriter(CultureInfo.InvariantCulture);
         foreach (var violation in sweep.Violations)
         {
-            text.WriteLine($"seed {violation.Seed}: {violation.Failure!.Message}");
+            text.WriteLine(violation.Failure!.Message);
             text.WriteLine($"faults of seed {violation.Seed}:");
             text.WriteLine(violation.Plan);
             if (violation == sweep.Violations[0])

@@ -55,7 +55,7 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>Steps down and joins again, because the group went on without this member. The log stays as it is until the group's log shows where the two differ.</summary>
     private void GiveWay(ReplicaMessage m)
     {
-        _logger.Warning("[{0}] an operator accepted a loss, and the group went on without {1} at {2}, as {3} reports; {1} steps down and joins again", _settings.Id, _environment.Node, m.Losses![^1].At, m.From.Node);
+        _logger.Warning("[{0}] an operator accepted a loss, and the group went on without {1} at {2}; {1} steps down and joins again", _settings.Id, _environment.Node, m.Losses![^1].At);
         _history.Heed(m.Losses);
         JoinAnew(m.Losses[^1].At);
     }

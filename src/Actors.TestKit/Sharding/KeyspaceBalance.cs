@@ -18,7 +18,7 @@ internal sealed class KeyspaceBalance(Simulation simulation, KeyspaceSettings se
     private readonly CopyPlacer _placer = new(outside.Handle, outside.Time, ReplaceAfter);
     private readonly SeededRandom _random = simulation.RandomFor("drain");
     private NodeId[] _drained = [];
-    private ShardSurvey? _settled;      // the last survey, if it left nothing to do
+    private ShardSurvey? _settled;      // the last survey with the present drained nodes, if it left nothing to do
 
     /// <summary>Balances until the run ends. The drained node changes until <paramref name="isCalm"/>.</summary>
     public async Task RunAsync(Func<bool> isCalm)
@@ -26,7 +26,7 @@ internal sealed class KeyspaceBalance(Simulation simulation, KeyspaceSettings se
         for (; ; await Task.Delay(Interval, outside.Time).ConfigureAwait(false))
         {
             if (!isCalm() && settings.Nodes.Count > settings.CopiesWanted && _random.Chance(0.3))
-                _drained = _random.Chance(0.2) ? [] : [settings.Nodes[_random.Next(settings.Nodes.Count)]];
+                (_drained, _settled) = (_random.Chance(0.2) ? [] : [settings.Nodes[_random.Next(settings.Nodes.Count)]], null);
             var survey = await _placer.SurveyAsync(settings, outside.Keyspace.Map, _drained).ConfigureAwait(false);
             var steps = survey.Plan();
             _settled = steps.Count == 0 && survey.Looks.All(IsWhole) ? survey : null;

@@ -45,8 +45,9 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
         end.Require("Every Member Comes Back", async () =>
         {
             var replicas = (await outside.Handle(group).StatusAsync(CopyPlacer.Patience).ConfigureAwait(false)).Where(replica => replica.Role is not ReplicaRole.Outside).ToList();
-            members = replicas.Find(replica => replica.Role is ReplicaRole.Primary)?.Members ?? [];
-            return members.Count == replicas.Count && replicas.DistinctBy(replica => (replica.LastEpoch, replica.LastIndex)).Count() == 1;
+            var primary = replicas.Find(replica => replica.Role is ReplicaRole.Primary);
+            members = primary?.Members ?? [];
+            return members.Count == primary?.Nodes.Count && members.Count == replicas.Count && replicas.DistinctBy(replica => (replica.LastEpoch, replica.LastIndex)).Count() == 1;
         });
         return members;
     }

@@ -72,7 +72,6 @@ public sealed class FailingDiskTests : IDisposable
     {
         private Disk(TemporaryFolder folder, params string[] mount)
         {
-            Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting takes root on Linux");
             Path = Directory.CreateDirectory(System.IO.Path.Combine(folder.Root, $"disk-{Guid.NewGuid():n}")).FullName;
             var error = Run("mount", [.. mount, Path]);
             Skip.If(error.Contains("permission denied", StringComparison.OrdinalIgnoreCase), error);
@@ -103,6 +102,7 @@ public sealed class FailingDiskTests : IDisposable
 
         private static string Run(string program, params string[] arguments)
         {
+            Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "mounting takes root on Linux");
             using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
             var error = process.StandardError.ReadToEnd();
             process.WaitForExit();

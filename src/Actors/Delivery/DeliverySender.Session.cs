@@ -17,7 +17,7 @@ internal sealed partial class DeliverySender
 
     private void OnOpened(Opened m)
     {
-        if (_session != 0 || _ended is not null)
+        if (_session != 0)
             return;     // answers another copy of the same Open
         if (m.Session == 0 || m.WindowMessages < _settings.Chunks(_settings.MaxMessageBytes) || m.WindowBytes < 4L * _settings.MaxMessageBytes)
         {

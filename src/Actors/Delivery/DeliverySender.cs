@@ -91,6 +91,7 @@ internal sealed partial class DeliverySender : UntypedActor, IWithTimers
     {
         switch (message)
         {
+            case DeliveryMessage or Tick when _ended is not null: break;        // the window is empty now, so the receiver and the outbox would take all its messages for settled
             case DeliveryMessage m when m.Origin != _origin || m.Incarnation != _incarnation: OnStranger(m); break;
             case Opened m: OnOpened(m); break;
             case Ack m when m.Session == _session && _session != 0: OnAck(m); break;

@@ -262,6 +262,27 @@ public sealed class LinkStoryTests
         Assert.StartsWith("the outbox failed: ", story.Outcomes.Last().Reason, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_link_that_has_ended_does_not_tell_a_restarted_receiver_to_skip_the_stored_messages()
+    {
+        using var story = new LinkStory(Once, delay: TimeSpan.FromMilliseconds(100), durableOutbox: true, durableInbox: true);
+        story.RunFor(1);
+        story.Receiver.Crash();
+        story.Receiver.Restart();
+        story.Send("stored");
+        story.RunFor(0.05);         // the message is on its way, and the receiver will refuse its session
+        story.Sender.Disk.FailNextSync();
+        story.Send("unknown");
+        story.RunFor(1);
+
+        story.Sender.Crash();
+        story.Sender.Restart();
+        story.Send("later");
+        story.RunFor(5);
+
+        Assert.Equal(["stored", "later"], story.Contents.Where(content => content != "unknown"));
+    }
+
     // ---- Bounds ----
 
     [Theory]

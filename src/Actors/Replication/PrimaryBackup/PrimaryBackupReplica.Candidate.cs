@@ -141,7 +141,7 @@ internal sealed partial class PrimaryBackupReplica
             if (_primary.IsSuspected || SilenceSince(_primary.AliveAt) >= _candidacy.ElectAfter)
                 StartElection();
         }
-        else if (!DiskStalls)
+        else if (!DiskStalls && _candidacy.Has(SeatOf(Id)))       // without its own durable vote, a restarted primary could win the same epoch again
         {
             EnterPrimary();     // a primary whose disk stalls would have to fall silent at once
         }

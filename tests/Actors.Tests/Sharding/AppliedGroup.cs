@@ -35,7 +35,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Task.FromResult(Reply(_applier.Query(query)));
 
-    /// <summary>An operator accepts the loss of all later entries. The group is still at the first level, like a new shard whose members have not all answered yet.</summary>
+    /// <summary>An operator accepts the loss of all later entries. The group is still at the first level. A new shard stays there until all its members have answered.</summary>
     public void AcceptLoss()
     {
         var at = new LogPosition(_last.Epoch, _last.Index + 1);

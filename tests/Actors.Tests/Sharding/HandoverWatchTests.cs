@@ -6,7 +6,7 @@ using Actors.TestKit;
 
 namespace Actors.Tests.ShardingTests;
 
-/// <summary>Watches of a keyspace whose ranges move between groups.</summary>
+/// <summary>Clients watch a keyspace while its ranges move between groups.</summary>
 public sealed class HandoverWatchTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using Actors.Tests.KeyValue;
 
 namespace Actors.Tests.ShardingTests;
 
-/// <summary>The keyspace <c>orders</c>, whose shards a test splits and merges. Its groups answer at once.</summary>
+/// <summary>The keyspace <c>orders</c>. A test splits and merges its shards. Its groups answer at once.</summary>
 internal sealed class MovingKeyspace
 {
     public MovingKeyspace()

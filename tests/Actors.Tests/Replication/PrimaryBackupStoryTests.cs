@@ -214,6 +214,65 @@ public sealed class PrimaryBackupStoryTests
     }
 
     [Fact]
+    public void A_candidate_with_the_votes_of_all_others_leads_only_when_its_own_vote_is_durable()
+    {
+        using var story = new Story(3).Begin();
+        var (candidate, stall) = (story.Backup, story.Settings.ElectionTimeout / 2);
+        story.Simulation.RunFor(Seconds(1));
+        var durableAt = story.Simulation.Now + stall;
+        var early = new List<ReplicationMessage>();
+        story.Messages = m =>
+        {
+            if (story.Simulation.Now < durableAt)
+                early.Add(m);
+        };
+
+        story.Node(candidate).Disk.Stall(stall);
+        Assert.Equal("", story.Transfer(story.Primary, candidate));
+        story.Repeatedly(() => story.Primary == candidate);
+
+        Assert.Equal(2, early.Count(m => m is Vote { Pre: false, Granted: true }));
+        Assert.DoesNotContain(early, m => m is Append append && append.From.Node == candidate);
+    }
+
+    [Fact]
+    public void A_member_that_was_left_out_supports_no_candidate_without_that_view_even_after_a_late_message_to_its_old_id()
+    {
+        using var story = new Story(3).Begin();
+        var (silent, other) = (story.Backups[0], story.Backups[1]);
+        var sent = new List<ReplicationMessage>();
+        story.Messages = sent.Add;
+        story.Simulation.RunFor(Seconds(1));
+        story.Ended(story.Put(story.Primary, "k", "1"));
+        var (late, candidate) = (LastAppendTo(silent), LastAppendTo(other).To);
+        foreach (var node in (NodeId[])[story.Primary, other])
+            story.Simulation.Network.Clog(node, silent);
+        story.Ended(story.Put(story.Primary, "k", "2"));
+        story.Repeatedly(() => sent.OfType<NotMember>().Any());
+        var notMember = sent.OfType<NotMember>().First();
+
+        Tell(notMember);
+        Tell(late);
+
+        Assert.False(Supports(new LogPosition(late.Epoch, notMember.View.Index - 1)));
+        Assert.True(Supports(notMember.View));
+
+        Append LastAppendTo(NodeId node) => sent.OfType<Append>().Last(append => append.To.Node == node);
+
+        void Tell(ReplicationMessage message)
+        {
+            story.Node(silent).Actor(ReplicationNode.Name).Tell(message, ActorRefs.NoSender);
+            story.Simulation.RunFor(story.Settings.ElectionTimeout * 2);
+        }
+
+        bool Supports(LogPosition last)
+        {
+            Tell(new RequestVote(story.Settings.Id, late.Epoch.Next(), candidate, true, false, last));
+            return sent.OfType<Vote>().Last(vote => vote.From.Node == silent).Granted;
+        }
+    }
+
+    [Fact]
     public void A_member_that_only_a_pending_view_leaves_out_leads_until_that_view_is_committed()
     {
         using var story = new Story(4).Begin();

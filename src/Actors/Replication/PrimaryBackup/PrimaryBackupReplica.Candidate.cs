@@ -153,10 +153,17 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>
     /// The position that a candidate's log must reach to get this replica's vote. It is the end of this replica's own log, unless a committed view leaves out its data folder.
     /// Then the position of that view is enough, whether the view is in this log or was only reported, because the logs of that view's members decide what follows.
+    /// A reported view still counts after a late message has given this replica its old id back.
     /// </summary>
     private LogPosition MustHave
-        => IsVoter || _settings.IsLossy || (_records.LeftOutBy <= CommittedView && _views.IsVoter(_environment.Node, _environment.Incarnation)) ? _log.Last
-        : _records.LeftOutBy > CommittedView ? _records.LeftOutBy : CommittedView;
+    {
+        get
+        {
+            var hasVote = IsVoter || (_records.LeftOutBy <= CommittedView && _views.IsVoter(_environment.Node, _environment.Incarnation));
+            var known = hasVote ? _log.Last : CommittedView;
+            return _settings.IsLossy ? _log.Last : _records.LeftOutBy > known ? _records.LeftOutBy : known;
+        }
+    }
 
     private void OnRequestVote(RequestVote m)
     {

@@ -286,7 +286,7 @@ internal sealed class GroupInvariants
         if (_primaries.TryGetValue(m.Epoch, out var primary))
             Require(primary == m.From, "Election Safety", $"epoch {m.Epoch} has two primaries, {primary} and {m.From}");
         else
-            _primaries.Add(m.Epoch, m.From);
+            OnElected(m.From, m.Epoch);
         if (m.Epoch >= Epoch)
             (Epoch, Primary, Reader) = (m.Epoch, m.From.Node, m.From.Node);
         _bounds.OnAppend(m);
@@ -296,6 +296,14 @@ internal sealed class GroupInvariants
         if (m.From.Node == Primary)
             _simulation.Moment(GroupMoment.Message, m.From.Node);
         RequireDiskGoes(m.From);
+    }
+
+    // A primary that forgets its epoch in a crash can win the same epoch again.
+    private void OnElected(MemberId primary, Epoch epoch)
+    {
+        _primaries.Add(epoch, primary);
+        var promise = Promised(primary.Node);
+        Require(promise.Epoch >= epoch, "Durable Votes", $"{primary} leads epoch {epoch}, but its disk has {promise}");
     }
 
     // A primary whose disk has been busy for too long must stop its heartbeats. The replica checks this at every heartbeat, by a clock that may drift.

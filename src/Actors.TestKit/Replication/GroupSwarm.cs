@@ -72,6 +72,7 @@ public static class GroupSwarm
             var hasConverged = SwarmScenarios.GoesOnByItself(plan, group.Settings) || GoesOn();
             if (hasConverged)
             {
+                simulation.RunFor(plan.Link.SlowDelay);     // a message that is still late can make a member look silent
                 Converge(simulation, group, load, observer, operators, SwarmScenarios.TakeDown(simulation, group, options.Down));
                 if (mayLoseMore && SwarmScenarios.LoseMinority(simulation, group))
                     AnswerWrite(simulation, observer);

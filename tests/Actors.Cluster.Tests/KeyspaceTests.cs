@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Actors.Cluster.Tests;
 
 /// <summary>A keyspace on five real nodes, of which three hold each shard.</summary>
@@ -5,6 +7,8 @@ public class KeyspaceTests(ITestOutputHelper output)
 {
     private const int Shards = 10;
     private const int Copies = 3;
+    private const int MinMoves = 3;
+    private static readonly TimeSpan MoveLimit = TimeSpan.FromMinutes(4);
     private static readonly int[][] Regions = [[0, 1], [2, 3], [4]];
 
     [LongFact]
@@ -26,7 +30,7 @@ public class KeyspaceTests(ITestOutputHelper output)
         settings: $"actors.keyspaces.orders {{ shards = {Shards}, copies = {Copies} }}\nactors.balance.replace-after = 3 s",
         spares: 2);
 
-    /// <summary>Runs for <see cref="Chaos.Duration"/>.</summary>
+    /// <summary>Runs for at least <see cref="Chaos.Duration"/>.</summary>
     [LongFact]
     public async Task While_ranges_move_and_nodes_are_killed_paused_and_cut_off_no_write_is_lost_or_repeated()
     {
@@ -40,12 +44,9 @@ public class KeyspaceTests(ITestOutputHelper output)
                 await BeginAsync(cluster);
                 await Workload.RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], async work =>
                 {
-                    using var end = new CancellationTokenSource(Chaos.Duration);
-                    var moves = MoveAsync(cluster, new Random(seed), end.Token);
-                    var faults = await FaultsAsync(cluster, network, new Random(seed + 1), end.Token);
-                    var moved = await moves;
-                    output.WriteLine($"{faults} faults, {moved} ranges moved");
-                    Assert.True(moved > 0);
+                    var moves = MoveAsync(cluster, new Random(seed));
+                    var faults = await FaultsAsync(cluster, network, new Random(seed + 1), until: moves);
+                    output.WriteLine($"{faults} faults, {await moves} ranges moved");
                 });
             },
             network,
@@ -53,35 +54,41 @@ public class KeyspaceTests(ITestOutputHelper output)
             spares: 2);
     }
 
-    /// <summary>Splits and merges shards. Returns how often that succeeded.</summary>
-    private static async Task<int> MoveAsync(RealCluster cluster, Random random, CancellationToken end)
+    /// <summary>Splits and merges shards for <see cref="Chaos.Duration"/>, and then until that has succeeded <see cref="MinMoves"/> times. Returns how often it succeeded.</summary>
+    private static async Task<int> MoveAsync(RealCluster cluster, Random random)
     {
-        for (var moved = 0; ; await Task.Delay(random.Next(500), CancellationToken.None))
+        var moved = 0;
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Chaos.Duration || moved < MinMoves; await Task.Delay(random.Next(500)))
         {
-            if (end.IsCancellationRequested)
-                return moved;
+            Assert.True(clock.Elapsed < Chaos.Duration + MoveLimit, $"only {moved} ranges moved in {clock.Elapsed.TotalSeconds:f0} s");
             var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
             var (choice, change) = (random.Next(), random.Next(2) == 0 ? "split" : "merge");
             if (await ShardsAsync(node) is { Count: > 0 } shards
                 && await node.Http.SendAsync(HttpMethod.Post, $"/v1/keyspaces/orders/shards/{shards[choice % shards.Count].Name}/{change}") is { Status: 200 })
                 moved++;
         }
+
+        return moved;
     }
 
     /// <summary>Kills, pauses or cuts off one node, two nodes or a whole region at a time, and ends each fault. Returns their number.</summary>
-    private static async Task<int> FaultsAsync(RealCluster cluster, Network network, Random random, CancellationToken end)
+    private static async Task<int> FaultsAsync(RealCluster cluster, Network network, Random random, Task until)
     {
         for (var faults = 0; ; faults++)
         {
-            if (end.IsCancellationRequested)
+            if (until.IsCompleted)
                 return faults;
             var (kind, isRegion) = (random.Next(3), random.Next(3) == 0);
             var hit = isRegion ? Regions[random.Next(Regions.Length)] : [.. Enumerable.Range(0, cluster.Nodes.Count).OrderBy(_ => random.Next()).Take(1 + random.Next(2))];
             Begin(kind, isRegion, hit);
-            await Task.Delay(random.Next(3_000), CancellationToken.None);
+            await Task.Delay(random.Next(3_000));
             foreach (var node in hit)
                 (kind switch { 0 => cluster.Nodes[node].Start, 1 => cluster.Nodes[node].Resume, _ => (Action)(() => network.Heal(node + 1)) })();
-            await Task.Delay(random.Next(3_000), CancellationToken.None);
+
+            // On a busy machine, a start takes longer than the pause between two faults. Without this wait, most nodes would be down for the whole test.
+            foreach (var node in hit.Select(index => cluster.Nodes[index]))
+                await RealCluster.UntilAsync($"{node} answers", node.Http.StatusAsync);
+            await Task.Delay(random.Next(3_000));
         }
 
         void Begin(int kind, bool isRegion, int[] hit)

@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Broadcast;
 using Actors.Delivery;
+using Actors.Edge.Control;
 using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
@@ -10,10 +11,12 @@ using Actors.Replication.Order;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
 using Actors.Storage;
+using Actors.Tests.ShardingTests;
 using Actors.Wire;
 using Akka.Actor;
 using Guarantee = Actors.Delivery.Guarantee;
 using Inbox = Actors.Delivery.Inbox;
+using static Actors.Tests.Api.StoredBytes;
 using static Actors.Tests.ReplicationTests.Entries;
 
 namespace Actors.Tests.Api;
@@ -22,9 +25,6 @@ namespace Actors.Tests.Api;
 /// <remarks>The rule that they follow is in <c>docs/storage.md</c>, under Stored records.</remarks>
 public sealed class StoredRecordsTests
 {
-    private const string Promise =
-        "These bytes are on the disks and in the backups of users. Give the new layout a new format number and a migration, or read both layouts: see 'Stored records' in docs/storage.md.";
-
     private const long Time = 1_800_000_000_000;
     private static readonly NodeId N1 = new("n1");
     private static readonly Incarnation Life = new(7);
@@ -33,7 +33,29 @@ public sealed class StoredRecordsTests
 
     [Fact]
     public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
-        Approved.Require("StoredRecords", [.. Group(), .. Log(), .. States(), .. StatesWithTerms(), .. Keyspaces(), .. Links(), .. Identity(), .. WriteAheadLog(), .. await BackupAsync()], Promise);
+        Require("StoredRecords", [.. Group(), .. Log(), .. States(), .. StatesWithTerms(), .. Keyspaces(), .. Links(), .. Identity(), .. WriteAheadLog(), .. await BackupAsync()]);
+
+    /// <summary>The control group stores JSON, so a new name of a property is a new layout.</summary>
+    [Fact]
+    public async Task The_commands_and_the_state_of_the_control_group_are_the_approved_ones()
+    {
+        var group = new AppliedGroup(new ControlMachine());
+        var edition = new Edition("settings", "hash", Asks: true, ["site.test"], ["origin.test"], new Dictionary<string, long> { ["origin.test"] = 1000 });
+        var created = await ChangeAsync(new(ControlOperation.Create, "shop") { Edition = edition });
+        await ChangeAsync(new(ControlOperation.Set, "site.test") { Revision = created.Revision, Edition = edition, FirstEdges = ["e1"] });
+        await ChangeAsync(new(ControlOperation.Invalidate, "site.test") { Targets = ["/page"] });
+        await ChangeAsync(new(ControlOperation.AddKey) { Key = new SigningKey("key", "group", "PEM") });
+        await group.SubmitAsync(Json.Write(new ControlRequest(ControlOperation.Draw, "origin.test") { Draw = new Draw(1, 2, 3, 4, new DateOnly(2027, 1, 2), 5, 6) }));
+
+        Require("StoredControlRecords",
+        [
+            .. Enum.GetValues<ControlOperation>().Select(operation => $"operation {operation}: {(int)operation}"),
+            .. group.Commands.Select(command => $"command: {Encoding.UTF8.GetString(command)}"),
+            .. group.State.Select(pair => $"state: {Encoding.UTF8.GetString(pair.Key)} = {Encoding.UTF8.GetString(pair.Value)}"),
+        ]);
+
+        async Task<Change> ChangeAsync(ControlRequest request) => Json.Read<Change>((await group.SubmitAsync(Json.Write(request))).Payload.Span);
+    }
 
     private static IEnumerable<string> Group()
     {
@@ -193,19 +215,6 @@ public sealed class StoredRecordsTests
         var file = new MemoryStream();
         await BackupFile.WriteAsync(new BackupInfo("demo", ReplicationTests.Entries.Group, "Machine", 17, DateTimeOffset.FromUnixTimeMilliseconds(Time), 0, 0, 0), state, file, default);
         return [Line("backup", file.ToArray())];
-    }
-
-    private static string Pair(string name, KeyValuePair<byte[], byte[]> pair) => $"{name}: {Text(pair.Key)} = {Text(pair.Value)}";
-
-    private static string Line(string name, ReadOnlySpan<byte> bytes) => $"{name}: {Text(bytes)}";
-
-    /// <summary>Letters and digits as they are, every other byte as two digits in brackets: a diff shows the field that has changed.</summary>
-    private static string Text(ReadOnlySpan<byte> bytes)
-    {
-        var text = new StringBuilder();
-        foreach (var value in bytes)
-            _ = char.IsAsciiLetterOrDigit((char)value) ? text.Append((char)value) : text.Append($"<{value:x2}>");
-        return text.Replace("><", " ").ToString();
     }
 
     /// <summary>Writes at once what the writer of a node is told to write.</summary>

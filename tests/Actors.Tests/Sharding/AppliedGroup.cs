@@ -12,6 +12,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
     private readonly Applier _applier;
     private readonly StateSpace _space;
     private readonly LogPosition _session;
+    private readonly List<byte[]> _commands = [];
     private LogEntry _last;
     private long _sequence;
 
@@ -27,10 +28,18 @@ internal sealed class AppliedGroup : IReplicatedGroup
     public GroupId Id { get; } = new("shard");
 
     /// <summary>The keys of the state, which begin with their places.</summary>
-    public IReadOnlyList<byte[]> Places => [.. _space.Scan([], null).Select(pair => pair.Key)];
+    public IReadOnlyList<byte[]> Places => [.. State.Select(pair => pair.Key)];
+
+    public IEnumerable<KeyValuePair<byte[], byte[]>> State => _space.Scan([], null);
+
+    /// <summary>The commands that were submitted, in their order.</summary>
+    public IReadOnlyList<byte[]> Commands => _commands;
 
     public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
-        => Task.FromResult(Reply(Append(new EntryDraft(EntryKind.Command, _session, ++_sequence, _sequence, token, command))));
+    {
+        _commands.Add(command.ToArray());
+        return Task.FromResult(Reply(Append(new EntryDraft(EntryKind.Command, _session, ++_sequence, _sequence, token, command))));
+    }
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Task.FromResult(Reply(_applier.Query(query)));

@@ -1,0 +1,65 @@
+using Actors.Tests.ShardingTests;
+using Akka.Actor;
+using Akka.Persistence;
+using static Actors.Tests.Api.StoredBytes;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The bytes that the journal and the leases write into the log and the state of their groups.</summary>
+public sealed class StoredRecordsTests
+{
+    /// <summary>The rest of a longer record is the content of a user.</summary>
+    private const int ShownBytes = 100;
+
+    private static readonly DateTime Time = new(2027, 1, 2, 0, 0, 0, DateTimeKind.Utc);
+
+    [Fact]
+    public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
+        Require("StoredPersistenceRecords", [.. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync()]);
+
+    private static async Task<IEnumerable<string>> JournalAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        await journal.FoundAsync(groups: 2);
+        await journal.WriteAsync("cart", 1, [(Bytes(3), []), (Bytes(4), ["tag"]), (Bytes(Content.MaxInline + 1), [])]);
+        await journal.DeleteAsync("cart", 1);
+        await journal.SaveSnapshotAsync("cart", 2, Time, Bytes(5));
+        await journal.DeleteSnapshotsAsync("cart", new SnapshotRange(0, 1, Time, Time.AddDays(1)));
+        await journal.SkipAsync("order", 7);
+        await journal.WriteAsync("order", 8, [(Bytes(Content.MaxInline), []), (Bytes(Content.MaxInline), [])]);      // too large for one command
+
+        return Records("journal", group);
+    }
+
+    private static async Task<IEnumerable<string>> LeasesAsync()
+    {
+        var group = new AppliedGroup(new LeaseMachine());
+        foreach (var command in Enum.GetValues<LeaseCommand>())
+            await group.SubmitAsync(LeaseMachine.Command(command, "lease", new LeaseRecord("owner", 7, 8, 9)));
+        return Records("leases", group);
+    }
+
+    private static async Task<IEnumerable<string>> PayloadsAsync()
+    {
+        var system = ActorSystem.Create("records");
+        var codec = new PayloadCodec((ExtendedActorSystem)system, serializer: null);
+        string[] lines =
+        [
+            Line("content of an event", codec.Encode(new Persistent(Bytes(3), 1, "cart", "manifest", writerGuid: "writer", timestamp: Time.Ticks)).Content.Span),
+            Line("content of a snapshot", codec.Encode(Bytes(3)).Span),
+        ];
+        await system.Terminate();
+        return lines;
+    }
+
+    private static IEnumerable<string> Records(string name, AppliedGroup group) =>
+    [
+        .. group.Commands.Select(command => Line($"{name}, command", Shown(command))),
+        .. group.State.Select(pair => Pair($"{name}, state", new(pair.Key, Shown(pair.Value)))),
+    ];
+
+    private static byte[] Shown(byte[] record) => [.. record.Take(ShownBytes)];
+
+    private static byte[] Bytes(int count) => [.. Enumerable.Repeat((byte)'x', count)];
+}

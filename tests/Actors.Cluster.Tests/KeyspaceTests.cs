@@ -8,7 +8,8 @@ public class KeyspaceTests(ITestOutputHelper output)
     private const int Shards = 10;
     private const int Copies = 3;
     private const int MinMoves = 3;
-    private static readonly TimeSpan MoveLimit = TimeSpan.FromMinutes(4);
+    private const int MinFaults = 4;
+    private static readonly TimeSpan Overtime = TimeSpan.FromMinutes(5);
     private static readonly int[][] Regions = [[0, 1], [2, 3], [4]];
 
     [LongFact]
@@ -42,56 +43,64 @@ public class KeyspaceTests(ITestOutputHelper output)
             async cluster =>
             {
                 await BeginAsync(cluster);
-                await Workload.RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], async work =>
-                {
-                    var moves = MoveAsync(cluster, new Random(seed));
-                    var faults = await FaultsAsync(cluster, network, new Random(seed + 1), until: moves);
-                    output.WriteLine($"{faults} faults, {await moves} ranges moved");
-                });
+                await Workload.RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], _ => MoveUnderFaultsAsync(cluster, network, seed));
             },
             network,
             settings: $"actors.regions {{ eu = [n1, n2], us = [n3, n4], asia = [n5] }}\nactors.keyspaces.orders {{ shards = {Shards}, copies = {Copies} }}",
             spares: 2);
     }
 
-    /// <summary>Splits and merges shards for <see cref="Chaos.Duration"/>, and then until that has succeeded <see cref="MinMoves"/> times. Returns how often it succeeded.</summary>
-    private static async Task<int> MoveAsync(RealCluster cluster, Random random)
+    /// <summary>Moves ranges and causes faults at the same time. On a busy machine both take longer, so this continues until there were enough of each.</summary>
+    private async Task MoveUnderFaultsAsync(RealCluster cluster, Network network, int seed)
     {
-        var moved = 0;
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Chaos.Duration || moved < MinMoves; await Task.Delay(random.Next(500)))
+        var (clock, moved, faults) = (Stopwatch.StartNew(), 0, 0);
+        await Task.WhenAll(
+            RepeatAsync(new Random(seed), async random => moved += await TryMoveAsync(cluster, random) ? 1 : 0),
+            RepeatAsync(new Random(seed + 1), async random =>
+            {
+                await CauseFaultAsync(cluster, network, random);
+                faults++;
+            }));
+        output.WriteLine(Counts());
+
+        async Task RepeatAsync(Random random, Func<Random, Task> step)
         {
-            Assert.True(clock.Elapsed < Chaos.Duration + MoveLimit, $"only {moved} ranges moved in {clock.Elapsed.TotalSeconds:f0} s");
-            var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
-            var (choice, change) = (random.Next(), random.Next(2) == 0 ? "split" : "merge");
-            if (await ShardsAsync(node) is { Count: > 0 } shards
-                && await node.Http.SendAsync(HttpMethod.Post, $"/v1/keyspaces/orders/shards/{shards[choice % shards.Count].Name}/{change}") is { Status: 200 })
-                moved++;
+            while (clock.Elapsed < Chaos.Duration || moved < MinMoves || faults < MinFaults)
+            {
+                Assert.True(clock.Elapsed < Chaos.Duration + Overtime, $"only {Counts()}");
+                await step(random);
+            }
         }
 
-        return moved;
+        string Counts() => $"{faults} faults and {moved} moved ranges in {clock.Elapsed.TotalSeconds:f0} s";
     }
 
-    /// <summary>Kills, pauses or cuts off one node, two nodes or a whole region at a time, and ends each fault. Returns their number.</summary>
-    private static async Task<int> FaultsAsync(RealCluster cluster, Network network, Random random, Task until)
+    /// <summary>Splits or merges a shard. False when that did not succeed.</summary>
+    private static async Task<bool> TryMoveAsync(RealCluster cluster, Random random)
     {
-        for (var faults = 0; ; faults++)
-        {
-            if (until.IsCompleted)
-                return faults;
-            var (kind, isRegion) = (random.Next(3), random.Next(3) == 0);
-            var hit = isRegion ? Regions[random.Next(Regions.Length)] : [.. Enumerable.Range(0, cluster.Nodes.Count).OrderBy(_ => random.Next()).Take(1 + random.Next(2))];
-            Begin(kind, isRegion, hit);
-            await Task.Delay(random.Next(3_000));
-            foreach (var node in hit)
-                (kind switch { 0 => cluster.Nodes[node].Start, 1 => cluster.Nodes[node].Resume, _ => (Action)(() => network.Heal(node + 1)) })();
+        await Task.Delay(random.Next(500));
+        var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
+        var (choice, change) = (random.Next(), random.Next(2) == 0 ? "split" : "merge");
+        return await ShardsAsync(node) is { Count: > 0 } shards
+            && await node.Http.SendAsync(HttpMethod.Post, $"/v1/keyspaces/orders/shards/{shards[choice % shards.Count].Name}/{change}") is { Status: 200 };
+    }
 
-            // On a busy machine, a start takes longer than the pause between two faults. Without this wait, most nodes would be down for the whole test.
-            foreach (var node in hit.Select(index => cluster.Nodes[index]))
-                await RealCluster.UntilAsync($"{node} answers", node.Http.StatusAsync);
-            await Task.Delay(random.Next(3_000));
-        }
+    /// <summary>Kills, pauses or cuts off one node, two nodes or a whole region, and ends that fault.</summary>
+    private static async Task CauseFaultAsync(RealCluster cluster, Network network, Random random)
+    {
+        var (kind, isRegion) = (random.Next(3), random.Next(3) == 0);
+        var hit = isRegion ? Regions[random.Next(Regions.Length)] : [.. Enumerable.Range(0, cluster.Nodes.Count).OrderBy(_ => random.Next()).Take(1 + random.Next(2))];
+        Begin();
+        await Task.Delay(random.Next(3_000));
+        foreach (var node in hit)
+            (kind switch { 0 => cluster.Nodes[node].Start, 1 => cluster.Nodes[node].Resume, _ => (Action)(() => network.Heal(node + 1)) })();
 
-        void Begin(int kind, bool isRegion, int[] hit)
+        // On a busy machine, a start takes longer than the pause between two faults. Without this wait, most nodes would be down for the whole test.
+        foreach (var node in hit.Select(index => cluster.Nodes[index]))
+            await RealCluster.UntilAsync($"{node} answers", node.Http.StatusAsync);
+        await Task.Delay(random.Next(3_000));
+
+        void Begin()
         {
             if (kind == 2 && isRegion)
             {

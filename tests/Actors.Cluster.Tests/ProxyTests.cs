@@ -21,7 +21,7 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
         await RealCluster.WithAsync(output, async cluster =>
         {
             var node = cluster.Nodes[0].Http;
-            var port = Ports.FreeInARow(1);
+            var port = Ports.Free();
             using var nginx = new LoggedProcess(["nginx", "-p", _scratch.Path, "-c", Configure(port, node.Url, settings)], _scratch.File("nginx.log"), _scratch.Path);
             nginx.Start();
             using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false, AutomaticDecompression = DecompressionMethods.GZip })

@@ -33,7 +33,7 @@ public sealed class TracingTests(ITestOutputHelper output)
 
         public Collector()
         {
-            Url = FormattableString.Invariant($"http://127.0.0.1:{Ports.FreeInARow(1)}/");
+            Url = FormattableString.Invariant($"http://127.0.0.1:{Ports.Free()}/");
             _listener.Prefixes.Add(Url);
             _listener.Start();
             _ = ServeAsync();

@@ -1,6 +1,6 @@
 using Actors.Carts;
 using Actors.Cluster.Tests;
-using Actors.Tests.HostingTests;
+using Actors.Tests;
 using Actors.Tests.Manual;
 
 namespace Actors.Persistence.Tests;
@@ -13,7 +13,7 @@ public sealed class CartsTests
     {
         var folder = Directory.CreateTempSubdirectory("actors-carts-").FullName;
         var output = new StringWriter();
-        await Story.TellAsync(FreePorts.Take(3), folder, output);
+        await Story.TellAsync(Ports.Free(3), folder, output);
         Directory.Delete(folder, recursive: true);
 
         Assert.Contains($"$ dotnet run --project tests/Actors.Carts\n{output}```", ManualPage.Read("docs/persistence.md"), StringComparison.Ordinal);

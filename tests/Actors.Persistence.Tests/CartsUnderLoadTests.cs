@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Actors.Carts;
 using Actors.Cluster.Tests;
-using Actors.Tests.HostingTests;
+using Actors.Tests;
 using Xunit.Abstractions;
 
 namespace Actors.Persistence.Tests;
@@ -14,7 +14,7 @@ public sealed class CartsUnderLoadTests(ITestOutputHelper output) : IDisposable
     private static readonly string[] Carts = [.. Enumerable.Range(1, 30).Select(cart => $"{cart}")];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-carts-").FullName;
-    private readonly int[] _ports = FreePorts.Take(3);
+    private readonly int[] _ports = Ports.Free(3);
     private readonly Dictionary<int, (NodeProcess Process, Task Load)> _nodes = [];
     private readonly ConcurrentQueue<(int Node, string Cart, int Item)> _confirmed = [];
     private int _lastItem;

@@ -1,6 +1,6 @@
 using Actors.Carts;
 using Actors.Hosting;
-using Actors.Tests.HostingTests;
+using Actors.Tests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Hosting.SBR;
@@ -24,7 +24,7 @@ public sealed class Node : IAsyncLifetime, ICollectionFixture<Node>
 
     public async Task InitializeAsync()
     {
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
         var lease = new ReplicatedLeaseOption();
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddAkka("test", akka => akka

@@ -4,7 +4,6 @@ using System.Globalization;
 using System.Text;
 using Actors.Delivery;
 using Actors.Storage;
-using Actors.Tests.HostingTests;
 using Actors.Tests.StorageTests;
 using Akka.Actor;
 using Akka.Configuration;
@@ -32,7 +31,7 @@ public sealed class KilledProcessTests
     {
         using var sent = new TemporaryFolder();
         using var received = new TemporaryFolder();
-        var ports = FreePorts.Take(2);
+        var ports = Ports.Free(2);
         string[] receive = [received.Data, $"{ports[0]}"];
 
         using var receiver = new Child(receive);

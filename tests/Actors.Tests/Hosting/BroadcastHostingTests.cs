@@ -29,7 +29,7 @@ public sealed class BroadcastHostingTests : IDisposable
     [Fact]
     public async Task A_node_delivers_its_own_broadcast()
     {
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("shop", akka => akka
             .WithRemoting("127.0.0.1", port)
@@ -69,7 +69,7 @@ public sealed class BroadcastHostingTests : IDisposable
     [Fact]
     public async Task A_group_that_a_log_orders_continues_after_a_restart_where_it_was()
     {
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
         for (var life = 1; life <= 2; life++)
         {
             var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -86,7 +86,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     {
         var (pem, key) = DevelopmentCertificates.SelfSigned("shop", [], DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         using var certificate = X509Certificate2.CreateFromPem(pem, key);
-        var ports = FreePorts.Take(2);
+        var ports = Ports.Free(2);
         foreach (var (index, port) in ports.Index())
         {
             await StartAsync(akka => akka

@@ -21,7 +21,7 @@ public class MembershipHintsTests : Akka.TestKit.Xunit2.TestKit
     public MembershipHintsTests() : base(Clustered, "hints")
     {
         _self = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
-        _other = _self.WithPort(FreePorts.Take(1)[0]);
+        _other = _self.WithPort(Ports.Free());
         _nodes = new SortedDictionary<NodeId, NodeAddress> { [Self] = new("127.0.0.1", _self.Port!.Value), [Other] = new("127.0.0.1", _other.Port!.Value) };
         _hints = Sys.ActorOf(MembershipHints.Props(new RemotePeers((ExtendedActorSystem)Sys, _nodes), TestActor));
         _hints.Tell(new Identify("started"));

@@ -125,7 +125,7 @@ public class NodeAddressTests
     [InlineData("LocalHost")]
     public async Task Akka_listens_on_the_address_and_uses_the_same_spelling(string host)
     {
-        var address = new NodeAddress(host, FreePorts.Take(1)[0]);
+        var address = new NodeAddress(host, Ports.Free());
         Skip.IfNot(Socket.OSSupportsIPv6 || address.EndPoint.AddressFamily is AddressFamily.InterNetwork);
         using var system = ActorSystem.Create("demo", ConfigurationFactory.ParseString(
             $$"""akka { actor.provider = remote, loglevel = OFF, remote.dot-netty.tcp { hostname = "{{address.Host}}", port = {{address.Port}} } }"""));

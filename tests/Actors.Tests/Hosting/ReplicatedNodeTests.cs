@@ -31,7 +31,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_single_node_finds_its_data_again_after_a_restart()
     {
-        var config = Config(FreePorts.Take(1));
+        var config = Config(Ports.Free(1));
         using (var host = await StartedAsync(config))
         {
             await ReadyAsync(host);
@@ -49,7 +49,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task The_directory_stays_on_its_node_when_the_names_of_new_nodes_come_first()
     {
-        var ports = FreePorts.Take(2);
+        var ports = Ports.Free(2);
         foreach (var added in (string[])["", $"actors.nodes.a1 = \"127.0.0.1:{ports[1]}\""])
         {
             using var host = await StartedAsync(Config(ports[..1], $"actors.groups.default {{ protocol = chain, min-in-view = 1 }}\n{added}"));
@@ -73,7 +73,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_node_joins_a_cluster_without_a_downing_provider()
     {
-        using var host = await StartedAsync(Config(FreePorts.Take(1)));
+        using var host = await StartedAsync(Config(Ports.Free(1)));
         var cluster = Cluster.Get(host.Services.GetRequiredService<ActorSystem>());
 
         Assert.IsType<NoDowning>(cluster.DowningProvider);
@@ -85,7 +85,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_single_node_founds_its_cluster_at_every_start()
     {
-        var config = Config(FreePorts.Take(1));
+        var config = Config(Ports.Free(1));
         for (var start = 1; start <= 2; start++)
         {
             using var host = await StartedAsync(config);
@@ -98,7 +98,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task The_status_of_a_node_has_its_process_and_its_HTTP_address()
     {
-        using var host = await StartedAsync(Config(FreePorts.Take(1), "actors.http.port = 8085"));
+        using var host = await StartedAsync(Config(Ports.Free(1), "actors.http.port = 8085"));
 
         var status = Assert.Single(await host.Services.GetRequiredService<IReplication>().StatusAsync(TimeSpan.FromSeconds(5)));
 
@@ -110,7 +110,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_node_without_a_quorum_is_live_but_not_ready()
     {
-        using var host = await StartedAsync(Config(FreePorts.Take(3)));
+        using var host = await StartedAsync(Config(Ports.Free(3)));
 
         var report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
 
@@ -123,7 +123,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_primary_hands_its_role_over_before_it_stops()
     {
-        var ports = FreePorts.Take(3);
+        var ports = Ports.Free(3);
         var hosts = new List<IHost>();
         try
         {
@@ -156,7 +156,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_port_in_use_is_named_and_the_data_folder_is_not_touched()
     {
-        var ports = FreePorts.Take(1);
+        var ports = Ports.Free(1);
         using var listener = new TcpListener(IPAddress.Loopback, ports[0]);
         listener.Start();
 
@@ -169,7 +169,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task Of_two_nodes_that_start_on_one_port_at_the_same_moment_one_runs()
     {
-        var port = FreePorts.Take(1);
+        var port = Ports.Free(1);
         var starts = new[] { 1, 2 }.Select(copy => Task.Run(() => StartedAsync(Config(port, $"actors.data-directory = \"{DataOf(1)}-{copy}\"")))).ToList();
 
         await Task.WhenAll(starts.Select(start => start.ContinueWith(_ => { }, TaskScheduler.Default)));
@@ -184,7 +184,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task A_node_starts_while_others_test_its_port()
     {
-        var port = FreePorts.Take(1);
+        var port = Ports.Free(1);
         var address = new NodeAddress("127.0.0.1", port[0]);
         using var started = new CancellationTokenSource();
         var looking = Enumerable.Range(0, 4).Select(looker => Task.Run(() =>
@@ -205,7 +205,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     {
         using var holder = RocksDbStore.Open(DataOf(1), new StoreIdentity("demo", new NodeId("n1")), new Random(1));
 
-        var e = await Assert.ThrowsAsync<DataFolderException>(() => StartedAsync(Config(FreePorts.Take(1))));
+        var e = await Assert.ThrowsAsync<DataFolderException>(() => StartedAsync(Config(Ports.Free(1))));
 
         Assert.Contains(DataOf(1), e.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', e.Message);
@@ -216,7 +216,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [InlineData("example.com")]
     public async Task Unprotected_remoting_beyond_loopback_is_refused(string hostName)
     {
-        var config = Config(FreePorts.Take(1), $"akka.remote.dot-netty.tcp.hostname = \"{hostName}\"");
+        var config = Config(Ports.Free(1), $"akka.remote.dot-netty.tcp.hostname = \"{hostName}\"");
 
         var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(config));
 
@@ -240,7 +240,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task An_application_can_configure_its_own_group_in_code()
     {
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
         using var host = await StartedAsync(akka => akka.WithRemoting("127.0.0.1", port).WithReplication(InCode(port)));
 
         await ReadyAsync(host);
@@ -253,7 +253,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task HOCON_can_name_the_applications_own_state_machines()
     {
-        var config = Config(FreePorts.Take(1), "actors.groups.default.state-machine = mine");
+        var config = Config(Ports.Free(1), "actors.groups.default.state-machine = mine");
         var node = ReplicationOptions.Read(config, Mine).Validated();
         using var host = await StartedAsync(akka => akka.AddHocon(config, HoconAddMode.Append).WithRemoting("127.0.0.1", node.Address.Port).WithReplication(Mine));
 
@@ -265,7 +265,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task Replication_without_remoting_says_what_is_missing()
     {
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
 
         var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(akka => akka.WithReplication(InCode(port))));
 
@@ -275,7 +275,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     [Fact]
     public async Task Remoting_at_another_address_than_the_nodes_is_refused()
     {
-        var ports = FreePorts.Take(2);
+        var ports = Ports.Free(2);
 
         var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartedAsync(akka => akka.WithRemoting("127.0.0.1", ports[1]).WithReplication(InCode(ports[0]))));
 

@@ -9,7 +9,7 @@ public class SampleTests
     public async Task The_sample_application_prints_the_expected_output()
     {
         using var folder = new TemporaryFolder();
-        var ports = FreePorts.Take(3);
+        var ports = Ports.Free(3);
         var nodes = new SortedDictionary<string, int> { ["n1"] = ports[0], ["n2"] = ports[1], ["n3"] = ports[2] };
         var output = new StringWriter();
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Actors.Delivery;
-using Actors.Tests.HostingTests;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -12,7 +11,7 @@ public sealed class ReliableLinksPageTests
     [Fact]
     public async Task The_example_does_what_it_says()
     {
-        var ports = FreePorts.Take(2);
+        var ports = Ports.Free(2);
         using var shop = Start("shop", ports[0]);
         using var desk = Start("desk", ports[1]);
         var consumer = shop.ActorOf(Props.Create(() => new Clerk()));

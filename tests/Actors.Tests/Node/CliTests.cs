@@ -4,7 +4,6 @@ using Actors.Membership;
 using Actors.Node.Commands;
 using Actors.Node.Up;
 using Actors.Replication;
-using Actors.Tests.HostingTests;
 
 namespace Actors.Tests.NodeTests;
 
@@ -414,5 +413,5 @@ public sealed class CliTests : CommandTest
         new ClusterRun(Environment.ProcessId, ClusterRun.StartOf(self), nodes).Write(ClusterRun.FileOf(Folder, 8081));
     }
 
-    private static string UnusedUrl() => $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
+    private static string UnusedUrl() => $"http://127.0.0.1:{Ports.Free()}";
 }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net;
 using Actors.Membership;
 using Actors.Node.Http;
-using Actors.Tests.HostingTests;
 
 namespace Actors.Tests.NodeTests;
 
@@ -18,7 +17,7 @@ public sealed class TelemetryTests
     public async Task Traces_are_posted_under_the_path_of_the_collector(string path, string posted)
     {
         using var collector = new HttpListener();
-        var url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}";
+        var url = $"http://127.0.0.1:{Ports.Free()}";
         collector.Prefixes.Add(url + "/");
         collector.Start();
         var request = TakeAsync(collector);

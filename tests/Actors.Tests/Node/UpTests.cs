@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
 using Actors.Node.Up;
-using Actors.Tests.HostingTests;
 using Akka.Configuration;
 using ConfigFile = Actors.Hosting.Configuration.ConfigFile;
 
@@ -116,7 +115,7 @@ public sealed class UpTests : IDisposable
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         var port = ((IPEndPoint)other.LocalEndpoint).Port;
-        var plan = new ClusterPlan("x", [new PlannedNode("n1", new NodeAddress("127.0.0.1", FreePorts.Take(1)[0]), new NodeAddress("127.0.0.1", port), "x")]);
+        var plan = new ClusterPlan("x", [new PlannedNode("n1", new NodeAddress("127.0.0.1", Ports.Free()), new NodeAddress("127.0.0.1", port), "x")]);
         Assert.Equal($"cannot listen on 127.0.0.1:{port}: Address already in use; it is needed for HTTP of n1; choose others with --http-port", plan.CannotListen());
         other.Stop();
         Assert.Null(plan.CannotListen());
@@ -151,7 +150,7 @@ public sealed class UpTests : IDisposable
     [Fact]
     public async Task A_node_without_an_http_port_or_with_one_in_use_says_so()
     {
-        var plan = ClusterPlan.Create(Example(), 1, FreePorts.Take(1)[0], FreePorts.Take(1)[0] + 10, _folder);
+        var plan = ClusterPlan.Create(Example(), 1, Ports.Free(), Ports.Free(), _folder);
         plan.WriteConfigs();
         var file = plan.Nodes[0].ConfigFile;
         var withHttp = File.ReadAllText(file);
@@ -180,7 +179,7 @@ public sealed class UpTests : IDisposable
     [Fact]
     public async Task An_up_beyond_loopback_needs_the_setting_or_the_option()
     {
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
         string[] up = ["up", "--config", Example(), "--host", "0.0.0.1", "--port", $"{port}", "--http-port", $"{port + 10}"];
         Assert.Equal(
             (2, $"actors.nodes.n1 = 0.0.0.1:{port} is refused: beyond loopback (127.0.0.1) nodes need TLS and a token (actors.tls.folder, which 'actors certs new' makes), or actors.insecure = on in a network that nobody else can reach\n"),
@@ -196,7 +195,7 @@ public sealed class UpTests : IDisposable
     public async Task A_directory_with_one_or_an_even_number_of_members_causes_a_warning(string members, string warning)
     {
         var file = FileOf($"include \"{Path.Combine(Path.GetDirectoryName(Example())!, "chain.conf")}\"\nactors.directory.members = {members}");
-        var port = FreePorts.Take(1)[0];
+        var port = Ports.Free();
         using var other = new TcpListener(IPAddress.Loopback, port);
         other.Start();      // so that it ends there
         Assert.Equal(
@@ -209,7 +208,7 @@ public sealed class UpTests : IDisposable
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 10b", "Akka refuses one of its settings: maximum-frame-size must be at least")]
     public async Task A_setting_that_Akka_refuses_gives_exit_code_2_and_one_line(string setting, string error)
     {
-        var plan = ClusterPlan.Create(Example(), 1, FreePorts.Take(1)[0], FreePorts.Take(1)[0], _folder);
+        var plan = ClusterPlan.Create(Example(), 1, Ports.Free(), Ports.Free(), _folder);
         plan.WriteConfigs();
         var file = FileOf($"include \"{plan.Nodes[0].ConfigFile}\"\n{setting}");
         var (exitCode, message) = await RunAsync("node", "--config", file);

@@ -7,8 +7,10 @@ using static Actors.Tests.ReplicationTests.Entries;
 namespace Actors.Tests.ShardingTests;
 
 /// <summary>A group with one member, whose entries are applied at once, with their sessions and tokens.</summary>
+/// <remarks>Watches run on other threads than their test, so each request takes a lock.</remarks>
 internal sealed class AppliedGroup : IReplicatedGroup
 {
+    private readonly Lock _lock = new();
     private readonly Applier _applier;
     private readonly StateSpace _space;
     private readonly LogPosition _session;
@@ -30,42 +32,48 @@ internal sealed class AppliedGroup : IReplicatedGroup
     /// <summary>The keys of the state, which begin with their places.</summary>
     public IReadOnlyList<byte[]> Places => [.. State.Select(pair => pair.Key)];
 
-    public IEnumerable<KeyValuePair<byte[], byte[]>> State => _space.Scan([], null);
+    public IEnumerable<KeyValuePair<byte[], byte[]>> State => Locked(() => _space.Scan([], null).ToList());
 
     /// <summary>The commands that were submitted, in their order.</summary>
     public IReadOnlyList<byte[]> Commands => _commands;
 
-    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) => Locked(() =>
     {
         _commands.Add(command.ToArray());
         return Task.FromResult(Reply(Append(new EntryDraft(EntryKind.Command, _session, ++_sequence, _sequence, token, command))));
-    }
+    });
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
-        => Task.FromResult(Reply(_applier.Query(query)));
+        => Task.FromResult(Locked(() => Reply(_applier.Query(query))));
 
     /// <summary>An operator accepts the loss of all later entries. The group is still at the first level. A new shard stays there until all its members have answered.</summary>
-    public void AcceptLoss()
+    public void AcceptLoss() => Locked(() =>
     {
         var at = new LogPosition(_last.Epoch, _last.Index + 1);
-        Append(new EntryDraft(EntryKind.View, default, 0, 0, default, (new ViewRecord(View("n1"), CommitRule.All, Limits) with { Losses = [new Loss(at, 0)] }).Encode()));
-    }
+        return Append(new EntryDraft(EntryKind.View, default, 0, 0, default, (new ViewRecord(View("n1"), CommitRule.All, Limits) with { Losses = [new Loss(at, 0)] }).Encode()));
+    });
 
     public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) => WatchWithPositionsAsync(prefix, after, cancellation);
 
     public async IAsyncEnumerable<GroupEvent> WatchWithPositionsAsync(ReadOnlyMemory<byte> prefix, long? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var seen = after ?? _applier.Revision;
+        var seen = after ?? Locked(() => _applier.Revision);
         if (seen < _applier.Events.CompleteAfter)
             throw new CompactedException(_applier.Events.CompleteAfter);
         for (; ; await Task.Delay(1, cancellation))
         {
-            foreach (var change in _applier.Events.After(seen, prefix))
+            foreach (var change in Locked(() => _applier.Events.After(seen, prefix)))
             {
                 seen = change.Index;
                 yield return change;
             }
         }
+    }
+
+    private T Locked<T>(Func<T> request)
+    {
+        lock (_lock)
+            return request();
     }
 
     private Applied Append(EntryDraft draft) => _applier.Apply(_last = LogEntry.Create(new LogPosition(_last.Epoch, _last.Index + 1), _last.Hash, _last.Timestamp + 1, draft));

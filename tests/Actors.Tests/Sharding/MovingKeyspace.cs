@@ -1,15 +1,17 @@
+using System.Collections.Concurrent;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
-using Actors.Tests.KeyValue;
 
 namespace Actors.Tests.ShardingTests;
 
 /// <summary>The keyspace <c>orders</c>. A test splits and merges its shards. Its groups answer at once.</summary>
 internal sealed class MovingKeyspace
 {
+    private readonly Lock _opening = new();
+
     public MovingKeyspace()
         : this(new PlaceOrder(1))
     {
@@ -30,11 +32,11 @@ internal sealed class MovingKeyspace
             Zones = nodes.ToDictionary(node => node, node => node.Value[1..]),      // the first part of a key is 0, 1 or 2
             StateMachine = () => new KeyValueMachine(),
         }.Validated();
-        var (founded, maps) = (ShardMap.Found(settings), new DirectGroup());
+        var (founded, maps) = (ShardMap.Found(settings), new AppliedGroup(new KeyValueMachine()));
         new KeyValueClient(maps).PutAsync("orders"u8.ToArray(), founded.Encode()).GetAwaiter().GetResult();
         Table = new ShardMapTable(maps, "orders");
-        Keyspace = new Keyspace("orders", order, id => Groups[id] = new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order, noteBytes)), TimeSpan.FromSeconds(5));
-        Keyspace.Refresh = () => Keyspace.Open(Table.ReadAsync().GetAwaiter().GetResult());
+        Keyspace = new Keyspace("orders", order, id => Groups.GetOrAdd(id, new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order, noteBytes))), TimeSpan.FromSeconds(5));
+        Keyspace.Refresh = () => Open(Keyspace, Table.ReadAsync().GetAwaiter().GetResult());
         Keyspace.Open(founded);
         Mover = new RangeMover(Table, Keyspace.Group, TimeProvider.System, Log.Add);
     }
@@ -47,7 +49,7 @@ internal sealed class MovingKeyspace
 
     public RangeMover Mover { get; }
 
-    public Dictionary<GroupId, AppliedGroup> Groups { get; } = [];
+    public ConcurrentDictionary<GroupId, AppliedGroup> Groups { get; } = [];
 
     /// <summary>The lines that the mover has logged.</summary>
     public List<string> Log { get; } = [];
@@ -56,7 +58,7 @@ internal sealed class MovingKeyspace
     public Keyspace OpenOnOtherNode(Func<GroupId, IReplicatedGroup> group)
     {
         var other = new Keyspace(Keyspace.Name, Keyspace.Order, group, Keyspace.Timeout);
-        other.Refresh = () => other.Open(Keyspace.Map!);
+        other.Refresh = () => Open(other, Keyspace.Map!);
         other.Refresh();
         return other;
     }
@@ -69,7 +71,7 @@ internal sealed class MovingKeyspace
         var middle = isSplit ? await Keyspace.MiddleOfAsync(shard.Group) : null;
         try
         {
-            Keyspace.Open(await Table.ChangeAsync(map => isSplit ? map.Split(shard.Group, "orders", shard.Nodes, middle) : map.Merge(shard.Group)));
+            Open(Keyspace, await Table.ChangeAsync(map => isSplit ? map.Split(shard.Group, "orders", shard.Nodes, middle) : map.Merge(shard.Group)));
             return true;
         }
         catch (OperationFailedException e)
@@ -90,5 +92,12 @@ internal sealed class MovingKeyspace
     {
         for (var i = (await Table.ReadAsync()).Shards.Count - 1; i >= 0; i--)
             await ReshapeAsync(isSplit: true, i);
+    }
+
+    // In a node, one actor opens all maps. Here the threads of watches do that too.
+    private void Open(Keyspace keyspace, ShardMap map)
+    {
+        lock (_opening)
+            keyspace.Open(map);
     }
 }

@@ -7,7 +7,7 @@ using Akka.Serialization;
 namespace Actors.Tests.HostingTests;
 
 /// <summary>Messages that name a type, as Akka.Remote passes them to the serializers of a node.</summary>
-public sealed class CheckedSerializersTests() : Akka.TestKit.Xunit2.TestKit(Loopback.Node)
+public sealed class CheckedSerializersTests() : RealTimeTest(Loopback.Node)
 {
     public static TheoryData<object> Exceptions => new(
         new Status.Failure(new Friend()),

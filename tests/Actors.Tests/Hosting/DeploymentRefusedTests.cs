@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Tests.HostingTests;
 
-public sealed class DeploymentRefusedTests(ITestOutputHelper output) : Akka.TestKit.Xunit2.TestKit("akka.loglevel = WARNING", output: output)
+public sealed class DeploymentRefusedTests(ITestOutputHelper output) : RealTimeTest("akka.loglevel = WARNING", output: output)
 {
     [Fact]
     public async Task Another_system_cannot_create_an_actor_on_a_node()

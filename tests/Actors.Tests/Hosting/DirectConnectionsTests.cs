@@ -14,10 +14,11 @@ using Xunit.Abstractions;
 namespace Actors.Tests.HostingTests;
 
 /// <summary>Two processes with Akka.Remote, here two actor systems, and the direct connections between them.</summary>
-public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
+public sealed class DirectConnectionsTests : RealTimeTest
 {
     private static readonly NodeId Other = new("n2");
     private static readonly GroupId Group = new("g");
+    private static readonly TimeSpan SendAgainAfter = TimeSpan.FromSeconds(1);
 
     private readonly List<ActorSystem> _others = [];
 
@@ -108,7 +109,7 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         await AwaitAssertAsync(async () =>
         {
             Send(replica, 1);
-            Assert.Equal(1, await ReceiveAsync());
+            Assert.Equal(1, await ReceiveAsync(SendAgainAfter));
         });
 
         Assert.False(Here.To(Loopback.AddressOf(_others[0])).IsConnected(SystemClock.Instance.Elapsed));
@@ -127,9 +128,9 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         await AwaitAssertAsync(async () =>
         {
             Send(replica, 1);
-            Assert.Equal(1, await ReceiveAsync());
+            Assert.Equal(1, await ReceiveAsync(SendAgainAfter));
             Assert.True(DirectConnections.Of(here).To(Loopback.AddressOf(other)).IsConnected(SystemClock.Instance.Elapsed));
-        }, TimeSpan.FromSeconds(20));
+        });
 
         ActorSystem Secured(string name)
         {
@@ -202,9 +203,9 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
         await AwaitAssertAsync(async () =>
         {
             Send(replica, 0);
-            Assert.Equal(0, await ReceiveAsync());
+            Assert.Equal(0, await ReceiveAsync(SendAgainAfter));
             Assert.True(Here.To(replica.Path.Address).IsConnected(SystemClock.Instance.Elapsed));
-        }, TimeSpan.FromSeconds(20));
+        });
         Send(replica, -1);
         while (await ReceiveAsync() != -1)
         {
@@ -213,5 +214,5 @@ public sealed class DirectConnectionsTests : Akka.TestKit.Xunit2.TestKit
 
     private static void Send(IActorRef replica, long number) => replica.Tell(new StatusRequest(Group, "", number), ActorRefs.NoSender);
 
-    private async Task<long> ReceiveAsync() => (await ExpectMsgAsync<StatusRequest>(TimeSpan.FromSeconds(1))).Number;
+    private async Task<long> ReceiveAsync(TimeSpan? limit = null) => (await ExpectMsgAsync<StatusRequest>(limit)).Number;
 }

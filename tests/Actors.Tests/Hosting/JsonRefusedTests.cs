@@ -4,7 +4,7 @@ using Akka.Event;
 
 namespace Actors.Tests.HostingTests;
 
-public class JsonRefusedTests : Akka.TestKit.Xunit2.TestKit
+public class JsonRefusedTests : RealTimeTest
 {
     // The message that an attacker's Akka would send for any type.
     private const string Payload = """{"$type":"System.IO.FileInfo, System.Private.CoreLib","fileName":"/tmp/x"}""";
@@ -45,8 +45,8 @@ public class JsonRefusedTests : Akka.TestKit.Xunit2.TestKit
         here.Tell(new NoCodec("in JSON"));
         here.Tell("a text, which has a codec");
 
-        await log.FishForMessageAsync(e => $"{e}".Contains("with type names (serializer 1) is refused", StringComparison.Ordinal), TimeSpan.FromSeconds(10));
-        await ExpectMsgAsync("a text, which has a codec", TimeSpan.FromSeconds(10));
+        await log.FishForMessageAsync(e => $"{e}".Contains("with type names (serializer 1) is refused", StringComparison.Ordinal));
+        await ExpectMsgAsync("a text, which has a codec");
     }
 
     private sealed record NoCodec(string Text);

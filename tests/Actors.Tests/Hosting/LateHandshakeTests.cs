@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace Actors.Tests.HostingTests;
 
 /// <summary>A busy node gives up a handshake, but the other node still answers it a moment later.</summary>
-public class LateHandshakeTests : Akka.TestKit.Xunit2.TestKit
+public class LateHandshakeTests : RealTimeTest
 {
     private readonly ActorSystem _other;
 
@@ -26,7 +26,7 @@ public class LateHandshakeTests : Akka.TestKit.Xunit2.TestKit
         var echo = _other.ActorOf(Props.Create(() => new Forwarding(here)), "echo");
         var there = ((ExtendedActorSystem)Sys).Provider.ResolveActorRef(echo.Path.ToStringWithAddress(Loopback.AddressOf(_other)));
         there.Tell("before");
-        await ExpectMsgAsync("before", TimeSpan.FromSeconds(10));
+        await ExpectMsgAsync("before");
 
         await BreakOffAfterHandshakeAsync(Loopback.AddressOf(_other), AddressUidExtension.Uid(_other), Loopback.AddressOf(Sys));
 
@@ -34,7 +34,7 @@ public class LateHandshakeTests : Akka.TestKit.Xunit2.TestKit
         {
             there.Tell("after");
             await ExpectMsgAsync("after", TimeSpan.FromMilliseconds(200));
-        }, TimeSpan.FromSeconds(10));
+        });
     }
 
     protected override void AfterAll()

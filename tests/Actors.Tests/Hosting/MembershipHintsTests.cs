@@ -8,7 +8,7 @@ using Akka.Remote;
 
 namespace Actors.Tests.HostingTests;
 
-public class MembershipHintsTests : Akka.TestKit.Xunit2.TestKit
+public class MembershipHintsTests : RealTimeTest
 {
     private static readonly NodeId Self = new("n1");
     private static readonly NodeId Other = new("n2");
@@ -83,7 +83,7 @@ public class MembershipHintsTests : Akka.TestKit.Xunit2.TestKit
         Cluster.Get(Sys).Join(_self);
         Cluster.Get(other).Join(_self);
 
-        await ExpectMsgAsync(new PeerHint(Other, false), TimeSpan.FromSeconds(20));
+        await ExpectMsgAsync(new PeerHint(Other, false));
     }
 
     [Fact]

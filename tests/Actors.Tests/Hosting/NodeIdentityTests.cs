@@ -14,7 +14,7 @@ using Xunit.Abstractions;
 namespace Actors.Tests.HostingTests;
 
 /// <summary>Certificates as authorities and openssl make them, and their renewal while a node runs.</summary>
-public sealed class NodeIdentityTests(ITestOutputHelper output) : Akka.TestKit.Xunit2.TestKit("akka.loglevel = INFO", output: output)
+public sealed class NodeIdentityTests(ITestOutputHelper output) : RealTimeTest("akka.loglevel = INFO", output: output)
 {
     // Self-signed, by: openssl req -x509 -newkey ed25519 -nodes -subj /CN=ed
     private const string Ed25519 = """

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace Actors.Tests.HostingTests;
 
-public class RemotePeersTests : Akka.TestKit.Xunit2.TestKit
+public class RemotePeersTests : RealTimeTest
 {
     private static readonly NodeId Self = new("n1");
     private static readonly NodeId Other = new("n2");

@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace Actors.Tests.HostingTests;
 
-public class ShortDurationsTests : Akka.TestKit.Xunit2.TestKit
+public class ShortDurationsTests : RealTimeTest
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
 

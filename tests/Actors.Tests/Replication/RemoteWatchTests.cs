@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace Actors.Tests.ReplicationTests;
 
 /// <summary>A watch that asks a replica on another node.</summary>
-public sealed class RemoteWatchTests : Akka.TestKit.Xunit2.TestKit
+public sealed class RemoteWatchTests : RealTimeTest
 {
     private static readonly GroupId Group = new("g");
 

@@ -13,7 +13,7 @@ using static Actors.Tests.ReplicationTests.Entries;
 namespace Actors.Tests.ReplicationTests;
 
 /// <summary>The receiving side of a state transfer alone, when an earlier transfer has left data.</summary>
-public sealed class StateReceiverTests(ITestOutputHelper output) : Akka.TestKit.Xunit2.TestKit(ActorsConfig.Default, output: output)
+public sealed class StateReceiverTests(ITestOutputHelper output) : RealTimeTest(ActorsConfig.Default, output: output)
 {
     private static readonly StateOffer Offer = new(Group, new Epoch(2), Member("n1"), Member("n2"), At(2, 9), default);
 

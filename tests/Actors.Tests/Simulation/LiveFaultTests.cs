@@ -6,7 +6,7 @@ using static Actors.Tests.SimulationTests.TestActors;
 namespace Actors.Tests.SimulationTests;
 
 /// <summary>Faults on real dispatchers. The tests wait for messages that must come, never for a time to pass.</summary>
-public class LiveFaultTests : Akka.TestKit.Xunit2.TestKit
+public class LiveFaultTests : RealTimeTest
 {
     [Fact]
     public void A_link_without_faults_works_like_the_original_ref()
@@ -49,7 +49,7 @@ public class LiveFaultTests : Akka.TestKit.Xunit2.TestKit
         for (var i = 0; i < 100; i++)
             link.Tell(i);
 
-        Assert.Equal(Enumerable.Range(0, 100), ReceiveN(100, TimeSpan.FromSeconds(10)).Cast<int>());
+        Assert.Equal(Enumerable.Range(0, 100), ReceiveN(100).Cast<int>());
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public class LiveFaultTests : Akka.TestKit.Xunit2.TestKit
         for (var i = 0; i < 100; i++)
             link.Tell(i);
 
-        var received = ReceiveN(100, TimeSpan.FromSeconds(10)).Cast<int>().ToList();
+        var received = ReceiveN(100).Cast<int>().ToList();
         Assert.Equal(Enumerable.Range(0, 100), received.Order());
         Assert.NotEqual(Enumerable.Range(0, 100), received);
     }

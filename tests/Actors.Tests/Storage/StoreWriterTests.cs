@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace Actors.Tests.StorageTests;
 
-public sealed class StoreWriterTests : Akka.TestKit.Xunit2.TestKit
+public sealed class StoreWriterTests : RealTimeTest
 {
     private readonly RecordingStore _store = new();
     private readonly HandClock _clock = new();

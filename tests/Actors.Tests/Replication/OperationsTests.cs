@@ -93,7 +93,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Contains("not empty", refused.Message, StringComparison.Ordinal);
         Assert.Equal("1", Encoding.UTF8.GetString((await AnsweredAsync(() => KeyValue(from, "n1").GetAsync("a"))).Value.Span));
 
-        var to = new LocalCluster(Sys, 1);
+        var to = new LocalCluster(Sys, 1, around: e => e with { LevelKnown = GroupLevel.First });      // otherwise the entry that raises the level may come at any time
         var before = await PointAsync(to);
         await Assert.ThrowsAsync<InvalidDataException>(() => Operations(to, "n1").RestoreAsync(new MemoryStream(file.ToArray(), 0, (int)file.Length - 1), default));
         Assert.Equal(before + 1, await PointAsync(to));     // no other entry in between

@@ -86,6 +86,46 @@ public sealed class TransferStoryTests
         Assert.InRange(slowest, TimeSpan.Zero, story.Settings.MaxLagTime / 2);
     }
 
+    [Theory]
+    [InlineData(Protocol.PrimaryBackup, CommitRule.All, 3)]
+    [InlineData(Protocol.PrimaryBackup, CommitRule.Majority, 3)]
+    [InlineData(Protocol.Chain, CommitRule.All, 3)]     // the tail sends the state
+    [InlineData(Protocol.Chain, CommitRule.All, 4)]     // a middle member sends the state
+    public void One_state_transfer_is_enough_when_more_than_the_limit_of_the_log_is_written_meanwhile(Protocol protocol, CommitRule rule, int nodes)
+    {
+        using var story = new Story(nodes, s => Slow(s) with { Protocol = protocol, Commit = rule }).Begin();
+        var offered = new HashSet<LogPosition>();
+        var away = ComeBackLate(story);
+        story.Messages = m =>
+        {
+            if (m is StateOffer offer)
+                offered.Add(offer.Position);
+        };
+        var until = story.Simulation.Now + Seconds(4);
+        WriteUntil(story, () => story.Simulation.Now > until);
+
+        Assert.Single(offered);
+        story.Whole();
+        AssertSame(story, away);
+    }
+
+    [Fact]
+    public void The_log_is_not_kept_for_ever_for_a_machine_that_fails_after_it_got_the_state()
+    {
+        using var story = new Story(3, s => Slow(s) with { Commit = CommitRule.Majority }).Begin();
+        var (away, hasState) = (ComeBackLate(story), false);
+        story.Messages = m => hasState |= m is Appended appended && appended.From.Node == away && appended.Durable > Keys;
+        WriteUntil(story, () => hasState);
+        story.Node(away).Crash();
+        var (needed, last) = (BaseOf(story, away).Position.Index, story.Status(story.Primary).LastIndex);
+        Assert.InRange(BaseOf(story, story.Primary).Position.Index, 0, needed);
+
+        for (var i = needed; i < last + Keys; i += Keys)
+            Fill(story, story.Primary, 1000);
+        Fill(story, story.Primary, 1000);
+        Assert.InRange(LogBytes(story, story.Primary), 1, 2 * story.Settings.LogLimitBytes);
+    }
+
     [Fact]
     public void A_state_transfer_keeps_to_its_limit_of_bytes_in_a_second()
     {
@@ -202,11 +242,34 @@ public sealed class TransferStoryTests
         for (var i = 0; i < 5; i++)
             Fill(story, story.Primary, 1000);
         story.Simulation.RunFor(Seconds(1));
-        Assert.All([story.Primary, .. story.Backups], node =>
-            Assert.InRange(story.Node(node).Disk.Scan(Table.Log, [], null).Sum(e => e.Value.Length), 1, 2 * story.Settings.LogLimitBytes));
+        Assert.All([story.Primary, .. story.Backups], node => Assert.InRange(LogBytes(story, node), 1, 2 * story.Settings.LogLimitBytes));
     }
 
     private static GroupSettings Small(GroupSettings settings) => settings with { LogLimitBytes = 20_000, LogCacheBytes = 5_000 };
+
+    /// <summary>A transfer takes a second. The entries after it take many round trips, and the log may be cut between them.</summary>
+    private static GroupSettings Slow(GroupSettings settings) => Small(settings) with { TransferBytesPerSecond = 600_000, WindowBytes = settings.MaxCommandBytes, StateFlushInterval = TimeSpan.FromMilliseconds(2) };
+
+    /// <summary>A backup misses writes until the log is cut, and starts again.</summary>
+    private static NodeId ComeBackLate(Story story)
+    {
+        var away = story.Backup;
+        story.Node(away).Crash();
+        Fill(story, story.Primary, 10_000);
+        story.Node(away).Restart();
+        return away;
+    }
+
+    private static void WriteUntil(Story story, Func<bool> done)
+    {
+        for (var i = 0; !done(); i++)
+        {
+            Assert.InRange(i, 0, 20_000);
+            Assert.Equal(Outcome.Ok, story.Ended(story.Put(story.Primary, "meanwhile", new string('m', 1000))).Outcome);
+        }
+    }
+
+    private static int LogBytes(Story story, NodeId node) => story.Node(node).Disk.Scan(Table.Log, [], null).Sum(entry => entry.Value.Length);
 
     private static void Fill(Story story, NodeId at, int bytes)
     {

@@ -12,6 +12,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     private readonly Queue<(long UpTo, int Bytes)> _inFlight = new();
     private long _rewoundAt;        // the number of the last message that was sent before or with the last rewind
     private long _rewoundTo;        // the index from which that rewind sent again
+    private long _mayLack;          // the number of entries that the log keeps for this member beyond its limit
 
     public MemberId Id { get; } = id;
 
@@ -50,6 +51,15 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
 
     /// <summary>True while the member lacks entries that are cut from this log. It fetches the state then, and gets only heartbeats.</summary>
     public bool LacksState { get; set; }
+
+    /// <summary>Notes that the member has the state. It still lacks the entries that were written during the transfer, up to <paramref name="last"/>.</summary>
+    public void TookState(long last) => (LacksState, _mayLack) = (false, 2 * (last - Match));
+
+    /// <summary>Notes that the member has all committed entries.</summary>
+    public void CaughtUp() => _mayLack = 0;
+
+    /// <summary>The log after this index is kept while the member catches up after a transfer. A member that falls twice as far behind is too slow or gone, and the log is cut again.</summary>
+    public long KeptFrom(long last) => last - Match < _mayLack ? Match : long.MaxValue;
 
     /// <summary>Entries before <paramref name="first"/> are cut from the log and cannot be sent.</summary>
     public void NotBefore(long first) => Next = Math.Max(Next, first);

@@ -196,6 +196,8 @@ internal abstract partial class Replica
         progress.LevelKnown = m.LevelKnown;
         if (progress.LacksState && m.Durable >= _log.Base.Position.Index)
             EndTransferTo(progress);
+        if (progress.Match >= _commit)
+            progress.CaughtUp();
     }
 
     protected sealed class Pump : INoSerializationVerificationNeeded

@@ -23,8 +23,8 @@ internal abstract partial class Replica
         Save();
     }
 
-    /// <summary>The log after this index is kept, because another replica gets the state up to this index from elsewhere.</summary>
-    protected virtual long KeptFrom => long.MaxValue;
+    /// <summary>The log after this index is kept, because a follower with the state up to this index needs it.</summary>
+    protected virtual long KeptFrom => _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.KeptFrom(_log.Last.Index));
 
     // ---- Primary ----
 
@@ -55,7 +55,7 @@ internal abstract partial class Replica
 
     protected void EndTransferTo(Progress progress)
     {
-        progress.LacksState = false;
+        progress.TookState(_log.Last.Index);
         StopSender(progress.Id);
     }
 

@@ -67,6 +67,7 @@ public static class GroupSwarm
             Execute(SwarmScenarios.AtLeast(MinFaults - simulation.FaultCounts.Values.Sum(), plan, group));
             RunFor(TimeSpan.FromSeconds(5));
             simulation.Heal();
+            group.Hesitations = 0;      // a primary that stops is replaced, and the view becomes smaller
             operators.Stop();
             var mayLoseMore = options.Down == 0 && !plan.Events.Any(e => e.Kind is FaultKind.BitRot);      // a remaining replica could find an entry damaged that was not read before
             var hasConverged = SwarmScenarios.GoesOnByItself(plan, group.Settings) || GoesOn();

@@ -108,7 +108,7 @@ public sealed class SimGroup
     internal bool IsMixed { get; }
 
     /// <summary>The share of queries during which the replica that reads by a lease stops for a while. Default 0.</summary>
-    internal double Hesitations { get; init; }
+    internal double Hesitations { get; set; }
 
     /// <summary>The highest index that was answered to a client.</summary>
     internal long LastAnswered => _invariants.LastAnswered;

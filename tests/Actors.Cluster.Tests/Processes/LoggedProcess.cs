@@ -8,8 +8,8 @@ namespace Actors.Cluster.Tests;
 /// <param name="folder">See <see cref="NodeProgram.StartInfo"/>.</param>
 internal sealed class LoggedProcess(IReadOnlyList<string> commandLine, string logFile, string folder) : IDisposable
 {
-    // The shell and env replace themselves, so the process id is that of the command. A background job ignores SIGINT, and so would all its child processes.
-    private static readonly string[] Shell = ["/bin/sh", "-c", """log=$0; exec env --default-signal=INT "$@" >>"$log" 2>&1"""];
+    // The shell and env replace themselves, so the process id is that of the command. A background job ignores SIGINT, nohup ignores SIGHUP, and so would all child processes.
+    private static readonly string[] Shell = ["/bin/sh", "-c", """log=$0; exec env --default-signal=INT,HUP "$@" >>"$log" 2>&1"""];
 
     private Process? _process;
 

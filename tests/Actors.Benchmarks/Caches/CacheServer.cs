@@ -104,7 +104,7 @@ internal sealed class CacheServer : IDisposable
         var config = Write(folder, "nginx.conf", $$"""
             daemon off;
             worker_processes 1;
-            worker_rlimit_nofile 200000;
+            worker_rlimit_nofile 16000;
             pid {{folder}}/pid;
             error_log stderr error;
             events { worker_connections 4096; }
@@ -112,7 +112,7 @@ internal sealed class CacheServer : IDisposable
               access_log off;
               sendfile off;
               keepalive_requests 1000000000;
-              open_file_cache max=100000;
+              open_file_cache max=10000;
               proxy_temp_path {{folder}}/temp;
               proxy_cache_path {{folder}}/cache levels=2:2 keys_zone=all:{{Math.Max(16, MaxObjects / 8000)}}m max_size={{memory}} inactive=1d use_temp_path=off manager_files=10000 manager_sleep=50ms;
               upstream origin { server 127.0.0.1:{{originPort}}; keepalive 64; keepalive_requests 1000000000; }

@@ -53,9 +53,11 @@ internal static class EdgeRun
     private static async Task<List<Row>> SpeedAsync(Options options, Report report, Wrk wrk, OriginServer origin, CancellationToken cancellation)
     {
         var rows = new List<Row>();
-        var servers = await StartAsync(options.Systems, report, origin, Memory, cancellation);
+        var servers = new List<CacheServer>();
         try
         {
+            foreach (var name in options.Systems)
+                servers.Add(await StartAsync(name, report, origin, Memory, cancellation));
             for (var round = 0; round < options.Rounds; round++)
             {
                 foreach (var (name, prefix, kind) in new[]
@@ -96,19 +98,17 @@ internal static class EdgeRun
     {
         const int Count = (int)(10 * Memory / MixBytes);
         var rows = new List<Row>();
-        foreach (var server in await StartAsync(options.Systems, report, origin, Memory, cancellation))
+        foreach (var name in options.Systems)
         {
-            using (server)
-            {
-                // As many requests for each cache, so that it is full before the hits are counted.
-                for (long requests = 0; requests < 3 * Count;)
-                    requests += wrk.Run(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 1 + (int)(requests % 1000), options.Warmup).Requests;
-                var before = await origin.RequestsAsync(cancellation);
-                var result = wrk.Run(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 0, 2 * options.Seconds);
-                var misses = await origin.RequestsAsync(cancellation) - before - 1;
-                rows.Add(new Row("mix", server.Name, result.PerSecond, 100 * (1 - ((double)misses / result.Requests))));
-                Report.Progress($"mix, {server.Name}: {result.PerSecond:n0}/s, {rows[^1].Detail:f1} % hits");
-            }
+            using var server = await StartAsync(name, report, origin, Memory, cancellation);
+            // As many requests for each cache, so that it is full before the hits are counted.
+            for (long requests = 0; requests < 3 * Count;)
+                requests += wrk.Run(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 1 + (int)(requests % 1000), options.Warmup).Requests;
+            var before = await origin.RequestsAsync(cancellation);
+            var result = wrk.Run(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 0, 2 * options.Seconds);
+            var misses = await origin.RequestsAsync(cancellation) - before - 1;
+            rows.Add(new Row("mix", server.Name, result.PerSecond, 100 * (1 - ((double)misses / result.Requests))));
+            Report.Progress($"mix, {server.Name}: {result.PerSecond:n0}/s, {rows[^1].Detail:f1} % hits");
         }
 
         rows.Add(new Row("mix", "LRU, calculated", double.NaN, 100 * LruHitRatio(Count, (int)(Memory / MixBytes))));
@@ -123,23 +123,18 @@ internal static class EdgeRun
         var rows = new List<Row>();
         foreach (var name in options.Systems)
         {
-            foreach (var server in await StartAsync([name], report, origin, 16 * Memory, cancellation))
+            using var server = await StartAsync(name, report, origin, 16 * Memory, cancellation);
+            long objects = 0;
+            foreach (var count in new[] { Few, Many })
             {
-                using (server)
-                {
-                    long objects = 0;
-                    foreach (var count in new[] { Few, Many })
-                    {
-                        var before = (Objects: objects, Bytes: server.ResidentBytes);
-                        while (objects < count)
-                            objects += wrk.Run(server.Url, "/100/", "next", objects, 0, 2).Requests;
-                        var bytes = (server.ResidentBytes - before.Bytes) / (double)(objects - before.Objects);
-                        wrk.Run(server.Url, "/100/", "random", count, 0, options.Warmup);
-                        var rate = Statistics.Median(Enumerable.Range(1, options.Rounds).Select(seed => wrk.Run(server.Url, "/100/", "random", count, seed, options.Seconds).PerSecond));
-                        rows.Add(new Row(string.Create(CultureInfo.InvariantCulture, $"{count:n0} objects"), name, rate, bytes));
-                        Report.Progress($"{rows[^1].Measurement}, {name}: {rate:n0} hits/s, {bytes:n0} bytes for each object");
-                    }
-                }
+                var before = (Objects: objects, Bytes: server.ResidentBytes);
+                while (objects < count)
+                    objects += wrk.Run(server.Url, "/100/", "next", objects, 0, 2).Requests;
+                var bytes = (server.ResidentBytes - before.Bytes) / (double)(objects - before.Objects);
+                wrk.Run(server.Url, "/100/", "random", count, 0, options.Warmup);
+                var rate = Statistics.Median(Enumerable.Range(1, options.Rounds).Select(seed => wrk.Run(server.Url, "/100/", "random", count, seed, options.Seconds).PerSecond));
+                rows.Add(new Row(string.Create(CultureInfo.InvariantCulture, $"{count:n0} objects"), name, rate, bytes));
+                Report.Progress($"{rows[^1].Measurement}, {name}: {rate:n0} hits/s, {bytes:n0} bytes for each object");
             }
         }
 
@@ -149,23 +144,18 @@ internal static class EdgeRun
         return rows;
     }
 
-    private static async Task<List<CacheServer>> StartAsync(IReadOnlyList<string> names, Report report, OriginServer origin, long memory, CancellationToken cancellation)
+    private static async Task<CacheServer> StartAsync(string name, Report report, OriginServer origin, long memory, CancellationToken cancellation)
     {
-        var servers = new List<CacheServer>();
+        var server = CacheServer.Create(name, Directory.CreateDirectory(Path.Combine(report.DataFolder, $"{name}-{Guid.NewGuid():n}")).FullName, origin.Port, memory);
         try
         {
-            foreach (var name in names)
-            {
-                servers.Add(CacheServer.Create(name, Directory.CreateDirectory(Path.Combine(report.DataFolder, $"{name}-{Guid.NewGuid():n}")).FullName, origin.Port, memory));
-                report.Measured(servers[^1].Version);
-                await servers[^1].StartAsync(cancellation);
-            }
-
-            return servers;
+            report.Measured(server.Version);
+            await server.StartAsync(cancellation);
+            return server;
         }
         catch
         {
-            servers.ForEach(server => server.Dispose());
+            server.Dispose();
             throw;
         }
     }

@@ -18,7 +18,8 @@ namespace Actors.Benchmarks.Broadcast;
 /// <summary>The order for a member process, given at its start.</summary>
 /// <param name="System">One of <see cref="BroadcastRun.Systems"/>.</param>
 /// <param name="Ports">The Akka.Remote ports of all members.</param>
-internal sealed record MemberOrder(string System, int Index, IReadOnlyList<int> Ports, string Folder);
+/// <param name="DeliveredKept">How far the member's listener may fall behind. Null for the default.</param>
+internal sealed record MemberOrder(string System, int Index, IReadOnlyList<int> Ports, string Folder, int? DeliveredKept);
 
 /// <summary>The numbers that a member has received from each sender, and their latencies.</summary>
 internal sealed record MemberResult(IReadOnlyDictionary<int, long[]> Numbers, double[] LatenciesMs);
@@ -41,6 +42,7 @@ internal sealed class BroadcastMember : IDisposable
     private readonly long[] _acknowledged;      // for each member, how many of this member's messages it has
     private ActorSystem _system = null!;
     private Func<byte[], Task> _publish = null!;    // completes when the group has delivered the message, or at once if the system does not report that
+    private Task _listening = Task.CompletedTask;
     private long _sent;
     private byte _ackEvery = AckEvery;
 
@@ -57,6 +59,8 @@ internal sealed class BroadcastMember : IDisposable
         Console.WriteLine(ReadyLine);
         while (await Console.In.ReadLineAsync(cancellation) is { } line)
         {
+            if (member._listening.Exception?.InnerException is { } failure)
+                throw new BenchmarkException($"member {member._order.Index} no longer hears its deliveries: {failure.Message}");
             var words = line.Split(' ');
             switch (words[0])
             {
@@ -166,7 +170,12 @@ internal sealed class BroadcastMember : IDisposable
                 options.DataDirectory = _order.Folder;
                 for (var i = 0; i < _order.Ports.Count; i++)
                     options.Nodes[$"n{i}"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_order.Ports[i]}");
-                options.AddBroadcast(Topic, group => group with { Spec = BroadcastRun.SpecOf(_order.System), DigestInterval = TimeSpan.FromMilliseconds(200) });
+                options.AddBroadcast(Topic, group => group with
+                {
+                    Spec = BroadcastRun.SpecOf(_order.System),
+                    DigestInterval = TimeSpan.FromMilliseconds(200),
+                    DeliveredKept = _order.DeliveredKept ?? group.DeliveredKept,
+                });
             }));
         builder.Services.AddReplication();
         var host = builder.Build();
@@ -174,7 +183,7 @@ internal sealed class BroadcastMember : IDisposable
         _system = host.Services.GetRequiredService<ActorSystem>();
         var group = host.Services.GetRequiredService<IBroadcast>().Group(new(Topic));
         _publish = message => BroadcastAsync(group, message);
-        _ = Task.Run(async () =>
+        _listening = Task.Run(async () =>
         {
             await foreach (var delivered in group.ListenAsync(0, CancellationToken.None))
                 OnReceived(delivered.Payload.Span);

@@ -40,7 +40,7 @@ internal static class BroadcastRun
         var losses = new List<Losses>();
         foreach (var system in options.Systems)
         {
-            using (var members = await Members.StartAsync(system, report.DataFolder, cancellation))
+            using (var members = await Members.StartAsync(system, report.DataFolder, deliveredKept: null, cancellation))
             {
                 foreach (var outstanding in options.Outstanding)
                 {
@@ -74,7 +74,8 @@ internal static class BroadcastRun
 
     private static async Task<Losses> KillAsync(string system, int kill, int rate, string folder, CancellationToken cancellation)
     {
-        using var members = await Members.StartAsync(system, folder, cancellation);
+        // These senders do not wait for the listeners. So a member keeps more messages than both of them send.
+        using var members = await Members.StartAsync(system, folder, deliveredKept: 10 * rate, cancellation);
         members.Tell(0, $"steady {rate} 20");
         members.Tell(1, $"steady {rate} 4");
         await Task.Delay(TimeSpan.FromSeconds(2), cancellation);
@@ -101,7 +102,7 @@ internal static class BroadcastRun
     {
         private readonly List<Process> _processes = [];
 
-        public static async Task<Members> StartAsync(string system, string folder, CancellationToken cancellation)
+        public static async Task<Members> StartAsync(string system, string folder, int? deliveredKept, CancellationToken cancellation)
         {
             var members = new Members();
             try
@@ -109,7 +110,7 @@ internal static class BroadcastRun
                 var ports = Site.FreePorts(Site.Servers);
                 for (var i = 0; i < Site.Servers; i++)
                 {
-                    var order = new MemberOrder(system, i, ports, Path.Combine(folder, $"{system}-{ports[i]}"));
+                    var order = new MemberOrder(system, i, ports, Path.Combine(folder, $"{system}-{ports[i]}"), deliveredKept);
                     string[] line = [.. ChildProgram.CommandLine, BroadcastMember.Command, JsonSerializer.Serialize(order)];
                     members._processes.Add(Process.Start(new ProcessStartInfo(line[0], line.Skip(1)) { RedirectStandardInput = true, RedirectStandardOutput = true })!);
                 }

@@ -70,6 +70,15 @@ public class UpTests(ITestOutputHelper output)
         Assert.Equal(0, await up.EndAsync(Signal.Terminate));
     }
 
+    [LongFact]
+    public async Task Up_says_that_a_node_was_killed_during_its_start()
+    {
+        using var folder = new Scratch();
+        using var up = new RealUp(folder.Path);
+        Assert.Equal(3, await up.StartAndKillANodeAsync());
+        Assert.Contains("n1 did not start: killed (log: ", up.Log, StringComparison.Ordinal);
+    }
+
     [Fact]
     public Task Nodes_end_when_their_up_is_killed() => WithUpAsync(async up =>
     {

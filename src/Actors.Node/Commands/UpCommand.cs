@@ -100,7 +100,7 @@ internal static class UpCommand
         if (start.Missing is null)
             return;
         if (cluster.Processes.FirstOrDefault(process => process.State.Pid == 0) is { } ended)
-            throw new CommandException(ended.ExitCode == ExitCode.Usage ? ExitCode.Usage : ExitCode.Unavailable, $"{ended.Node.Name} did not start: {ended.LastError} (log: {ended.Node.LogFile})");
+            throw new CommandException(ended.ExitCode == ExitCode.Usage ? ExitCode.Usage : ExitCode.Unavailable, $"{ended.Node.Name} did not start: {ended.LastError ?? ended.Ended} (log: {ended.Node.LogFile})");
         if (start.Quiet > QuietLimit)
             throw new CommandException(ExitCode.Unavailable, $"the cluster still waits for {start.Missing}, and nothing has changed for {QuietLimit.TotalSeconds} s; see the logs, such as {cluster.Processes[0].Node.LogFile}");
     }

@@ -46,8 +46,8 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? co
     /// <summary>How the last process ended, in a few words. Empty while it runs.</summary>
     public string Ended { get; private set; } = "not started yet";
 
-    /// <summary>The last line that the process wrote to standard error.</summary>
-    public string LastError { get; private set; } = "";
+    /// <summary>The last line that the process wrote to standard error. Null if it wrote none.</summary>
+    public string? LastError { get; private set; }
 
     /// <summary>The exit code of the last process that ended.</summary>
     public int ExitCode { get; private set; }
@@ -59,7 +59,7 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? co
         {
             if (_process is not null)
                 return;
-            LastError = "";
+            LastError = null;
             _exited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _log = new StreamWriter(new FileStream(node.LogFile, FileMode.Append, FileAccess.Write, FileShare.Read)) { AutoFlush = true };
             _process = new Process { StartInfo = Self.With(command ?? ["node", "--supervised", "--config", node.ConfigFile]), EnableRaisingEvents = true };

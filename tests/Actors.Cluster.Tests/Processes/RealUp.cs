@@ -1,7 +1,10 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
 namespace Actors.Cluster.Tests;
 
 /// <summary>A running <c>actors up</c> with its own ports, started as a user does, but without a terminal.</summary>
-internal sealed class RealUp : IDisposable
+internal sealed partial class RealUp : IDisposable
 {
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(40);
 
@@ -72,6 +75,16 @@ internal sealed class RealUp : IDisposable
         });
     }
 
+    /// <summary>Starts it, kills the first node that it names, and returns its exit code.</summary>
+    public Task<int> StartAndKillANodeAsync()
+    {
+        _process.Start();
+        var named = Match.Empty;
+        Assert.True(SpinWait.SpinUntil(() => (named = NamedProcess().Match(Log)).Success, StopLimit), $"'actors up' named no process: {Log}");      // an await could continue only after the node is ready
+        Linux.Send(int.Parse(named.Groups[1].Value, CultureInfo.InvariantCulture), Signal.Kill);
+        return _process.EndAsync(StopLimit);
+    }
+
     /// <summary>Waits until every node runs, answers every other one, and is in the view. With <paramref name="members"/>, waits until the view has this many members.</summary>
     public Task<ClusterStatus> WholeAsync(int? members = null) => RealCluster.UntilAsync($"{members ?? _count} members of every group, one of them primary or head", async () =>
         await StatusAsync() is { } status && (members is not null || status.Nodes.All(node => node.Reachable)) && status.Groups.All(group => group.IsWhole(members ?? _count)) ? status : null);
@@ -112,4 +125,7 @@ internal sealed class RealUp : IDisposable
         foreach (var node in _nodes)
             node.Dispose();
     }
+
+    [GeneratedRegex(@"pid (\d+) ")]
+    private static partial Regex NamedProcess();
 }

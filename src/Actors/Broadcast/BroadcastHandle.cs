@@ -83,7 +83,7 @@ internal sealed class BroadcastHandle : IBroadcast
             {
                 if (channel.Writer.TryWrite(delivered))
                     return true;
-                channel.Writer.TryComplete(new NotKeptException(delivered.Position, delivered.Position));       // the reader is too slow
+                channel.Writer.TryComplete(new NotKeptException(delivered.Position - 1, delivered.Position));       // the reader is too slow, and has not got this message
                 return false;
             }
         }

@@ -29,25 +29,7 @@ public sealed class BroadcastHostingTests : IDisposable
     [Fact]
     public async Task A_node_delivers_its_own_broadcast()
     {
-        var port = Ports.Free();
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("shop", akka => akka
-            .WithRemoting("127.0.0.1", port)
-            .WithClustering()
-            .WithReplication(options =>
-            {
-                options.Cluster = "shop";
-                options.Node = "n1";
-                options.DataDirectory = _folder.Data;
-                options.Nodes["n1"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
-                options.AddBroadcast("orders", group => group with
-                {
-                    Spec = new BroadcastSpec(Reliability.UniformReliable, Ordering.Total),
-                });
-            }));
-        builder.Services.AddReplication();
-        using var host = builder.Build();
-        await host.StartAsync();
+        using var host = await StartOrdersAsync();
         var broadcast = host.Services.GetRequiredService<IBroadcast>();
 
         IBroadcastGroup orders = broadcast.Group(new GroupId("orders"));
@@ -63,6 +45,29 @@ public sealed class BroadcastHostingTests : IDisposable
         Assert.Equal(BroadcastResult.TooLong, (await orders.BroadcastAsync(new byte[BroadcastSettings.MaxMessageBytesLimit + 1])).Result);
         Assert.Equal("no broadcast group 'news' is configured on n1; there are: orders", Assert.Throws<KeyNotFoundException>(() => broadcast.Group(new GroupId("news"))).Message);
         await Assert.ThrowsAsync<NotKeptException>(async () => await orders.ListenAsync(after: 5).GetAsyncEnumerator().MoveNextAsync());
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_listener_that_was_too_slow_continues_without_a_gap_at_the_position_in_its_error()
+    {
+        using var host = await StartOrdersAsync();
+        var orders = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("orders"));
+        await orders.BroadcastAsync("first"u8.ToArray());
+        await using var slow = orders.ListenAsync(after: 0).GetAsyncEnumerator();
+        await slow.MoveNextAsync();
+        for (var i = 0; i <= orders.Settings.DeliveredKept; i++)
+            await orders.BroadcastAsync("more"u8.ToArray());
+
+        long heard = 0;
+        var error = await Assert.ThrowsAsync<NotKeptException>(async () =>
+        {
+            while (await slow.MoveNextAsync())
+                heard = slow.Current.Position;
+        });
+
+        Assert.Equal(heard, error.CompleteAfter);
+        Assert.Equal(heard + 1, (await orders.ListenAsync(error.CompleteAfter).FirstAsync()).Position);
         await host.StopAsync();
     }
 
@@ -157,4 +162,28 @@ public sealed class BroadcastHostingTests : IDisposable
     }
 
     public void Dispose() => _folder.Dispose();
+
+    private async Task<IHost> StartOrdersAsync()
+    {
+        var port = Ports.Free();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("shop", akka => akka
+            .WithRemoting("127.0.0.1", port)
+            .WithClustering()
+            .WithReplication(options =>
+            {
+                options.Cluster = "shop";
+                options.Node = "n1";
+                options.DataDirectory = _folder.Data;
+                options.Nodes["n1"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
+                options.AddBroadcast("orders", group => group with
+                {
+                    Spec = new BroadcastSpec(Reliability.UniformReliable, Ordering.Total),
+                });
+            }));
+        builder.Services.AddReplication();
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
 }

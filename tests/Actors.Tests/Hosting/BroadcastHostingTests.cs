@@ -24,12 +24,14 @@ public sealed class BroadcastHostingTests : IDisposable
         }
         """;
 
+    private static readonly BroadcastSpec UniformTotal = new(Reliability.UniformReliable, Ordering.Total);
+
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
     public async Task A_node_delivers_its_own_broadcast()
     {
-        using var host = await StartOrdersAsync();
+        using var host = await StartOrdersAsync(Ports.Free(), UniformTotal);
         var broadcast = host.Services.GetRequiredService<IBroadcast>();
 
         IBroadcastGroup orders = broadcast.Group(new GroupId("orders"));
@@ -51,7 +53,7 @@ public sealed class BroadcastHostingTests : IDisposable
     [Fact]
     public async Task A_listener_that_was_too_slow_continues_without_a_gap_at_the_position_in_its_error()
     {
-        using var host = await StartOrdersAsync();
+        using var host = await StartOrdersAsync(Ports.Free(), UniformTotal);
         var orders = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("orders"));
         await orders.BroadcastAsync("first"u8.ToArray());
         await using var slow = orders.ListenAsync(after: 0).GetAsyncEnumerator();
@@ -77,23 +79,7 @@ public sealed class BroadcastHostingTests : IDisposable
         var port = Ports.Free();
         for (var life = 1; life <= 2; life++)
         {
-            var builder = Host.CreateEmptyApplicationBuilder(null);
-            builder.Services.AddAkka("shop", akka => akka
-                .WithRemoting("127.0.0.1", port)
-                .WithReplication(options =>
-                {
-                    options.Cluster = "shop";
-                    options.Node = "n1";
-                    options.DataDirectory = _folder.Data;
-                    options.Nodes["n1"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
-                    options.AddBroadcast("orders", group => group with
-                    {
-                        Spec = new BroadcastSpec(Reliability.UniformReliable, Ordering.Total, FaultModel.CrashRecovery, orderedBy: Orderer.Log),
-                    });
-                }));
-            builder.Services.AddReplication();
-            using var host = builder.Build();
-            await host.StartAsync();
+            using var host = await StartOrdersAsync(port, new BroadcastSpec(Reliability.UniformReliable, Ordering.Total, FaultModel.CrashRecovery, orderedBy: Orderer.Log));
             var orders = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("orders"));
 
             await orders.BroadcastAsync(Encoding.UTF8.GetBytes($"of life {life}"));
@@ -163,9 +149,8 @@ public sealed class BroadcastHostingTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private async Task<IHost> StartOrdersAsync()
+    private async Task<IHost> StartOrdersAsync(int port, BroadcastSpec spec)
     {
-        var port = Ports.Free();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("shop", akka => akka
             .WithRemoting("127.0.0.1", port)
@@ -176,10 +161,7 @@ public sealed class BroadcastHostingTests : IDisposable
                 options.Node = "n1";
                 options.DataDirectory = _folder.Data;
                 options.Nodes["n1"] = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
-                options.AddBroadcast("orders", group => group with
-                {
-                    Spec = new BroadcastSpec(Reliability.UniformReliable, Ordering.Total),
-                });
+                options.AddBroadcast("orders", group => group with { Spec = spec });
             }));
         builder.Services.AddReplication();
         var host = builder.Build();

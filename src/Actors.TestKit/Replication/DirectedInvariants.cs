@@ -176,7 +176,9 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
                     simulation.Reached(ReadsOn);
             }
 
-            if (isTail && reply.Result.Outcome is Outcome.Ok && reply.Kind is RequestKind.Command or RequestKind.Read or RequestKind.BarrierRead)
+            // The result of an entry that was committed earlier tells nothing new. A silent tail may send it to a client that repeats its command.
+            var isNews = reply.Kind is RequestKind.Command ? reply.Result.Index > Math.Max(_committed, _answered.Index) : reply.Kind is RequestKind.Read or RequestKind.BarrierRead;
+            if (isTail && reply.Result.Outcome is Outcome.Ok && isNews)
                 _spoken = Later(_spoken, epoch);
             if (reply.Kind is RequestKind.Command && reply.Result.Index > _answered.Index && Undamaged(m.From, reply.Result.Index) is { } entry)
                 _answered = (entry.Index, entry.Hash);

@@ -23,6 +23,9 @@ public sealed class ChainSwarmTests
     public void A_chain_gets_over_rare_cases_of_an_accepted_loss(int seed) => Assert.Null(GroupSwarm.Run(seed, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
 
     [Fact]
+    public void A_new_tail_may_repeat_an_old_result_while_it_waits_for_the_lease_of_the_old_tail() => Assert.Null(GroupSwarm.Run(9637, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
+
+    [Fact]
     public void A_chain_goes_on_without_the_members_that_never_recover()
     {
         var run = GroupSwarm.Run(1, new SwarmOptions { Protocol = Protocol.Chain, Nodes = 5, Down = 2 });

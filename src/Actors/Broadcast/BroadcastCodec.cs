@@ -107,6 +107,7 @@ internal static class BroadcastCodec
             case AskState m:
                 w.Int64(m.Transfer);
                 w.Int32(m.Offset);
+                WriteOptional(w, m.MaxOrderBytes);
                 break;
             case StatePart m:
                 w.Int64(m.Transfer);
@@ -115,6 +116,7 @@ internal static class BroadcastCodec
                 w.Int32(m.Total);
                 w.Int32(m.Offset);
                 w.Block(m.Bytes.Span);
+                WriteOptional(w, m.OrderBytes);
                 break;
             case Submit m:
                 Write(w, m.Items, Write);
@@ -214,8 +216,8 @@ internal static class BroadcastCodec
             case "r": return new Received(group, from, Ids(ref r));
             case "g": return new Digest(group, from, r.Bool(), Extents(ref r));
             case "p": return new Pull(group, from, Participant(ref r), Sequences(ref r));
-            case "q": return new AskState(group, from, r.Int64(), Offset(ref r));
-            case "s": return new StatePart(group, from, r.Int64(), Position(ref r), Extents(ref r), r.Int32(), Offset(ref r), r.Block());
+            case "q": return new AskState(group, from, r.Int64(), Offset(ref r), Optional(ref r));
+            case "s": return new StatePart(group, from, r.Int64(), Position(ref r), Extents(ref r), r.Int32(), Offset(ref r), r.Block(), Optional(ref r));
             case "l": return new Lacking(group, from, Participant(ref r), Sequences(ref r), Participants(ref r));
             case "c": return new Cut(group, from, SequenceOrNone(ref r), Extents(ref r));
             case "k": return new LinkOffer(group, from, r.Bool(), r.Block(), r.Block());
@@ -261,6 +263,31 @@ internal static class BroadcastCodec
     {
         var r = new ByteReader(bytes);
         return View(ref r);
+    }
+
+    /// <summary>The order that follows a state.</summary>
+    public static byte[] Encode(KeptOrder order)
+    {
+        var w = new ByteWriter();
+        w.Int64(order.Epoch.Value);
+        Write(w, order.Base);
+        Write(w, order.OrderedAtBase, Write);
+        Write(w, order.Places, Write);
+        return w.ToArray();
+    }
+
+    /// <exception cref="MalformedException">The bytes are not an order.</exception>
+    public static KeptOrder DecodeOrder(ReadOnlyMemory<byte> bytes)
+    {
+        var r = new ByteReader(bytes);
+        return new KeptOrder(new Epoch(NotNegative(ref r)), Position(ref r), Extents(ref r), Places(ref r));
+    }
+
+    /// <summary>A last field that the first release does not know. That release ignores it.</summary>
+    private static void WriteOptional(ByteWriter w, int length)
+    {
+        if (length > 0)
+            w.Int32(length);
     }
 
     private static void Write<T>(ByteWriter w, IReadOnlyList<T> list, Action<ByteWriter, T> write)
@@ -354,6 +381,8 @@ internal static class BroadcastCodec
     private static long NotNegative(ref ByteReader r) => r.Int64() is >= 0 and var value ? value : throw new MalformedException("a number is negative");
 
     private static int Offset(ref ByteReader r) => r.Int32() is >= 0 and var value ? value : throw new MalformedException("an offset is negative");
+
+    private static int Optional(ref ByteReader r) => r.Remaining > 0 ? Offset(ref r) : 0;
 
     private static long SequenceOrNone(ref ByteReader r) => r.Int64() is >= 0 and < long.MaxValue / 2 and var value ? value : throw new MalformedException("a sequence number is negative");
 

@@ -65,7 +65,7 @@ internal sealed class LogParticipant : Participant
     // The log transfers its own state, see BroadcastSettings.State.
     protected override (LogPosition At, IReadOnlyList<Extent> Delivered) Standing => (default, []);
 
-    protected override void OnStateTaken(Peer from, LogPosition at, IReadOnlyList<Extent> delivered)
+    protected override void OnStateTaken(Peer from, IReadOnlyList<Extent> delivered, KeptOrder order)
     {
     }
 

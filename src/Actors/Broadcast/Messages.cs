@@ -86,14 +86,26 @@ internal sealed record Lacking(GroupId Group, ParticipantId From, ParticipantId 
 
 /// <summary>Asks for the application's state, from <paramref name="Offset"/> on. Offset 0 asks for a new copy.</summary>
 /// <param name="Transfer">The asking member's number for this copy.</param>
-internal sealed record AskState(GroupId Group, ParticipantId From, long Transfer, int Offset) : BroadcastMessage(Group, From);
+/// <param name="MaxOrderBytes">The longest <see cref="KeptOrder"/> that may follow the state. The first release sends no such field, and takes no order.</param>
+internal sealed record AskState(GroupId Group, ParticipantId From, long Transfer, int Offset, int MaxOrderBytes = 0) : BroadcastMessage(Group, From);
 
 /// <summary>Answers with a part of the state.</summary>
 /// <param name="At">Total order: the last place that the state includes.</param>
 /// <param name="Delivered">In the first part: the messages that the state includes.</param>
-/// <param name="Total">The length of the whole state in bytes. -1: the sender has no state to give.</param>
+/// <param name="Total">The length of all parts in bytes. -1: the sender has no state to give.</param>
+/// <param name="OrderBytes">So many bytes at the end of the parts are a <see cref="KeptOrder"/>, and not the state.</param>
 internal sealed record StatePart(
-    GroupId Group, ParticipantId From, long Transfer, LogPosition At, IReadOnlyList<Extent> Delivered, int Total, int Offset, ReadOnlyMemory<byte> Bytes) : BroadcastMessage(Group, From);
+    GroupId Group, ParticipantId From, long Transfer, LogPosition At, IReadOnlyList<Extent> Delivered, int Total, int Offset, ReadOnlyMemory<byte> Bytes, int OrderBytes = 0)
+    : BroadcastMessage(Group, From);
+
+/// <summary>
+/// Total order: the last places that a state includes, as far back as the giver keeps them. Other members may still lack these places. The taker can send them
+/// when it becomes the sequencer.
+/// </summary>
+/// <param name="Epoch">The epoch of the giver. An earlier sequencer may have given the places to other messages.</param>
+/// <param name="Base">The place before the first one.</param>
+/// <param name="OrderedAtBase">The messages that have places up to <paramref name="Base"/>.</param>
+internal sealed record KeptOrder(Epoch Epoch, LogPosition Base, IReadOnlyList<Extent> OrderedAtBase, IReadOnlyList<Place> Places);
 
 /// <summary>Total order: a message that belongs to an epoch. Each epoch has one sequencer.</summary>
 internal abstract record OrderMessage(GroupId Group, ParticipantId From, Epoch Epoch) : BroadcastMessage(Group, From);

@@ -38,6 +38,9 @@ internal sealed class OrderLog
         return [.. ordered.Select(last => new Extent(last.Key, last.Value, last.Value))];
     }
 
+    /// <summary>The places after <see cref="Base"/>, up to <paramref name="index"/>.</summary>
+    public IReadOnlyList<Place> UpTo(long index) => _places.GetRange(0, (int)(index - _base.Index));
+
     /// <summary>The number of the highest message of <paramref name="origin"/> that has a place.</summary>
     public long OrderedOf(ParticipantId origin) => _ordered.GetValueOrDefault(origin);
 

@@ -1,4 +1,6 @@
+using System.Runtime.InteropServices;
 using Actors.Membership;
+using Actors.Wire;
 using Akka.Event;
 
 namespace Actors.Broadcast;
@@ -30,8 +32,13 @@ internal abstract partial class Participant
     /// <summary>What this member has delivered: the last place in the order, and the messages of each incarnation.</summary>
     protected abstract (LogPosition At, IReadOnlyList<Extent> Delivered) Standing { get; }
 
+    /// <summary>Total order: the delivered places that this member has not forgotten.</summary>
+    protected virtual KeptOrder? Kept => null;
+
+    private int MaxOrderBytes => (int)Math.Min(Settings.MaxBufferedBytes, int.MaxValue / 2);
+
     /// <summary>This member has taken the state of a member that had delivered this much.</summary>
-    protected abstract void OnStateTaken(Peer from, LogPosition at, IReadOnlyList<Extent> delivered);
+    protected abstract void OnStateTaken(Peer from, IReadOnlyList<Extent> delivered, KeptOrder order);
 
     /// <summary>The state includes the messages of <paramref name="origin"/> up to this number, although they were not delivered here.</summary>
     protected long CoveredOf(ParticipantId origin) => _covered.GetValueOrDefault(origin);
@@ -64,7 +71,7 @@ internal abstract partial class Participant
     private void Ask(Taking taking)
     {
         (taking.AskedAt, taking.Tries) = (Now, taking.Tries + 1);
-        Send(taking.From, new AskState(Settings.Id, Id, taking.Transfer, taking.Bytes.Count));
+        Send(taking.From, new AskState(Settings.Id, Id, taking.Transfer, taking.Bytes.Count, MaxOrderBytes));
     }
 
     private void OnStateTick()
@@ -118,14 +125,15 @@ internal abstract partial class Participant
             var included = new SortedDictionary<ParticipantId, long>(_covered);
             foreach (var extent in delivered)
                 included[extent.Origin] = Math.Max(extent.UpTo, CoveredOf(extent.Origin));
-            _giving = new Giving(peer.Node, m.Transfer, at, [.. included.Select(each => new Extent(each.Key, each.Value, each.Value))], _state!.Save());
+            var order = Kept is { } kept && BroadcastCodec.Encode(kept) is var bytes && bytes.Length <= m.MaxOrderBytes ? bytes : [];
+            _giving = new Giving(peer.Node, m.Transfer, at, [.. included.Select(each => new Extent(each.Key, each.Value, each.Value))], [.. _state!.Save().Span, .. order], order.Length);
             peer.IsCutOff = false;      // keep all later messages for it
         }
 
         _giving.At = Now;
-        var offset = Math.Min(m.Offset, _giving.State.Length);
-        var part = _giving.State.Slice(offset, Math.Min(MaxPartBytes, _giving.State.Length - offset));
-        Send(peer, new StatePart(Settings.Id, Id, m.Transfer, _giving.Position, offset == 0 ? _giving.Delivered : [], _giving.State.Length, offset, part));
+        var offset = Math.Min(m.Offset, _giving.Bytes.Length);
+        var part = _giving.Bytes.AsMemory(offset, Math.Min(MaxPartBytes, _giving.Bytes.Length - offset));
+        Send(peer, new StatePart(Settings.Id, Id, m.Transfer, _giving.Position, offset == 0 ? _giving.Delivered : [], _giving.Bytes.Length, offset, part, _giving.OrderBytes));
     }
 
     private void ForgetGiving()
@@ -146,15 +154,15 @@ internal abstract partial class Participant
             return;
         }
 
-        if (m.Total > Settings.MaxBufferedBytes)
+        if (m.Total - m.OrderBytes > Settings.MaxBufferedBytes)
         {
             Refuse("a state that is too long", m.Total);
             EndTaking(isFruitless: false);
-            DoWithoutState($"it has {m.Total} bytes, more than max-buffered-bytes ({Settings.MaxBufferedBytes})");
+            DoWithoutState($"it has {m.Total - m.OrderBytes} bytes, more than max-buffered-bytes ({Settings.MaxBufferedBytes})");
             return;
         }
 
-        if (m.Offset + m.Bytes.Length > m.Total || (m.Bytes.Length == 0 && m.Offset < m.Total))
+        if (m.Offset + m.Bytes.Length > m.Total || (m.Bytes.Length == 0 && m.Offset < m.Total) || m.OrderBytes > Math.Min(m.Total, MaxOrderBytes))
         {
             Refuse("a part of a state that does not fit", m.Total);
             EndTaking(isFruitless: true);
@@ -167,11 +175,29 @@ internal abstract partial class Participant
         taking.Tries = 0;
         if (taking.Bytes.Count < m.Total)
             Ask(taking);
+        else if (OrderOf(taking, m.OrderBytes) is { } order)
+            Take(taking, taking.Bytes.Count - m.OrderBytes, order);
         else
-            Take(taking);
+            EndTaking(isFruitless: true);
     }
 
-    private void Take(Taking taking)
+    /// <summary>The order at the end of the parts. It has no places when the giver sent none. Null when it is malformed.</summary>
+    private KeptOrder? OrderOf(Taking taking, int length)
+    {
+        try
+        {
+            return length == 0
+                ? new KeptOrder(taking.Position.Epoch, taking.Position, taking.Delivered, [])
+                : BroadcastCodec.DecodeOrder(CollectionsMarshal.AsSpan(taking.Bytes)[^length..].ToArray());
+        }
+        catch (MalformedException e)
+        {
+            Refuse("a malformed order after a state", e.Message);
+            return null;
+        }
+    }
+
+    private void Take(Taking taking, int stateBytes, KeptOrder order)
     {
         var beyond = new List<Delivered>();
         foreach (var extent in Standing.Delivered)
@@ -188,14 +214,14 @@ internal abstract partial class Participant
 
         EndTaking(isFruitless: false);
         LackNoMore();
-        _state!.Load(taking.Bytes.ToArray());
+        _state!.Load(CollectionsMarshal.AsSpan(taking.Bytes)[..stateBytes].ToArray());
         _covered.Clear();
         foreach (var extent in taking.Delivered)
             _covered[extent.Origin] = extent.UpTo;
-        Log.Info("[{0}] took a state of {1} bytes from {2}", Settings.Id, taking.Bytes.Count, taking.From.Node);
+        Log.Info("[{0}] took a state of {1} bytes from {2}", Settings.Id, stateBytes, taking.From.Node);
         foreach (var delivered in beyond.OrderBy(delivered => delivered.Position))
             _state.Apply(delivered);
-        OnStateTaken(taking.From, taking.Position, taking.Delivered);
+        OnStateTaken(taking.From, taking.Delivered, order);
     }
 
     private sealed class Taking(Peer from, long incarnation, long transfer)
@@ -217,7 +243,7 @@ internal abstract partial class Participant
         public int Tries { get; set; }
     }
 
-    private sealed class Giving(NodeId to, long transfer, LogPosition position, IReadOnlyList<Extent> delivered, ReadOnlyMemory<byte> state)
+    private sealed class Giving(NodeId to, long transfer, LogPosition position, IReadOnlyList<Extent> delivered, byte[] bytes, int orderBytes)
     {
         public NodeId To => to;
 
@@ -227,7 +253,10 @@ internal abstract partial class Participant
 
         public IReadOnlyList<Extent> Delivered => delivered;
 
-        public ReadOnlyMemory<byte> State => state;
+        /// <summary>The state, and then the order.</summary>
+        public byte[] Bytes => bytes;
+
+        public int OrderBytes => orderBytes;
 
         /// <summary>When the other member last asked for a part.</summary>
         public TimeSpan At { get; set; }

@@ -84,6 +84,8 @@ internal sealed partial class SequencedParticipant : Participant
 
     protected override (LogPosition At, IReadOnlyList<Extent> Delivered) Standing => (_log.PositionOf(_delivered), _log.OrderedAt(_delivered));
 
+    protected override KeptOrder Kept => new(_epoch, _log.Base, _log.OrderedAtBase, _log.UpTo(_delivered));
+
     // ---- sending
 
     protected override void Flush()
@@ -302,10 +304,19 @@ internal sealed partial class SequencedParticipant : Participant
             GoOnAfter(peer, m.At, m.Extents);
     }
 
-    protected override void OnStateTaken(Peer from, LogPosition at, IReadOnlyList<Extent> delivered)
+    protected override void OnStateTaken(Peer from, IReadOnlyList<Extent> delivered, KeptOrder order)
     {
-        if (at.Index > _delivered)
-            GoOnAfter(from, at, delivered);
+        var at = order.Base.Index + order.Places.Count;
+        if (at <= _delivered)
+            return;
+        if (order.Epoch > _epoch)
+            Enter(order.Epoch, sequencer: null);
+        if (!_log.Has(order.Base))
+            GoOnAfter(from, order.Base, order.OrderedAtBase);
+        // Later places stay, because this member may have acknowledged them.
+        _log.Merge(order.Base, order.Places, _delivered);
+        _committed = at;
+        DeliverCommitted();
     }
 
     private void GoOnAfter(Peer peer, LogPosition at, IReadOnlyList<Extent> ordered)

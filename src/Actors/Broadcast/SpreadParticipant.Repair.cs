@@ -1,4 +1,3 @@
-using Actors.Membership;
 using Akka.Event;
 
 namespace Actors.Broadcast;
@@ -306,7 +305,7 @@ internal sealed partial class SpreadParticipant
         DeliverWhatIsReady();
     }
 
-    protected override void OnStateTaken(Peer from, LogPosition at, IReadOnlyList<Extent> delivered)
+    protected override void OnStateTaken(Peer from, IReadOnlyList<Extent> delivered, KeptOrder order)
     {
         // Causal order: go on after everything that the state includes, because later messages may depend on any of it. FIFO order: messages that are not
         // forgotten still come as messages, because other members may need them.

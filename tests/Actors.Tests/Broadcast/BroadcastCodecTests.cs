@@ -30,6 +30,30 @@ public sealed class BroadcastCodecTests
     }
 
     [Fact]
+    public void The_length_of_an_order_follows_the_fields_that_the_first_release_reads()
+    {
+        var (ask, part) = (Messages.OfType<AskState>().Single(), Messages.OfType<StatePart>().Single());
+
+        var (asks, gives) = (BroadcastCodec.Encode(ask with { MaxOrderBytes = 7 }), BroadcastCodec.Encode(part with { OrderBytes = 5 }));
+
+        Assert.Equal(BroadcastCodec.Encode(ask), asks[..^4]);
+        Assert.Equal(BroadcastCodec.Encode(part), gives[..^4]);
+        Assert.Equal(7, Assert.IsType<AskState>(BroadcastCodec.Decode("q", asks)).MaxOrderBytes);
+        Assert.Equal(5, Assert.IsType<StatePart>(BroadcastCodec.Decode("s", gives)).OrderBytes);
+    }
+
+    [Fact]
+    public void An_order_is_equal_after_encoding_and_decoding_and_malformed_when_it_is_cut_short()
+    {
+        var ordered = Messages.OfType<Ordered>().Single();
+        var bytes = BroadcastCodec.Encode(new KeptOrder(ordered.Epoch, ordered.Previous, [new Extent(B, 3, 3)], ordered.Places));
+
+        Assert.Equal(bytes, BroadcastCodec.Encode(BroadcastCodec.DecodeOrder(bytes)));
+        for (var length = 0; length < bytes.Length; length++)
+            Assert.Throws<MalformedException>(() => BroadcastCodec.DecodeOrder(bytes.AsMemory(0, length)));
+    }
+
+    [Fact]
     public void Any_bytes_give_a_message_or_are_malformed() => Gen.Byte.Array[0, 100].Sample(bytes =>
     {
         foreach (var manifest in Messages.Select(BroadcastCodec.Manifest).Distinct().Append("?"))

@@ -1,4 +1,6 @@
 using Actors.Broadcast;
+using Actors.TestKit;
+using static Actors.Tests.BroadcastTests.BroadcastStory;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;
@@ -76,6 +78,52 @@ public sealed class BroadcastRestartTests
 
         Assert.Equal([before, after], story.DeliveredBy(3));
         Assert.All([1, 2], node => Assert.Equal([after], story.DeliveredBy(node)));     // all had delivered the earlier message, so it is forgotten
+    }
+
+    [Fact]
+    public void A_sequencer_that_took_a_state_sends_the_messages_that_a_slower_member_lacks()
+    {
+        using var story = new BroadcastStory(new BroadcastSpec(Reliability.Reliable, Ordering.Total, FaultModel.CrashStop), change: settings => settings with { State = SomeState });
+        var first = story.Broadcast(1);
+        story.Run(5);
+        var (network, losesAll) = (story.Simulation.Network, new LinkFaults { Loss = 1 });
+        network.SetFaults(N(1), N(3), losesAll);
+        network.SetFaults(N(3), N(2), losesAll);        // so the state comes from the sequencer
+        var second = story.Broadcast(1);
+        story.Run(1);
+        Restart(story, 2);
+        Assert.Equal(2, story.Group.StateOf(N(2)).Messages.Count);
+
+        story.Simulation.Node(N(1)).Crash();
+        network.SetFaults(N(3), N(2), null);
+        story.Run(20);
+
+        Assert.Equal([first, second], story.DeliveredBy(3));
+        Assert.Null(story.Group.DifferenceOfStates());
+    }
+
+    [Fact]
+    public void A_member_that_asks_as_the_first_release_does_gets_the_state_without_the_order()
+    {
+        using var story = new BroadcastStory(Total, change: settings => settings with { State = SomeState }, latency: TimeSpan.FromMilliseconds(10));
+        story.Broadcast(1);
+        story.Run(5);
+        var sent = new List<BroadcastMessage>();
+        story.OnSend = sent.Add;
+        story.Simulation.Node(N(3)).Crash();
+        story.Simulation.Node(N(3)).Restart();
+        while (!sent.OfType<AskState>().Any())
+            story.Run(0.001);
+
+        foreach (var giver in new[] { 1, 2 })
+            story.Inject(giver, sent.OfType<AskState>().First() with { MaxOrderBytes = 0 });     // arrives before the real request
+        story.Run(5);
+        story.Broadcast(2);
+        story.Run(2);
+
+        Assert.Equal([0], sent.OfType<StatePart>().Select(part => part.OrderBytes).Distinct());
+        Assert.Equal(2, story.Group.StateOf(N(3)).Messages.Count);
+        Assert.Null(story.Group.DifferenceOfStates());
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal sealed class ConnectionKeeper : UntypedActor, IWithTimers
 
     public static Props Props(DirectConnections connections) => Akka.Actor.Props.Create(() => new ConnectionKeeper(connections));
 
-    // The system waits for this, but only for the last callback of RegisterOnTermination, which is the one that closes the store.
+    // The system waits for this, but not for every callback of RegisterOnTermination.
     protected override void PostStop()
     {
         _connections.Listener?.Dispose();

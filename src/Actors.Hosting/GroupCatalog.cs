@@ -6,6 +6,7 @@ using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 using Akka.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -138,9 +139,9 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
             {
                 await FollowAsync(stoppingToken).ConfigureAwait(false);
             }
-            catch (CompactedException)
+            catch (Exception e) when (e is CompactedException or OperationFailedException)
             {
-                // Changes came faster than this node read them: read the whole catalog again.
+                // Changes came faster than this node read them, or the group was away: read the whole catalog again.
             }
 
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

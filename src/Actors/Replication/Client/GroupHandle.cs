@@ -16,6 +16,9 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>How long the replica on this node may take to report its revision. A replica that is just stopping never does.</summary>
+    private static readonly TimeSpan ReplicaPatience = TimeSpan.FromSeconds(1);
+
     public GroupId Id => id;
 
     /// <summary>Measures the time-outs of hand-overs and changes.</summary>
@@ -68,7 +71,6 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
         finally
         {
             replica(new Unsubscribe(channel.Writer));
-            client(new Unsubscribe(channel.Writer));        // the replica may have come or gone since the watch began
         }
     }
 
@@ -77,7 +79,9 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     {
         var here = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica(new AskRevision(revision => here.TrySetResult(revision)));
-        if (index <= await here.Task.WaitAsync(cancellation).ConfigureAwait(false))
+        await ((Task)here.Task.WaitAsync(ReplicaPatience, Time, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        if (here.Task.IsCompleted && index <= await here.Task.ConfigureAwait(false))
             return;
         var present = await Operations.PointAsync(cancellation).ConfigureAwait(false);
         if (index > present)

@@ -120,6 +120,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         {
             case NodeBeat m: OnNodeBeat(m); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
+            case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
             case Requests m when _servers.TryGetValue(m.Group, out var server): server.Tell(m, ActorRefs.NoSender); break;
@@ -129,7 +130,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ForClient m: _clients[m.Group].Tell(m.Message); break;
             case ForNextRun m: (_kept.GetValueOrDefault(m.Group) ?? (_kept[m.Group] = [])).AddRange(m.Messages); break;
             case ForReplica m when _kept.TryGetValue(m.Group, out var kept): kept.Add(m.Message); break;
-            case ForReplica m: _replicas.GetValueOrDefault(m.Group, _clients[m.Group]).Tell(m.Message); break;      // without a replica, the client finds one on another node
+            case ForReplica m: OnForReplica(m); break;
             case GoesIdle m: OnGoesIdle(m); break;
             case EndsIdleness m: _beats.End(m.Group); break;
             case BeatTick: OnBeatTick(); break;
@@ -261,6 +262,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         }
 
         var group = _replicas.First(r => r.Value.Equals(child)).Key;
+        EndWatches(group);
         OnReplicaTerminated(group, child);
         if (_kept.Remove(group, out var kept))
             kept.ForEach(message => OnReceive(message is ReplicationMessage ? message : new ForReplica(group, message)));

@@ -82,10 +82,12 @@ public partial class JoiningTests(ITestOutputHelper output)
         await cluster.WholeAsync();
     });
 
-    [LongFact]
-    public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones()
+    [LongTheory]
+    [InlineData(ReleasedCommit.First)]
+    [InlineData(ReleasedCommit.Second)]
+    public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones(string release)
     {
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.First);
+        var released = await ReleasedCommit.BuildAsync(release);
         await WithJoinedAsync(async cluster =>
         {
             foreach (var node in cluster.Nodes)

@@ -1,9 +1,10 @@
 using System.Globalization;
+using Actors.Carts;
 using Actors.Cluster.Tests.Soak;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The programs of this assembly: the soak run, and two applications that are started as processes.</summary>
+/// <summary>The programs of this assembly: the soak run, and three applications that are started as processes.</summary>
 internal static class Program
 {
     public static IReadOnlyList<string> CommandLine => [NodeProgram.DotNet, "exec", typeof(Program).Assembly.Location];
@@ -17,6 +18,9 @@ internal static class Program
                 return 0;
             case ["shop", var node, var folder]:
                 await ShopProgram.RunAsync(node, folder);
+                return 0;
+            case ["carts", var node, var folder, .. var ports]:
+                await CartNode.RunAsync(node, [.. ports.Select(port => int.Parse(port, CultureInfo.InvariantCulture))], folder);
                 return 0;
             case ["soak", "--minutes", var first, "--seed", var second] when Number(first) is > 0 and var minutes && Number(second) is { } seed:
                 return await SoakRun.RunAsync(minutes, seed) ? 0 : 1;

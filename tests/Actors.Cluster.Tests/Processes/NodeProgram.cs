@@ -30,7 +30,8 @@ internal static class NodeProgram
     /// <summary>Runs a program to its end.</summary>
     /// <param name="commandLine">Program and arguments.</param>
     /// <param name="folder">See <see cref="StartInfo"/>.</param>
-    public static async Task<CommandResult> RunAsync(IReadOnlyList<string> commandLine, string folder)
+    /// <param name="within">Null for the time that is enough for a command.</param>
+    public static async Task<CommandResult> RunAsync(IReadOnlyList<string> commandLine, string folder, TimeSpan? within = null)
     {
         using var process = new Process { StartInfo = StartInfo(commandLine, folder) };
         process.StartInfo.RedirectStandardOutput = true;
@@ -45,7 +46,7 @@ internal static class NodeProgram
         process.BeginErrorReadLine();
         try
         {
-            using var limit = new CancellationTokenSource(CommandLimit);
+            using var limit = new CancellationTokenSource(within ?? CommandLimit);
             var output = await process.StandardOutput.ReadToEndAsync(limit.Token);
             await process.WaitForExitAsync(limit.Token);
             return new CommandResult(process.ExitCode, output, error.ToString());

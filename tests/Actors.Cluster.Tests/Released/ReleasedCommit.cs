@@ -2,32 +2,44 @@ using System.Collections.Concurrent;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The node program as it was released, built from the history of this repository.</summary>
+/// <summary>The programs as they were released, built from the history of this repository.</summary>
 internal static class ReleasedCommit
 {
-    /// <summary>The release that every later version keeps working with.</summary>
+    /// <summary>The first release, with store format 3.</summary>
     public const string First = "d515b1d";
 
+    /// <summary>The second release, with store formats 4 and 5. It added keyspaces, edges and the journal.</summary>
+    public const string Second = "8a3f2af";
+
+    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
     private static readonly string[] Sources = ["src", "config", "Directory.Build.props", "Directory.Packages.props", "README.md"];
-    private static readonly ConcurrentDictionary<string, Lazy<Task<NodeBuild>>> Builds = [];
+    private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = [];
 
-    /// <summary>Builds a commit, once: the result stays in the system's temporary folder for later runs.</summary>
-    public static Task<NodeBuild> BuildAsync(string commit) => Builds.GetOrAdd(commit, new Lazy<Task<NodeBuild>>(() => BuildIfMissingAsync(commit))).Value;
+    /// <summary>The node program of a commit.</summary>
+    public static async Task<NodeBuild> BuildAsync(string commit) => new(await FolderAsync(commit, "src/Actors.Node", "actors"));
 
-    private static async Task<NodeBuild> BuildIfMissingAsync(string commit)
+    /// <summary>The file of the sample with carts of a commit.</summary>
+    public static async Task<string> BuildCartsAsync(string commit) =>
+        Path.Combine(await FolderAsync(commit, "tests/Actors.Carts", "actors-carts"), "Actors.Carts.dll");
+
+    /// <summary>Builds a project once. The result stays in the system's temporary folder for later runs.</summary>
+    private static Task<string> FolderAsync(string commit, string project, string name) => Builds.GetOrAdd(
+        Path.Combine(Path.GetTempPath(), $"{name}-released-{commit}"),
+        folder => new Lazy<Task<string>>(() => BuildIfMissingAsync(commit, project, folder))).Value;
+
+    private static async Task<string> BuildIfMissingAsync(string commit, string project, string folder)
     {
-        var folder = Path.Combine(Path.GetTempPath(), $"actors-released-{commit}");
         if (Directory.Exists(folder))
-            return new NodeBuild(folder);
+            return folder;
 
         Needs.History(commit);
         using var scratch = new Scratch();
         var (archive, source, built) = (scratch.File("source.tar"), Directory.CreateDirectory(scratch.File("source")).FullName, scratch.File("built"));
-        SystemTool.Run(["git", "-C", SourceTree.Root, "archive", "--output", archive, commit, .. Sources]);
+        SystemTool.Run(["git", "-C", SourceTree.Root, "archive", "--output", archive, commit, project, .. Sources]);
         SystemTool.Run("tar", "--extract", "--file", archive, "--directory", source);
         // Released code need not follow the rules for new code.
         string[] asItIs = ["-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false", "-nodeReuse:false", "-p:UseSharedCompilation=false"];
-        var build = await NodeProgram.RunAsync([NodeProgram.DotNet, "build", Path.Combine(source, "src", "Actors.Node"), "--configuration", "Release", "--output", built, "--nologo", .. asItIs], scratch.Path);
+        var build = await NodeProgram.RunAsync([NodeProgram.DotNet, "build", Path.Combine(source, project), "--configuration", "Release", "--output", built, "--nologo", .. asItIs], scratch.Path, BuildLimit);
         Assert.True(build.ExitCode == 0, $"{commit} does not build: {build}");
         try
         {
@@ -38,6 +50,6 @@ internal static class ReleasedCommit
             // Another run has built it in the meantime.
         }
 
-        return new NodeBuild(folder);
+        return folder;
     }
 }

@@ -1,6 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
-
 namespace Actors.Cluster.Tests;
 
 /// <summary>Data and backups that earlier versions have written: this version reads all of it, and reads the same.</summary>
@@ -11,14 +8,14 @@ public class ReleasedDataTests(ITestOutputHelper output)
     private const int Messages = 10;
 
     public static TheoryData<string> Archives =>
-        [.. Directory.EnumerateFiles(Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released"), "*.tar.gz").Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal)];
+        [.. Directory.EnumerateFiles(ReleasedArchive.Folder, "format-*.tar.gz").Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal)];
 
     [Theory]
     [MemberData(nameof(Archives))]
     public async Task Data_and_backups_of_an_earlier_version_are_read_completely(string archive)
     {
         using var scratch = new Scratch();
-        var folder = await UnpackAsync(archive, scratch);
+        var folder = await ReleasedArchive.UnpackAsync(archive, scratch);
         var groups = Directory.EnumerateFiles(Path.Combine(folder, "expected"), "*.txt").Where(file => Path.GetFileName(file) != "verify.txt").ToDictionary(file => Path.GetFileNameWithoutExtension(file), File.ReadAllText);
         await RealUp.WithAsync(
             output,
@@ -59,14 +56,5 @@ public class ReleasedDataTests(ITestOutputHelper output)
         output.WriteLine($"{string.Join(' ', command)}: {result.Error}");
         Assert.True(result.ExitCode == 0, $"{result}");
         return result.Output;
-    }
-
-    /// <summary>Unpacks an archive and returns its one folder.</summary>
-    private static async Task<string> UnpackAsync(string archive, Scratch scratch)
-    {
-        await using var file = File.OpenRead(Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released", archive));
-        await using var unpacked = new GZipStream(file, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(unpacked, scratch.Path, overwriteFiles: false);
-        return Directory.EnumerateDirectories(scratch.Path).Single();
     }
 }

@@ -10,13 +10,45 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     private const string Orders = "actors.keyspaces.orders { shards = 4 }";
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(40);
 
+    /// <summary>Old and new nodes also move a range between them.</summary>
+    [LongFact]
+    public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing() => await RealCluster.WithAsync(
+        output,
+        async cluster =>
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                node.Http.Keys = "/v1/keyspaces/orders/keys";
+                await RealCluster.UntilAsync($"a write at {node}", async () => await node.Http.PutAsync("first", "x") is { Status: 204 } answer ? answer : null);
+            }
+
+            await Workload.RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], async work =>
+            {
+                foreach (var (index, node) in cluster.Nodes.Index())
+                {
+                    Assert.Equal(0, await node.TerminateAsync(StopLimit));
+                    await work.ProgressAsync();
+                    node.Start(NodeBuild.Current);
+                    await cluster.WholeAsync();
+                    await node.CommandAsync("shards", "split", $"orders.s{index + 1}").SucceedsAsync();
+                    await work.ProgressAsync();
+                }
+            });
+        },
+        settings: Orders,
+        build: await ReleasedCommit.BuildAsync(ReleasedCommit.Second));
+
+    /// <param name="release">The commit that the nodes run at first.</param>
     /// <param name="links">The length of the chain; 0 for primary and backups.</param>
     [LongTheory]
-    [InlineData(0)]
-    [InlineData(5)]
-    public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(int links)
+    [InlineData(ReleasedCommit.First, 0)]
+    [InlineData(ReleasedCommit.First, 5)]
+    [InlineData(ReleasedCommit.Second, 0)]
+    [InlineData(ReleasedCommit.Second, 5)]
+    public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
     {
-        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.First);
+        var released = await ReleasedCommit.BuildAsync(release);
+        var isFirst = release == ReleasedCommit.First;      // which knows neither keyspaces nor changes of protocol
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
         var messages = new List<string>();
         await Workload.RunAsync(output, async (cluster, work) =>
@@ -26,13 +58,14 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             {
                 Assert.Equal(0, await node.TerminateAsync(StopLimit));
                 await work.ProgressAsync();
-                await File.AppendAllTextAsync(node.ConfigFile, $"\n{Orders}\n");      // the released program does not know this setting
+                if (isFirst)
+                    await File.AppendAllTextAsync(node.ConfigFile, $"\n{Orders}\n");
                 node.Start(NodeBuild.Current);
                 output.WriteLine($"{node} is upgraded; the primary or head is {await cluster.WholeAsync()}");
                 await work.ProgressAsync();
                 if (links == 0)
                     await LeadAsync(node);      // the new program orders what the old one must understand
-                else if (node == cluster.Nodes[^2])
+                else if (isFirst && node == cluster.Nodes[^2])
                     Assert.Equal(409, (await node.Http.SendAsync(HttpMethod.Post, "/v1/groups/default/change?protocol=primary-backup")).Status);
                 await BroadcastAsync($"{node} is new");
                 await node.CommandAsync("verify").SucceedsAsync();

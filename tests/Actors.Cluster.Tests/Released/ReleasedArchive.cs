@@ -1,0 +1,22 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>The archives with data of earlier versions.</summary>
+internal static class ReleasedArchive
+{
+    /// <summary>The archive with keyspaces, an edge and a journal.</summary>
+    public const string Second = $"data-{ReleasedCommit.Second}.tar.gz";
+
+    public static string Folder => Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released");
+
+    /// <summary>Unpacks an archive and returns its one folder.</summary>
+    public static async Task<string> UnpackAsync(string archive, Scratch scratch)
+    {
+        await using var file = File.OpenRead(Path.Combine(Folder, archive));
+        await using var unpacked = new GZipStream(file, CompressionMode.Decompress);
+        await TarFile.ExtractToDirectoryAsync(unpacked, scratch.Path, overwriteFiles: false);
+        return Directory.EnumerateDirectories(scratch.Path).Single();
+    }
+}

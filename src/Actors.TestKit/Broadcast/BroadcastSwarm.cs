@@ -288,6 +288,9 @@ public static class BroadcastSwarm
 /// <summary>Members that broadcast at random times, and sometimes in answer to a delivery.</summary>
 internal sealed class BroadcastLoad
 {
+    /// <summary>In a group of nine, a message has 0.9 answers, so answers make the load ten times as high. They end after so many deliveries.</summary>
+    private const int MaxDeliveries = 200_000;
+
     private static readonly TimeSpan End = TimeSpan.FromSeconds(20);
 
     private readonly Simulation _simulation;
@@ -312,7 +315,8 @@ internal sealed class BroadcastLoad
         group.Checker.Delivered = (node, text) =>
         {
             inner?.Invoke(node, text);
-            if (node == context.Id && _simulation.Now < End && _simulation.Node(node).IsUp && context.Random.NextDouble() < _answers)
+            var mayAnswer = _simulation.Now < End && group.Checker.Deliveries < MaxDeliveries;
+            if (node == context.Id && mayAnswer && _simulation.Node(node).IsUp && context.Random.NextDouble() < _answers)
                 group.Broadcast(node, _bytes);
         };
     }

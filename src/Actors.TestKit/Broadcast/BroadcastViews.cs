@@ -46,11 +46,12 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
     {
         while (simulation.Now < until)
         {
+            // Asking the nodes takes time. A change that ends meanwhile may be missing in their answers, so this comes first.
+            var isChanging = _pending.Any(change => simulation.Node(change.At) is { IsUp: true, CurrentLife: { } life } && life.Number == change.Life);
             var views = simulation.Nodes.Where(node => node.IsUp).ToDictionary(node => node.Id, node => group.MembersAt(node.Id));
             var last = views.Values.MaxBy(view => view.Number)!;
             var members = last.Members.Where(member => views.ContainsKey(member.Node)).ToList();
             group.Checker.Members = [.. members.Select(member => member.Node)];
-            var isChanging = _pending.Any(change => simulation.Node(change.At) is { IsUp: true, CurrentLife: { } life } && life.Number == change.Life);
             if (!isChanging && members.TrueForAll(member => views[member.Node].Number == last.Number && (views[member.Node].IsWhole || last.Members.Any(other => !IsCounted(other)))))
                 return;
             simulation.RunFor(LookInterval);
@@ -110,7 +111,12 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
         var joins = !view.Has(node) || _random.Chance(0.1);
         if (!joins && !mayRemove(node))
             return;
-        var at = view.Members[_random.Next(view.Members.Count)].Node;
+        Change(view.Members[_random.Next(view.Members.Count)].Node, node, joins);
+    }
+
+    /// <summary>Asks the member <paramref name="at"/> to add or remove a node.</summary>
+    public void Change(NodeId at, NodeId node, bool joins)
+    {
         if (simulation.Node(at) is not { IsUp: true, CurrentLife: { } life })
             return;
         var change = (at, life.Number, ++_changes);

@@ -1,9 +1,27 @@
+using System.Numerics;
+
 namespace Actors.Broadcast;
+
+/// <summary>A message may be delivered when <paramref name="Needed"/> of the members <paramref name="Among"/> have it.</summary>
+internal readonly record struct HolderQuorum(ulong Among, int Needed)
+{
+    /// <summary>No holders are enough.</summary>
+    public static readonly HolderQuorum Never = new(0, 1);
+
+    public static HolderQuorum AllOf(ulong members) => new(members, BitOperations.PopCount(members));
+
+    public bool IsMetBy(ulong members) => BitOperations.PopCount(members & Among) >= Needed;
+}
 
 /// <summary>Uniform broadcast: messages that may not be delivered yet, and the members that have them. A set of members has one bit for each rank.</summary>
 internal sealed class Holdings
 {
     private readonly SortedDictionary<ParticipantId, SortedDictionary<long, Holding>> _open = [];
+    private readonly List<Holding> _grown = [];     // those that got their message or more holders since the last check
+    private HolderQuorum _quorum;                   // that of the last check
+
+    /// <summary>How often a message has been compared with a quorum.</summary>
+    public long Checks { get; private set; }
 
     /// <summary>True when no message waits.</summary>
     public bool IsEmpty => _open.Count == 0;
@@ -22,17 +40,17 @@ internal sealed class Holdings
     {
         var holding = Of(item.Id, now);
         holding.Item = item;
-        holding.Members |= members;
+        Grow(holding, members);
     }
 
     /// <summary><paramref name="members"/> have the message. This member may not have received it yet.</summary>
-    public void Add(MessageId id, ulong members, TimeSpan now) => Of(id, now).Members |= members;
+    public void Add(MessageId id, ulong members, TimeSpan now) => Grow(Of(id, now), members);
 
     /// <summary><paramref name="members"/> have all messages that wait here.</summary>
     public void AddToItems(ulong members)
     {
         foreach (var holding in _open.Values.SelectMany(open => open.Values).Where(holding => holding.Item is not null))
-            holding.Members |= members;
+            Grow(holding, members);
     }
 
     /// <summary>Forgets which messages <paramref name="members"/> have.</summary>
@@ -51,18 +69,33 @@ internal sealed class Holdings
         {
             if (sequence > upTo)
                 return;
-            holding.Members |= members;
+            if ((members & ~holding.Members) != 0)
+                Grow(holding, members);
         }
     }
 
     /// <summary>Removes and returns, in order, the received messages of which enough members have a copy.</summary>
-    public List<Item> TakeReady(Func<ulong, bool> isEnough)
+    /// <remarks>
+    /// Each acknowledgement leads to a call. So only messages with new holders are checked, unless the quorum has changed. Otherwise a
+    /// member would get slower with each message that waits.
+    /// </remarks>
+    public List<Item> TakeReady(HolderQuorum quorum)
     {
         var ready = new List<Item>();
-        foreach (var open in _open.Values)
-            ready.AddRange(open.Values.Where(holding => holding.Item is not null && isEnough(holding.Members)).Select(holding => holding.Item!));
-        foreach (var item in ready)
-            Remove(item.Id);
+        foreach (var holding in quorum == _quorum ? _grown : [.. _open.Values.SelectMany(open => open.Values)])
+        {
+            Checks++;
+            holding.HasGrown = false;
+            if (holding.Item is { } item && quorum.IsMetBy(holding.Members))
+            {
+                ready.Add(item);
+                Remove(item.Id);
+            }
+        }
+
+        _quorum = quorum;
+        _grown.Clear();
+        ready.Sort(static (a, b) => a.Id.Origin == b.Id.Origin ? a.Id.Sequence.CompareTo(b.Id.Sequence) : a.Id.Origin.CompareTo(b.Id.Origin));
         return ready;
     }
 
@@ -75,6 +108,15 @@ internal sealed class Holdings
         foreach (var (sequence, _) in taken)
             Remove(new MessageId(origin, sequence));
         return [.. taken.Select(pair => pair.Value.Item).OfType<Item>()];
+    }
+
+    private void Grow(Holding holding, ulong members)
+    {
+        holding.Members |= members;
+        if (holding.HasGrown || holding.Item is null)
+            return;
+        holding.HasGrown = true;
+        _grown.Add(holding);
     }
 
     private Holding Of(MessageId id, TimeSpan now)
@@ -91,7 +133,8 @@ internal sealed class Holdings
     {
         if (!_open.TryGetValue(id.Origin, out var open))
             return;
-        open.Remove(id.Sequence);
+        if (open.Remove(id.Sequence, out var holding))
+            holding.Item = null;        // it may still be among the grown ones
         if (open.Count == 0)
             _open.Remove(id.Origin);
     }
@@ -103,5 +146,7 @@ internal sealed class Holdings
         public Item? Item { get; set; }
 
         public ulong Members { get; set; }
+
+        public bool HasGrown { get; set; }
     }
 }

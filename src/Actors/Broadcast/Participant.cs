@@ -1,4 +1,3 @@
-using System.Numerics;
 using Actors.Membership;
 using Akka.Actor;
 using Akka.Event;
@@ -133,7 +132,9 @@ internal abstract partial class Participant : ParticipantBase
     protected ulong OwnBit => 1UL << RankOf(Id.Node);
 
     /// <summary>True when these members are a majority.</summary>
-    protected bool IsMajority(ulong ranks) => BitOperations.PopCount(ranks & _ranks) >= Quorum.Majority(Members.Count);
+    protected bool IsMajority(ulong ranks) => Majority.IsMetBy(ranks);
+
+    protected HolderQuorum Majority => new(_ranks, Quorum.Majority(Members.Count));
 
     private void OnMessage(BroadcastMessage m)
     {

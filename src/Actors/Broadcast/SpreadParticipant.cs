@@ -289,7 +289,7 @@ internal sealed partial class SpreadParticipant : Participant
     {
         if (Spec.IsUniform && !_holdings.IsEmpty && Founders.Count > 0)
         {
-            foreach (var item in _holdings.TakeReady(IsEnough))
+            foreach (var item in _holdings.TakeReady(Enough()))
                 _order.Add(item);
         }
 
@@ -302,17 +302,17 @@ internal sealed partial class SpreadParticipant : Participant
         }
     }
 
-    /// <summary>True when so many members have a message that it cannot be lost any more.</summary>
-    private bool IsEnough(ulong members)
+    /// <summary>The members that must have a message, so that it cannot be lost any more.</summary>
+    private HolderQuorum Enough()
     {
         if (ViewsChange && !IsMember)
-            return false;
+            return HolderQuorum.Never;
         if (Spec.Acknowledgement is Acknowledgement.Majority)
-            return IsMajority(members);
+            return Majority;
         var needed = Counts ? OwnBit : 0;
         foreach (var peer in Peers)
             needed |= peer.IsSuspected ? 0 : BitOf(peer);
-        return (members & needed) == needed;
+        return HolderQuorum.AllOf(needed);
     }
 
     /// <summary>The bit of a member that counts. 0 for another one.</summary>

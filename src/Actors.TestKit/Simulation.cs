@@ -219,7 +219,7 @@ public sealed class Simulation : IDisposable
         {
             while (World.RunOne(limit) is not null)
             {
-                if ((World.Violation ?? _properties.Check()) is { } violation)
+                if ((World.Violation ?? _properties.Check() ?? _options.Limit?.Violation) is { } violation)
                     throw Fail(violation);
                 if (done() || --steps == 0)
                     return true;

@@ -17,6 +17,11 @@ public sealed class SimulationFailedException : Exception
         TraceFile = traceFile;
     }
 
+    /// <summary>A failure of a run that does not return, so its time and trace cannot be read.</summary>
+    internal SimulationFailedException(long seed, Violation violation)
+        : base($"seed {seed}: '{violation.Property}' does not hold: {violation.Detail}")
+        => (Seed, Property, Detail, LastLines) = (seed, violation.Property, violation.Detail, []);
+
     /// <summary>The seed that repeats this failure.</summary>
     public long Seed { get; }
 

@@ -25,4 +25,7 @@ public sealed record SimulationOptions
 
     /// <summary>Keeps the run, to show it in a browser. Null (default) for none.</summary>
     public RunRecording? Recording { get; init; }
+
+    /// <summary>The real time that the run has. Null for no limit.</summary>
+    internal RunLimit? Limit { get; init; }
 }

@@ -41,7 +41,9 @@ public sealed class PlayerTests(ITestOutputHelper output)
         using var folder = new Scratch();
         var source = folder.File("source");
         SystemTool.Run("git", "clone", "--quiet", "--no-hardlinks", SourceTree.Root, source);
-        SystemTool.Run("git", "-C", source, "apply", Path.Combine(source, "tests/Museum/acknowledge-before-sync.patch"));
+        var mistake = Museum.Exhibit.Read(Path.Combine(source, "tests/Museum/acknowledge-before-sync.txt"));
+        foreach (var (path, text) in Museum.Sources.In(Path.Combine(source, "src")).With(mistake))
+            await File.WriteAllTextAsync(path, text);
         SystemTool.Run("dotnet", "build", Path.Combine(source, "src/Actors.Node"), "-c", "Release", "-o", folder.File("out"), "-v", "q", "-nologo", "-nodeReuse:false", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false");
         var failing = new NodeBuild(folder.File("out"));
         var simulated = await NodeProgram.RunAsync([.. failing.CommandLine, "simulate", "--seed", "1", "--view", "run.html"], folder.Path);

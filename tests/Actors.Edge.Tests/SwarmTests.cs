@@ -1,5 +1,6 @@
 using Actors.Edge.Simulation;
 using Actors.TestKit;
+using Actors.Tests.SimulationTests;
 
 namespace Actors.Edge.Tests;
 
@@ -8,7 +9,8 @@ public sealed class SwarmTests
     [Fact]
     public async Task The_network_keeps_its_promises_under_all_faults()
     {
-        var sweep = new SwarmSweep(1, Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? 300 : 25) { Swarm = NetworkSwarm.Edges };
+        var seeds = SeedsAttribute.Swept(Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? 300 : 125);
+        var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = NetworkSwarm.Edges, TimeLimit = TimeSpan.FromMinutes(5) };
 
         await sweep.RunAsync();
 

@@ -1,21 +1,30 @@
 namespace Actors.Museum;
 
-/// <summary>One known mistake: a patch against the shipped source. Its head names the mistake, the systems that had it, and the properties that catch it.</summary>
+/// <summary>A piece of the source, and the text that a mistake puts in its place.</summary>
+internal sealed record Edit(string Old, string New);
+
+/// <summary>One known mistake.</summary>
 /// <param name="Name">The file's name without its ending.</param>
-/// <param name="Path">The patch.</param>
-/// <param name="Mistake">One sentence.</param>
-/// <param name="SeenIn">The public system and issue; empty when the mistake is only known from papers.</param>
-/// <param name="CaughtBy">The properties that should catch it.</param>
-/// <param name="Protocol">The protocol to simulate; primary-backup unless the head says otherwise.</param>
-internal sealed record Exhibit(string Name, string Path, string Mistake, string SeenIn, string CaughtBy, string Protocol)
+/// <param name="Mistake">What is wrong.</param>
+/// <param name="SeenIn">The public system and issue. Empty when no system is known to have had the mistake.</param>
+/// <param name="Protocol">The protocol to simulate.</param>
+/// <param name="Edits">The changes that put the mistake into the source.</param>
+internal sealed record Exhibit(string Name, string Mistake, string SeenIn, string Protocol, IReadOnlyList<Edit> Edits)
 {
-    /// <summary>Reads the head of a patch: lines <c>Field: text</c>, further lines of a field indented, up to the first line of the diff.</summary>
-    /// <exception cref="FormatException">A field is missing.</exception>
-    public static Exhibit Read(string path)
+    /// <summary>All mistakes in a folder, sorted by name.</summary>
+    public static List<Exhibit> In(string folder) => [.. Directory.EnumerateFiles(folder, "*.txt").Order(StringComparer.Ordinal).Select(Read)];
+
+    /// <inheritdoc cref="Parse"/>
+    public static Exhibit Read(string path) => Parse(Path.GetFileNameWithoutExtension(path), File.ReadAllText(path));
+
+    /// <summary>Reads lines <c>Field: text</c>, and then the edits. Further lines of a field are indented.</summary>
+    /// <exception cref="FormatException">The field <c>Mistake</c> or a part of an edit is missing.</exception>
+    public static Exhibit Parse(string name, string text)
     {
+        var parts = text.Split("\n--- old\n");
         var fields = new Dictionary<string, string>();
         var last = "";
-        foreach (var line in File.ReadLines(path).TakeWhile(line => !line.StartsWith("diff ", StringComparison.Ordinal)))
+        foreach (var line in parts[0].Split('\n'))
         {
             var colon = line.IndexOf(": ", StringComparison.Ordinal);
             if (line.StartsWith(' ') && last.Length > 0)
@@ -24,18 +33,13 @@ internal sealed record Exhibit(string Name, string Path, string Mistake, string 
                 fields[last = line[..colon]] = line[(colon + 2)..].Trim();
         }
 
-        return new Exhibit(System.IO.Path.GetFileNameWithoutExtension(path), path, Field("Mistake"), fields.GetValueOrDefault("Seen in", ""), Field("Caught by"),
-            fields.GetValueOrDefault("Protocol", "primary-backup"));
+        if (!fields.TryGetValue("Mistake", out var mistake) || parts.Length == 1)
+            throw new FormatException($"{name}: a mistake needs a line 'Mistake: ' and a line '--- old'");
+        var (seenIn, protocol) = (fields.GetValueOrDefault("Seen in", ""), fields.GetValueOrDefault("Protocol", "primary-backup"));
+        return new Exhibit(name, mistake, seenIn, protocol, [.. parts.Skip(1).Select(EditOf)]);
 
-        string Field(string name) => fields.GetValueOrDefault(name) ?? throw new FormatException($"{path}: its head lacks '{name}: '");
+        Edit EditOf(string part) => part.Split("\n--- new") is [var old, var wrong] && !string.IsNullOrWhiteSpace(old)
+            ? new Edit(old.Trim(), wrong.Trim())
+            : throw new FormatException($"{name}: each '--- old' needs a text and then one line '--- new'");
     }
-}
-
-/// <summary>The result of one sweep.</summary>
-/// <param name="Property">The property that did not hold; null when all held.</param>
-/// <param name="Seed">The seed of the violation, or the last seed of the sweep.</param>
-/// <param name="Problem">Why there is no result: the patch does not apply, the build fails, the sweep took too long. Null otherwise.</param>
-internal sealed record Finding(string? Property, long Seed, string? Problem = null)
-{
-    public bool IsCaught => Property is not null && Problem is null;
 }

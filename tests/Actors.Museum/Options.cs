@@ -4,12 +4,13 @@ using System.Runtime.CompilerServices;
 namespace Actors.Museum;
 
 /// <summary>The arguments.</summary>
-internal sealed record Options(long Seeds, IReadOnlyList<string> Only, TimeSpan Limit, string? Markdown, bool IsAfresh)
+internal sealed record Options(long Seeds, IReadOnlyList<string> Only, TimeSpan Limit, int Parallel, bool IsAfresh, bool Records)
 {
     public static Options? Parse(string[] args, out string error)
     {
-        var options = new Options(2000, [], TimeSpan.FromMinutes(15), null, args.Contains("--afresh"));
-        args = [.. args.Where(argument => argument != "--afresh")];
+        var options = new Options(
+            2000, [], TimeSpan.FromMinutes(15), Environment.ProcessorCount, args.Contains("--afresh"), args.Contains("--record"));
+        args = [.. args.Where(argument => argument is not ("--afresh" or "--record"))];
         for (var i = 0; i < args.Length; i += 2)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
@@ -24,11 +25,12 @@ internal sealed record Options(long Seeds, IReadOnlyList<string> Only, TimeSpan 
                 case "--only" when value.Length > 0:
                     options = options with { Only = [.. options.Only, value] };
                     break;
-                case "--markdown" when value.Length > 0:
-                    options = options with { Markdown = value };
+                case "--parallel" when int.TryParse(value, CultureInfo.InvariantCulture, out var processes) && processes > 0:
+                    options = options with { Parallel = processes };
                     break;
                 default:
-                    error = $"{args[i]} {value}: the options are --afresh, --seeds (a number above 0), --only (the name of a patch; may be repeated), --limit (seconds above 0) and --markdown (a file)";
+                    error = $"{args[i]} {value}: the options are --afresh, --record, --only (the name of a mistake; may be repeated), "
+                        + "and --seeds, --parallel and --limit (numbers above 0)";
                     return null;
             }
         }

@@ -1,37 +1,58 @@
+using System.Diagnostics;
 using Actors.Museum;
 
-// The bug museum: puts one known protocol mistake after the other into a copy of the shipped source, and shows that the simulator finds it.
-//   dotnet run -c Release --project tests/Actors.Museum -- [--afresh] [--seeds N] [--only NAME]... [--limit SECONDS] [--markdown FILE]
-// Exit code 0: every mistake was caught, by a seed that the shipped source passes. 1: not so. 2: bad arguments.
-if (args is [SeedSweep.Command, var protocol, var from, var to])
-    return SeedSweep.Run(protocol, from, to);
+// The bug museum: builds a copy of the source with known mistakes behind switches, and shows that the simulator finds each of them.
+// Exit code 0: every mistake was caught, by a seed that passes without it. 1: not so. 2: bad arguments. See tests/Museum/README.md.
 if (Options.Parse(args, out var error) is not { } options)
 {
     Console.Error.WriteLine(error);
     return 2;
 }
 
+var watch = Stopwatch.StartNew();
 var museum = Path.Combine(Options.Repository(), "tests", "Museum");
-var exhibits = Directory.EnumerateFiles(museum, "*.patch").Order(StringComparer.Ordinal).Select(Exhibit.Read).Where(e => options.Only.Count == 0 || options.Only.Contains(e.Name)).ToList();
-if (options.Only.FirstOrDefault(name => exhibits.TrueForAll(e => e.Name != name)) is { } unknown)
+if (options.Only.FirstOrDefault(name => !File.Exists(Path.Combine(museum, $"{name}.txt"))) is { } unknown)
 {
-    Console.Error.WriteLine($"--only {unknown}: there is no tests/Museum/{unknown}.patch");
+    Console.Error.WriteLine($"--only {unknown}: there is no tests/Museum/{unknown}.txt");
     return 2;
 }
 
-var known = options.IsAfresh ? [] : Catalogue.SeedsIn(Path.Combine(museum, "README.md"));
-var results = new List<(Exhibit Exhibit, Finding Finding)>();
-using var workshop = new Workshop(Options.Repository(), options.Limit);
-Console.WriteLine(Catalogue.Head);
-foreach (var exhibit in exhibits)
+using var workshop = new Workshop();
+List<Exhibit> all;
+try
 {
-    var finding = workshop.Sweep(exhibit, known.TryGetValue(exhibit.Name, out var seed) ? seed : null, options.Seeds);
-    if (finding.IsCaught && SeedSweep.Find(exhibit.Protocol, finding.Seed, finding.Seed).Property is { } broken)
-        finding = finding with { Problem = $"the source breaks '{broken}' without the patch too" };
-    results.Add((exhibit, finding));
-    Console.WriteLine(Catalogue.Row(exhibit, finding));
+    workshop.Build(Options.Repository(), all = Exhibit.In(museum));
+}
+catch (FormatException misfit)
+{
+    Console.Error.WriteLine(misfit.Message);
+    return 1;
 }
 
-if (options.Markdown is { } file)
-    File.WriteAllText(file, Catalogue.Page(results));
-return results.TrueForAll(result => result.Finding.IsCaught) ? 0 : 1;
+var built = watch.Elapsed;
+var page = Path.Combine(museum, "README.md");
+var recorded = Catalogue.FindingsIn(page);
+var seeds = options.IsAfresh ? [] : recorded.ToDictionary(each => each.Key, each => each.Value.Seed);
+var runners = Enumerable.Range(0, options.Parallel).Select(_ => new Runner(workshop.Program, options.Limit)).ToList();
+Console.WriteLine(Catalogue.Head);
+var results = await new Search(seeds, options.Seeds, Console.Out).RunAsync(
+    all.FindAll(exhibit => options.Only.Count == 0 || options.Only.Contains(exhibit.Name)),
+    runners.Select(runner => (Func<Job, Task<Finding>>)runner.RunAsync));
+runners.ForEach(runner => runner.Dispose());
+
+var caught = results.FindAll(result => result.Finding.IsCaught);
+var moved = caught.Count(result => recorded.GetValueOrDefault(result.Exhibit.Name)?.Seed != result.Finding.Seed);
+if (options.Records)
+{
+    caught.ForEach(result => recorded[result.Exhibit.Name] = result.Finding);
+    File.WriteAllText(page, Catalogue.Page(File.ReadAllText(page), all, recorded));
+}
+else if (moved > 0)
+{
+    Console.WriteLine($"{moved} mistakes were caught by seeds that are not recorded; --record stores them and saves the search");
+}
+
+var processor = runners.Sum(runner => runner.ProcessorTime.TotalSeconds);
+Console.WriteLine($"built in {built.TotalSeconds:F0} s; ran in {(watch.Elapsed - built).TotalSeconds:F0} s, with {processor:F0} s of processor time");
+Console.WriteLine($"{caught.Count} mistakes caught, {results.Count - caught.Count} not caught");
+return caught.Count == results.Count ? 0 : 1;

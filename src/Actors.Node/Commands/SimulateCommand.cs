@@ -26,6 +26,11 @@ internal static class SimulateCommand
         });
         var seeds = SeedsOption("--seeds", "The first and the last seed, such as 1-10000", "FROM-TO", (1, 1000));
         var seed = SeedsOption("--seed", "Runs only this seed", "N", null);
+        var random = NumberOption.Create<int>(
+            "--random", "Runs this many seeds from a random one, and prints their range first", otherwise: null, min: 1, max: 100_000_000);
+        var stop = new Option<bool>("--stop-at-first") { Description = "Starts no further seed after the first one that fails" };
+        var limit = NumberOption.Create(
+            "--time-limit", "The real time after which one seed fails", otherwise: 60, min: 1, max: 86_400, helpName: "SECONDS");
         var trace = new Option<bool>("--trace") { Description = "With --seed: writes every step to the file actors-SEED.trace" };
         var view = new Option<string?>("--view") { Description = "With --seed or --scene: writes a page that plays the run in a browser; of a scene also a picture, when FILE ends with .svg", HelpName = "FILE" };
         var scene = new Option<string?>("--scene") { Description = $"Plays a short case that explains a protocol: {string.Join(", ", Scene.All.Select(each => each.Name))}", HelpName = "NAME" };
@@ -42,10 +47,12 @@ internal static class SimulateCommand
         var down = NumberOption.Create<int>("--down", "How many members fail and never come back: a minority of --nodes", otherwise: 0, min: 0, max: SwarmOptions.MaxNodes);
         var command = new Command("simulate", "Runs the real actors in virtual time with random faults, and checks every history")
         {
-            protocol, seeds, seed, scene, trace, view, json, threads, loss, duplicate, nodes, down,
+            protocol, seeds, seed, random, stop, limit, scene, trace, view, json, threads, loss, duplicate, nodes, down,
         };
         command.Validators.Add(given =>
         {
+            if (given.GetResult(random) is not null && new Option[] { seed, seeds }.Any(other => given.GetResult(other) is { Implicit: false }))
+                given.AddError("--random chooses the seeds, so leave out --seed and --seeds.");
             if (given.GetValue(trace) && given.GetValue(seed) is null)
                 given.AddError("--trace needs --seed, because it writes the trace of one run.");
             if (given.GetValue(view) is not null && given.GetValue(seed) is null == given.GetValue(scene) is null)
@@ -71,6 +78,13 @@ internal static class SimulateCommand
             }
 
             var range = parsed.GetValue(seed) ?? parsed.GetValue(seeds)!.Value;
+            if (parsed.GetValue(random) is { } count)
+            {
+                var first = Random.Shared.NextInt64(1_000_000, 1_000_000_000);
+                range = (first, first + count - 1);
+                await terminal.Error.WriteLineAsync($"--seeds {range.From}-{range.To}");
+            }
+
             var options = new SimulationOptions
             {
                 TraceFile = parsed.GetValue(trace) ? $"actors-{range.From}.trace" : null,
@@ -81,6 +95,8 @@ internal static class SimulateCommand
                 Swarm = NetworkSwarm.Find(parsed.GetValue(protocol)!)!,
                 Threads = parsed.GetValue(threads)!.Value,
                 Simulation = options,
+                StopsAtFirst = parsed.GetValue(stop),
+                TimeLimit = TimeSpan.FromSeconds(parsed.GetValue(limit)!.Value),
                 Options = new SwarmOptions { Nodes = parsed.GetValue(nodes), Down = parsed.GetValue(down)!.Value, Loss = parsed.GetValue(loss), Duplicate = parsed.GetValue(duplicate) },
             };
             var work = sweep.RunAsync();
@@ -105,7 +121,7 @@ internal static class SimulateCommand
     private static async Task WriteViewAsync(SwarmSweep sweep, string file)
     {
         var recording = new RunRecording();
-        var run = sweep.Swarm.Run(sweep.From, sweep.Options, sweep.Violations is [var violation] ? sweep.Smaller(violation) : null, new SimulationOptions { Recording = recording });
+        var run = sweep.RunOne(sweep.From, sweep.Violations is [var violation] ? sweep.Smaller(violation) : null, new SimulationOptions { Recording = recording });
         await WriteAsync(file, page => recording.WritePlayer(page, $"Seed {sweep.From} of {sweep.Swarm.Protocol}", run.Plan.ToString()));
     }
 
@@ -163,12 +179,12 @@ internal static class SimulateCommand
             text.WriteLine(violation.Failure!.Message);
             text.WriteLine($"faults of seed {violation.Seed}:");
             text.WriteLine(violation.Plan);
-            if (violation == sweep.Violations[0])
+            if (violation == sweep.Violations[0] && violation.Failure.Property != SwarmSweep.RunEnds)
                 text.WriteLine($"a smaller plan that also fails:\n{sweep.Smaller(violation)}");
             text.WriteLine($"to repeat: actors simulate{(sweep.Swarm == Swarm.PrimaryBackup ? "" : $" --protocol {sweep.Swarm.Protocol}")} --seed {violation.Seed} --trace");
         }
 
-        text.WriteLine($"seeds           {sweep.Seeds:N0} ({sweep.From} to {sweep.To})");
+        text.WriteLine($"seeds           {sweep.Done:N0} ({sweep.From} to {sweep.From + sweep.Done - 1})");
         text.WriteLine($"virtual time    {sweep.VirtualTime.TotalHours:N1} h");
         text.WriteLine($"steps           {sweep.Steps:N0}");
         text.WriteLine($"operations      {sweep.Operations:N0} checked");
@@ -185,7 +201,7 @@ internal static class SimulateCommand
     private static string Json(SwarmSweep sweep) => JsonSerializer.Serialize(
         new
         {
-            seeds = sweep.Seeds,
+            seeds = sweep.Done,
             virtualHours = Math.Round(sweep.VirtualTime.TotalHours, 3),
             steps = sweep.Steps,
             operations = sweep.Operations,

@@ -6,6 +6,9 @@ public sealed class SwarmSweep
     /// <summary>Only a sweep with at least this number of seeds is expected to see every event that a good sweep must see.</summary>
     public const int SeedsToSeeEverything = 300;
 
+    /// <summary>The property that a run breaks when it takes longer than <see cref="TimeLimit"/>.</summary>
+    public const string RunEnds = "The Run Ends In Time";
+
     private readonly Lock _lock = new();
     private readonly List<SwarmRun> _violations = [];
     private readonly SortedDictionary<FaultKind, long> _faults = [];
@@ -44,6 +47,9 @@ public sealed class SwarmSweep
     /// <summary>True to start no further seeds after the first one that fails. Default false.</summary>
     public bool StopsAtFirst { get; init; }
 
+    /// <summary>The real time after which a run fails. Default 1 minute: most runs take less than a second, and few more than ten.</summary>
+    public TimeSpan TimeLimit { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The number of seeds that are complete.</summary>
     public long Done => Interlocked.Read(ref _done);
 
@@ -69,7 +75,7 @@ public sealed class SwarmSweep
     public IReadOnlyDictionary<string, long> Sometimes => _sometimes;
 
     /// <summary>The events that a sweep of this size should have seen, but did not. Their cases are not tested.</summary>
-    public IReadOnlyList<string> NeverSeen => Seeds < SeedsToSeeEverything ? [] : [.. _sometimes.Where(s => s.Value == 0).Select(s => s.Key)];
+    public IReadOnlyList<string> NeverSeen => Done < SeedsToSeeEverything ? [] : [.. _sometimes.Where(s => s.Value == 0).Select(s => s.Key)];
 
     /// <summary>The same for the same seeds, in any order.</summary>
     public ulong TraceHash { get; private set; }
@@ -88,18 +94,33 @@ public sealed class SwarmSweep
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Factory.StartNew(
         Work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
 
-    /// <summary>A smaller fault plan with which the seed of <paramref name="violation"/> also fails.</summary>
+    /// <summary>A smaller fault plan with which the seed of <paramref name="violation"/> also fails. A run that did not end keeps its plan.</summary>
     public FaultPlan Smaller(SwarmRun violation)
     {
         ArgumentNullException.ThrowIfNull(violation);
-        return violation.Plan.Shrink(plan => Swarm.Run(violation.Seed, Options, plan, new SimulationOptions()).Failure is not null);
+        return violation.Failure?.Property is RunEnds
+            ? violation.Plan
+            : violation.Plan.Shrink(plan => RunOne(violation.Seed, plan, new SimulationOptions()).Failure is { Property: not RunEnds });
+    }
+
+    /// <summary>Runs one seed within <see cref="TimeLimit"/>. The result is not added to those of the sweep.</summary>
+    /// <param name="seed">The seed.</param>
+    /// <param name="plan">Replaces the faults that the seed chooses. Null for none.</param>
+    /// <param name="simulation">Trace settings.</param>
+    public SwarmRun RunOne(long seed, FaultPlan? plan, SimulationOptions simulation)
+    {
+        ArgumentNullException.ThrowIfNull(simulation);
+        var limit = new RunLimit(TimeLimit);
+        return limit.Run(() => Swarm.Run(seed, Options, plan, simulation with { Limit = limit })) ?? new SwarmRun(
+            seed, 0, TimeSpan.Zero, 0, new Dictionary<FaultKind, long>(), new Dictionary<string, long>(), 0,
+            new SimulationFailedException(seed, limit.Violation!), plan ?? new FaultPlan());
     }
 
     private void Work()
     {
         for (var seed = Interlocked.Increment(ref _next); seed <= To; seed = Interlocked.Increment(ref _next))
         {
-            var run = Swarm.Run(seed, Options, null, Simulation);
+            var run = RunOne(seed, null, Simulation);
             lock (_lock)
                 Add(run);
             Interlocked.Increment(ref _done);

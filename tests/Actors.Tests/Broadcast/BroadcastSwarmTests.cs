@@ -17,7 +17,7 @@ public sealed class BroadcastSwarmTests
     {
         var sweep = await Sweeps.RunAsync(Swarm.Find(protocol)!, count);
 
-        sweep.ShouldCoverAllCases(count);
+        await sweep.ShouldCoverAllCasesAsync(count);
     }
 
     [Fact]
@@ -55,6 +55,29 @@ public sealed class BroadcastSwarmTests
             var last = group.MembersAt(settings.Members[0]).Number;
             simulation.RunFor(TimeSpan.FromSeconds(10));
             Assert.Equal(last, group.MembersAt(settings.Members[0]).Number);
+        }
+    }
+
+    [Fact]
+    public void The_final_check_notices_a_removal_that_ends_while_it_asks_the_nodes()
+    {
+        for (var delay = TimeSpan.Zero; delay < TimeSpan.FromMilliseconds(10); delay += TimeSpan.FromMilliseconds(0.5))
+        {
+            var wiring = new SimBroadcastOptions();
+            using var simulation = new Simulation(1, wiring.Apply());
+            simulation.Network.Faults = new LinkFaults { MinDelay = TimeSpan.FromMilliseconds(2), MaxDelay = TimeSpan.FromMilliseconds(2) };
+            NodeId[] nodes = [.. Enumerable.Range(1, 5).Select(i => new NodeId($"n{i}"))];
+            var spec = new BroadcastSpec(Reliability.Reliable, Ordering.Fifo);
+            var settings = new BroadcastSettings { Id = new GroupId("late"), Members = nodes, MayJoin = [], Spec = spec };
+            var group = new SimBroadcast(simulation, settings, wiring);
+            var views = new BroadcastViews(simulation, group, _ => true);
+            simulation.RunFor(TimeSpan.FromSeconds(5));
+            views.Change(at: nodes[0], nodes[4], joins: false);
+            simulation.RunFor(delay);
+
+            views.Converge(simulation.Now + TimeSpan.FromMinutes(1));
+
+            Assert.Equal(nodes[..4], group.Checker.Members);
         }
     }
 }

@@ -12,7 +12,7 @@ public sealed class DeliverySwarmTests
     {
         var sweep = await Sweeps.RunAsync(Swarm.Delivery, SweptSeeds);
 
-        sweep.ShouldCoverAllCases(SweptSeeds);
+        await sweep.ShouldCoverAllCasesAsync(SweptSeeds);
     }
 
     [Fact]

@@ -55,7 +55,31 @@ public sealed class SimulateCommandTests
         Assert.StartsWith("seeds           3 (1 to 3)", Encoding.UTF8.GetString(output.ToArray()), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_random_sweep_prints_its_seeds_so_that_it_can_be_repeated()
+    {
+        var (_, output, seeds) = await RunAsync("simulate --protocol delivery --random 2");
+
+        Assert.Matches(@"^--seeds \d{7,}-\d{7,}\n$", seeds);
+        Assert.StartsWith("seeds           2 (", output, StringComparison.Ordinal);
+        Assert.Equal(output, (await RunAsync($"simulate --protocol delivery {seeds.Trim()}")).Output);
+    }
+
+    [Fact]
+    public async Task A_run_that_takes_too_long_names_its_seed_and_ends_the_sweep_on_request()
+    {
+        // The first seed has more than a million steps.
+        var (exitCode, output, _) = await RunAsync(
+            "simulate --protocol broadcast --seeds 6610192-6610999 --time-limit 1 --stop-at-first --parallel 1");
+
+        Assert.Equal(1, exitCode);
+        Assert.StartsWith("seed 6610192: 'The Run Ends In Time' does not hold", output, StringComparison.Ordinal);
+        Assert.Contains("seeds           1 (6610192 to 6610192)", output, StringComparison.Ordinal);
+    }
+
     [Theory]
+    [InlineData("--random 5 --seeds 1-5", "--random chooses the seeds, so leave out --seed and --seeds.")]
+    [InlineData("--time-limit 0", "--time-limit must be a number from 1 to 86400.")]
     [InlineData("--protocol paxos", "--protocol 'paxos' is unknown; known are: primary-backup, chain, craq, change, lossy, delivery, broadcast, byzantine, plumtree, keyspace, edges.")]
     [InlineData("--seeds 9-1", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seeds 1-x", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]

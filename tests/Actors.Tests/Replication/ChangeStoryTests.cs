@@ -18,7 +18,7 @@ public sealed class ChangeStoryTests
     {
         var sweep = await Sweeps.RunAsync(Swarm.Change, SweptSeeds);
 
-        sweep.ShouldCoverAllCases(SweptSeeds);
+        await sweep.ShouldCoverAllCasesAsync(SweptSeeds);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class PrimaryBackupSwarmTests
     {
         var sweep = await Sweeps.RunAsync(Swarm.PrimaryBackup, SweptSeeds);
 
-        sweep.ShouldCoverAllCases(SweptSeeds);
+        await sweep.ShouldCoverAllCasesAsync(SweptSeeds);
         Assert.InRange(sweep.FewestOperations, 200, long.MaxValue);
         Assert.InRange(sweep.FewestFaults, 3, long.MaxValue);
     }

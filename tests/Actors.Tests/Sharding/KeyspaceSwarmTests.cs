@@ -8,5 +8,6 @@ public sealed class KeyspaceSwarmTests
     private const int SweptSeeds = 60;
 
     [Fact]
-    public async Task Every_property_holds_on_all_seeds() => (await Sweeps.RunAsync(Swarm.Keyspace, SweptSeeds)).ShouldCoverAllCases(SweptSeeds);
+    public async Task Every_property_holds_on_all_seeds()
+        => await (await Sweeps.RunAsync(Swarm.Keyspace, SweptSeeds)).ShouldCoverAllCasesAsync(SweptSeeds);
 }

@@ -14,10 +14,19 @@ public sealed class SeedsAttribute(int count) : DataAttribute
     public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Chosen(Count).Select(seed => new object[] { seed });
 
     /// <summary>The seeds to run, consecutive. A test runs <paramref name="count"/> seeds, unless the environment asks for others.</summary>
-    public static IReadOnlyList<int> Chosen(int count) => FromEnvironment("SEED") is { } one ? [one] : [.. Enumerable.Range(1, FromEnvironment("SEEDS") ?? count)];
+    public static IReadOnlyList<int> Chosen(int count, int first = 1)
+        => FromEnvironment("SEED") is { } one ? [one] : [.. Enumerable.Range(first, FromEnvironment("SEEDS") ?? count)];
 
-    /// <summary>The seeds of a sweep: all <paramref name="count"/> with <c>ACTORS_LONG_TESTS=1</c>, as in CI, and otherwise a fifth of them.</summary>
-    public static IReadOnlyList<int> Swept(int count) => Chosen(Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? count : count / 5);
+    /// <summary>The seeds of a sweep: a fifth of <paramref name="count"/> from 1, or all with <c>ACTORS_LONG_TESTS=1</c>.</summary>
+    /// <remarks>A long sweep should find something new. So it begins at a random seed, or at <c>FIRST_SEED</c>, and prints it.</remarks>
+    public static IReadOnlyList<int> Swept(int count)
+    {
+        if (Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") != "1")
+            return Chosen(count / 5);
+        var seeds = Chosen(count, FromEnvironment("FIRST_SEED") ?? Random.Shared.Next(1_000_000, 1_000_000_000));
+        Console.WriteLine($"a sweep of {seeds.Count} seeds begins at seed {seeds[0]}");
+        return seeds;
+    }
 
     private static int? FromEnvironment(string name)
     {

@@ -48,4 +48,8 @@ internal sealed record StoredEvent(string Id, long Number, long Place, EventReco
 internal sealed record StoredSnapshot(long Number, DateTime Time, Content Content);
 
 /// <summary>The snapshots of one id that a request concerns.</summary>
-internal readonly record struct SnapshotRange(long MinNumber, long MaxNumber, DateTime MinTime, DateTime MaxTime);
+internal readonly record struct SnapshotRange(long MinNumber, long MaxNumber, DateTime MinTime, DateTime MaxTime)
+{
+    public bool Contains(StoredSnapshot snapshot)
+        => snapshot.Number >= MinNumber && snapshot.Number <= MaxNumber && snapshot.Time >= MinTime && snapshot.Time <= MaxTime;
+}

@@ -13,7 +13,18 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
 {
     public const int MaxIdBytes = 1_024;
 
+    /// <summary>How long a first write waits for the level. A group of new nodes reaches it within a heartbeat.</summary>
+    private static readonly TimeSpan LevelPatience = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan LevelPause = TimeSpan.FromMilliseconds(20);
+
+    private volatile bool _hasAwaitedLevel;
+
     public IReplicatedGroup Group => group;
+
+    public static OperationFailedException DeletedDuringRecovery(string id, long number) => new(
+        Outcome.Failed,
+        $"event {number} of '{id}' was deleted before the recovery could read it: start the actor again, from its newest snapshot");
 
     /// <summary>Stores events of one id, all or none.</summary>
     /// <param name="id">The persistence id.</param>
@@ -49,15 +60,38 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
     }
 
     /// <summary>Stores the number of the journal's groups, unless it has one. Returns the stored number.</summary>
-    public async Task<int> FoundAsync(int groups)
+    /// <param name="groups">The number.</param>
+    /// <param name="isSeparate">True to give each plugin id its own data. A group at the first level ignores it.</param>
+    public async Task<int> FoundAsync(int groups, bool isSeparate = false)
     {
         var command = Begin(JournalRequest.Found);
         command.Byte((byte)groups);
+        if (isSeparate)
+            command.Bool(true);
         return (await SubmitAsync(command).ConfigureAwait(false)).Span[0];
     }
 
-    /// <summary>The stored number of the journal's groups; 0 before the journal is founded.</summary>
-    public async Task<int> GroupsAsync() => (await QueryAsync(Begin(JournalRequest.ReadGroups)).ConfigureAwait(false)).Span[0];
+    public async Task<JournalLayout> LayoutAsync() => (await ReadLayoutAsync().ConfigureAwait(false)).Layout;
+
+    /// <summary>Gives a new or restored group a moment to reach the second level, once.</summary>
+    /// <remarks>Every group begins at the first level. A write there would found a shared journal, or use an offset again.</remarks>
+    public async ValueTask AwaitLevelAsync()
+    {
+        for (long? start = null; !_hasAwaitedLevel;)
+        {
+            var (layout, index) = await ReadLayoutAsync().ConfigureAwait(false);
+            start ??= time.GetTimestamp();      // the time counts from the group's first answer
+            var matters = !layout.IsFounded || index >= JournalMachine.RestoredFrom;
+            if (layout.Level == 1 && matters && time.GetElapsedTime(start.Value) < LevelPatience)
+                await Task.Delay(LevelPause, time).ConfigureAwait(false);
+            else
+                _hasAwaitedLevel = true;
+        }
+    }
+
+    /// <summary>Commits a command that changes nothing.</summary>
+    /// <exception cref="OperationFailedException">The group has not committed it within <paramref name="limit"/>.</exception>
+    public Task ProbeAsync(TimeSpan limit) => new JournalClient(group, time, limit).SkipAsync("", 0);
 
     public async Task<long> HighestAsync(string id) => new ByteReader(await QueryAsync(Begin(JournalRequest.ReadHighest, id)).ConfigureAwait(false)).Int64();
 
@@ -83,7 +117,7 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
             var (events, after) = await ReadAsync(id, next, to).ConfigureAwait(false);
             var hasGap = (events is [var first, ..] ? first.Number : after) > next;
             if (hasGap && (left < max || await MissesSnapshotAsync().ConfigureAwait(false)) && await IsDeletedAsync(id, next).ConfigureAwait(false))
-                throw new OperationFailedException(Outcome.Failed, $"event {next} of '{id}' was deleted before the recovery could read it: start the actor again, from its newest snapshot");
+                throw DeletedDuringRecovery(id, next);
             foreach (var stored in events.Take((int)Math.Min(left, events.Count)))
                 yield return stored;
             if (after <= next)
@@ -143,11 +177,17 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
     /// <summary>Reads the newest snapshot in a range; null when there is none.</summary>
     public async Task<StoredSnapshot?> LoadSnapshotAsync(string id, SnapshotRange range)
     {
-        var reply = await QueryAsync(WithRange(JournalRequest.ReadSnapshot, id, range)).ConfigureAwait(false);
-        if (reply.IsEmpty)
-            return null;
-        var snapshot = new ByteReader(reply);
-        return new StoredSnapshot(snapshot.Int64(), new DateTime(snapshot.Int64(), DateTimeKind.Utc), Content.Read(ref snapshot));
+        for (StoredSnapshot? newest = null; ;)
+        {
+            var query = WithRange(JournalRequest.ReadSnapshot, id, range);
+            query.Bool(true);       // the answer may end with the number at which the search continues
+            var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
+            if (page.Remaining > sizeof(long))
+                newest = new StoredSnapshot(page.Int64(), new DateTime(page.Int64(), DateTimeKind.Utc), Content.Read(ref page));
+            if (page.Remaining == 0)
+                return newest;
+            range = range with { MinNumber = page.Int64() };
+        }
     }
 
     public async Task DeleteSnapshotsAsync(string id, SnapshotRange range)
@@ -158,25 +198,32 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
         }
     }
 
-    /// <summary>The bytes of an event or snapshot, also when they are in parts.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> BytesOfAsync(Content content)
+    /// <summary>The bytes of an event or snapshot, also when they are in parts. Null when the parts were deleted meanwhile.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>?> FindBytesAsync(Content content)
     {
         if (content.Upload == 0)
             return content.Bytes;
         var whole = new ByteWriter(content.Parts * Uploads.PartBytes);
-        for (var part = 0; part < content.Parts; part++)
+        try
         {
-            var query = Begin(JournalRequest.ReadPart);
-            query.Int64(content.Upload);
-            query.Int32(part);
-            whole.Raw((await QueryAsync(query).ConfigureAwait(false)).Span);
+            for (var part = 0; part < content.Parts; part++)
+            {
+                var query = Begin(JournalRequest.ReadPart);
+                query.Int64(content.Upload);
+                query.Int32(part);
+                whole.Raw((await QueryAsync(query).ConfigureAwait(false)).Span);
+            }
+        }
+        catch (OperationFailedException e) when (e.Message.EndsWith(Uploads.Deleted, StringComparison.Ordinal))
+        {
+            return null;
         }
 
         return whole.Memory;
     }
 
     /// <summary>An index that the group has reached. It has applied everything that was answered before the call.</summary>
-    public async Task<long> PresentAsync() => (await AskAsync(left => group.QueryAsync(Begin(JournalRequest.ReadHighest, "").Memory, timeout: left), isRead: true).ConfigureAwait(false)).Index;
+    public async Task<long> PresentAsync() => (await ReadLayoutAsync().ConfigureAwait(false)).Index;
 
     private static StoredEvent ReadEvent(string id, ref ByteReader reader)
     {
@@ -209,6 +256,15 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
         writer.Int64(range.MinTime.Ticks);
         writer.Int64(range.MaxTime.Ticks);
         return writer;
+    }
+
+    private async Task<(JournalLayout Layout, long Index)> ReadLayoutAsync()
+    {
+        var query = Begin(JournalRequest.ReadGroups).Memory;
+        var reply = await AskAsync(left => group.QueryAsync(query, timeout: left), isRead: true).ConfigureAwait(false);
+        var layout = new ByteReader(reply.Payload);
+        var groups = layout.Byte();
+        return (layout.Remaining == 0 ? new(groups, 0, false) : new(groups, layout.Byte(), layout.Bool()), reply.Index);
     }
 
     /// <summary>A page without events ends at the first number that is not deleted.</summary>

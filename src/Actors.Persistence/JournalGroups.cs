@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
 using Akka.Configuration;
@@ -7,45 +6,53 @@ namespace Actors.Persistence;
 
 /// <summary>Finds the group of a persistence id. It hands out no client while the number of groups differs from the stored one, because actors would then recover without their events.</summary>
 /// <remarks>The first write stores the number. Until then the groups are empty, so backups can be restored into them.</remarks>
-internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients)
+/// <param name="clients">A client for each group.</param>
+/// <param name="setting">The path of the setting for the number of groups.</param>
+internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string setting)
 {
-    private const string Setting = "akka.persistence.journal.replicated.groups";
-    private const int MaxGroups = 64;
-
     private volatile int _stored;       // 0 until this node has seen the journal founded
 
     public int Count => clients.Count;
 
-    /// <summary>The names of the groups that <paramref name="config"/> asks for.</summary>
-    /// <exception cref="ConfigurationException">The number is out of range.</exception>
-    public static IEnumerable<string> Names(Config config)
-    {
-        var text = config.GetString(Setting, "1");
-        return int.TryParse(text, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MaxGroups
-            ? Enumerable.Range(1, count).Select(number => number == 1 ? "persistence" : $"persistence-{number}")
-            : throw new ConfigurationException($"{Setting} = {text} is not a number from 1 to {MaxGroups}");
-    }
-
     /// <summary>The index of the group of <paramref name="id"/>. Stored data depends on this hash.</summary>
     public int IndexOf(string id) => Count == 1 ? 0 : (int)(XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(id)) % (ulong)Count);
+
+    public Task<JournalLayout> LayoutAsync() => clients[0].LayoutAsync();
 
     public ValueTask<JournalClient> ReaderAsync(string id) => ReaderAsync(IndexOf(id));
 
     public async ValueTask<JournalClient> ReaderAsync(int group)
     {
-        if (_stored == 0 && await clients[0].GroupsAsync().ConfigureAwait(false) is > 0 and var stored)
-            _stored = stored;
+        if (_stored == 0 && await LayoutAsync().ConfigureAwait(false) is { IsFounded: true } layout)
+            _stored = layout.Groups;
         return Checked(group);
     }
 
     public async ValueTask<JournalClient> WriterAsync(string id)
     {
-        if (_stored == 0)
-            _stored = await clients[0].FoundAsync(Count).ConfigureAwait(false);
-        return Checked(IndexOf(id));
+        await FoundAsync().ConfigureAwait(false);
+        var journal = Checked(IndexOf(id));
+        await journal.AwaitLevelAsync().ConfigureAwait(false);
+        return journal;
+    }
+
+    public async ValueTask FoundAsync()
+    {
+        if (_stored > 0)
+            return;
+        await clients[0].AwaitLevelAsync().ConfigureAwait(false);
+        _stored = await clients[0].FoundAsync(Count, isSeparate: true).ConfigureAwait(false);
+    }
+
+    /// <summary>Fails unless each group commits a command within <paramref name="limit"/>, and the number of groups is right.</summary>
+    public async Task ProbeAsync(TimeSpan limit)
+    {
+        await Task.WhenAll(clients.Select(client => client.ProbeAsync(limit))).ConfigureAwait(false);
+        await ReaderAsync(0).ConfigureAwait(false);
     }
 
     private JournalClient Checked(int group) => _stored == 0 || _stored == Count
         ? clients[group]
-        : throw new ConfigurationException($"{Setting} = {Count} is refused: the journal was founded with groups = {_stored}, and the number cannot change");
+        : throw new ConfigurationException(
+            $"{setting} = {Count} is refused: the journal was founded with groups = {_stored}, and the number cannot change");
 }

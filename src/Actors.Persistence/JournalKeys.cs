@@ -6,17 +6,23 @@ namespace Actors.Persistence;
 /// <remarks>Names have their length before them, so that no name is the beginning of another one. Numbers are big-endian, so that their keys are in order.</remarks>
 internal static class JournalKeys
 {
-    private const byte CountersKind = (byte)'c', GroupsKind = (byte)'g';
+    private const byte CountersKind = (byte)'c', GroupsKind = (byte)'g', SeparateKind = (byte)'h';
     private const byte IdKind = (byte)'i', IdPlaceKind = (byte)'j';
-    private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t';
+    private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t', RemovalsKind = (byte)'r';
     private const byte SnapshotKind = (byte)'s';
-    private const byte PartKind = (byte)'p', UploadKind = (byte)'u';
+    private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v';
 
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
 
     /// <summary>The number of the journal's groups. Only the first group has this key.</summary>
     public static byte[] Groups => [GroupsKind];
+
+    /// <summary>Present when each plugin id has its own data. Only the first group has this key.</summary>
+    public static byte[] Separate => [SeparateKind];
+
+    /// <summary>No upload with a lower number is open.</summary>
+    public static byte[] OldestUpload => [OldestUploadKind];
 
     /// <summary>The numbers of an id; see <see cref="IdRecord"/>.</summary>
     public static byte[] Id(ReadOnlySpan<byte> id) => [IdKind, .. id];
@@ -31,6 +37,9 @@ internal static class JournalKeys
 
     /// <summary>The place of an event with a tag.</summary>
     public static byte[] Tag(ReadOnlySpan<byte> tag, long place) => WithNumber(TagKind, tag, place);
+
+    /// <summary>A count of <see cref="Persistence.Removals"/>.</summary>
+    public static byte[] Removals(byte list, long span) => WithNumber(RemovalsKind, [list], span);
 
     public static byte[] Snapshot(ReadOnlySpan<byte> id, long number) => WithNumber(SnapshotKind, id, number);
 

@@ -8,10 +8,19 @@ namespace Actors.Persistence;
 /// <summary>The events and snapshots of all persistent actors, as a state machine.</summary>
 /// <remarks>
 /// The log of the group decides between writers: a write names the number of its first event, and only the next free number of its id is accepted. So of two actors with one id, one fails.
+/// <para>
+/// At the second level, a new journal keeps plugin ids apart, no offset is used twice after a restore or an accepted loss, deletions are
+/// counted in <see cref="Removals"/>, and parts that nothing refers to are removed early.
+/// </para>
 /// </remarks>
-internal sealed class JournalMachine : IStateMachine
+internal sealed class JournalMachine : IStateMachine, ILossAware
 {
-    /// <summary>The key of the change that each stored event publishes. It has no content: it wakes the queries that wait for events.</summary>
+    public const int SecondLevel = 2;
+
+    /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
+    public const long RestoredFrom = 1_000_000_000_000_000;
+
+    /// <summary>The key of the change that each write publishes. Its content is the <see cref="Topics"/> of the write.</summary>
     public static readonly byte[] News = [];
 
     /// <summary>The bytes of events in one page. A larger event is a page of its own.</summary>
@@ -20,7 +29,12 @@ internal sealed class JournalMachine : IStateMachine
     /// <summary>The number of keys that one command removes, or one query looks up, at most. So none of them takes long.</summary>
     private const int MaxSteps = 2_000;
 
+    /// <summary>The number of snapshots that one query reads at most. They are larger than other rows.</summary>
+    private const int MaxSnapshotSteps = 100;
+
     private static readonly SnapshotRange Any = new(0, long.MaxValue, DateTime.MinValue, DateTime.MaxValue);
+
+    public byte HighestLevel => SecondLevel;
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
@@ -37,11 +51,11 @@ internal sealed class JournalMachine : IStateMachine
         {
             case JournalRequest.Write: Write(ref reader, context, answer); break;
             case JournalRequest.AddPart: answer.Int64(Uploads.Add(context, reader.Int64(), reader.Int32(), reader.Block().Span)); break;
-            case JournalRequest.DeleteEvents: answer.Bool(DeleteEvents(context.State, reader.Block().Span, reader.Int64())); break;
+            case JournalRequest.DeleteEvents: answer.Bool(DeleteEvents(context, reader.Block().Span, reader.Int64())); break;
             case JournalRequest.SaveSnapshot: SaveSnapshot(ref reader, context); break;
-            case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context.State, reader.Block().Span, ReadRange(ref reader))); break;
-            case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte())); break;
-            case JournalRequest.Skip: Skip(context.State, reader.Block().Span, reader.Int64()); break;
+            case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context, reader.Block().Span, ReadRange(ref reader))); break;
+            case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
+            case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
 
@@ -57,15 +71,22 @@ internal sealed class JournalMachine : IStateMachine
         {
             case JournalRequest.ReadHighest: answer.Int64(IdRecord.Of(state, reader.Block().Span)?.Highest ?? 0); break;
             case JournalRequest.ReadEvents: ReadEvents(ref reader, state, answer); break;
-            case JournalRequest.ReadPart: answer.Raw(state.Get(JournalKeys.Part(reader.Int64(), reader.Int32())) ?? throw new CommandRejectedException("it was deleted meanwhile")); break;
+            case JournalRequest.ReadPart: answer.Raw(state.Get(JournalKeys.Part(reader.Int64(), reader.Int32())) ?? throw new CommandRejectedException(Uploads.Deleted)); break;
             case JournalRequest.ReadSnapshot: ReadSnapshot(ref reader, state, answer); break;
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
-            case JournalRequest.ReadGroups: answer.Byte(GroupsOf(state)); break;
+            case JournalRequest.ReadGroups: ReadLayout(state, answer); break;
             default: throw new CommandRejectedException($"{request} is not a query of this version");
         }
 
         reply.Write(answer.Written);
+    }
+
+    /// <summary>Readers may have seen the places of lost events. So revisions jump as after a restore, and places follow.</summary>
+    public void OnAcceptedLoss(ApplyContext context)
+    {
+        if (context.State.Level >= SecondLevel)
+            context.ContinueFrom((context.Timestamp - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
     }
 
     /// <summary>Stores events if they follow the present ones. The answer says whether they did, and the highest number.</summary>
@@ -80,14 +101,23 @@ internal sealed class JournalMachine : IStateMachine
         if (!follows)
         {
             answer.Int64(record.Highest);
+            if (state.Level >= SecondLevel)
+                DropParts(ref reader, state);
             return;
         }
 
+        HashSet<int> topics = [Topics.AllEvents, Topics.OfId(id.Span)];
         if (known is null)
+        {
             AddId(state, id.Span);
+            topics.Add(Topics.NewIds);
+        }
+
         record = record.ContinuedAt(first);
         var counters = JournalCounters.Of(state);
         var (place, number) = (counters.Events, first);
+        if (state.Level >= SecondLevel && context.Index >= RestoredFrom)
+            place = Math.Max(place, context.Index - 1);     // the places that follow the backup's may have been used
         for (var left = reader.Int32(); left > 0; left--, number++)
         {
             var bytes = reader.Block();
@@ -105,38 +135,65 @@ internal sealed class JournalMachine : IStateMachine
             var stored = EventRecord.Read(ref fields);
             Uploads.Keep(state, stored.Content);
             foreach (var tag in stored.Tags)
+            {
                 state.Put(JournalKeys.Tag(Encoding.UTF8.GetBytes(tag), place), []);
+                topics.Add(Topics.OfTag(tag));
+            }
         }
 
         (record with { Highest = number - 1 }).Save(state, id.Span);
         (counters with { Events = place }).Save(state);
-        context.Publish(News, []);
+        context.Publish(News, Topics.Encode(topics));
         answer.Int64(number - 1);
     }
 
-    private static void Skip(IStateSpace state, ReadOnlySpan<byte> id, long to)
+    /// <summary>Removes the parts of refused events. No deletion would ever reach them.</summary>
+    private static void DropParts(ref ByteReader events, IStateSpace state)
     {
+        for (var left = events.Int32(); left > 0; left--)
+        {
+            var fields = new ByteReader(events.Block());
+            Uploads.Drop(state, Content.Read(ref fields).Upload);
+        }
+    }
+
+    private static void Skip(ApplyContext context, ReadOnlySpan<byte> id, long to)
+    {
+        var state = context.State;
         var known = IdRecord.Of(state, id);
         if (to <= (known?.Highest ?? 0))
             return;
         if (known is null)
             AddId(state, id);
         (known ?? IdRecord.New).ContinuedAt(to + 1).Save(state, id);
+        context.Publish(News, Topics.Encode([Topics.NewIds, Topics.OfId(id)]));
     }
 
     /// <summary>The number of the journal's groups; 0 before it is founded. A journal with data and without the number has one group.</summary>
     private static byte GroupsOf(IStateReader state) => state.Get(JournalKeys.Groups) is [var count] ? count : (byte)Math.Min(1, JournalCounters.Of(state).Ids);
 
-    private static byte Found(IStateSpace state, byte groups)
+    private static byte Found(IStateSpace state, byte groups, bool isSeparate)
     {
-        if (GroupsOf(state) == 0)
-            state.Put(JournalKeys.Groups, [groups]);
-        return GroupsOf(state);
+        if (GroupsOf(state) > 0)
+            return GroupsOf(state);
+        state.Put(JournalKeys.Groups, [groups]);
+        if (isSeparate && state.Level >= SecondLevel)
+            state.Put(JournalKeys.Separate, []);
+        return groups;
+    }
+
+    /// <summary>Answers with a <see cref="JournalLayout"/>. Clients of earlier versions read only its first byte.</summary>
+    private static void ReadLayout(IStateReader state, ByteWriter answer)
+    {
+        answer.Byte(GroupsOf(state));
+        answer.Byte((byte)state.Level);
+        answer.Bool(state.Get(JournalKeys.Separate) is not null);
     }
 
     /// <summary>Deletes the events up to a number. Returns true when there are more to remove, so that the client asks again.</summary>
-    private static bool DeleteEvents(IStateSpace state, ReadOnlySpan<byte> id, long to)
+    private static bool DeleteEvents(ApplyContext context, ReadOnlySpan<byte> id, long to)
     {
+        var (state, removals) = (context.State, new Removals());
         if (IdRecord.Of(state, id) is not { } record)
             return false;
         record = record with { Deleted = Math.Max(record.Deleted, Math.Min(to, record.Highest)) };
@@ -150,14 +207,25 @@ internal sealed class JournalMachine : IStateMachine
             var (place, stored) = (reader.Int64(), EventRecord.Read(ref reader));
             state.Delete(key);
             state.Delete(JournalKeys.Place(place));
-            foreach (var tag in stored.Tags)
-                state.Delete(JournalKeys.Tag(Encoding.UTF8.GetBytes(tag), place));
+            removals.Add([], place);
+            foreach (var tag in stored.Tags.Select(Encoding.UTF8.GetBytes))
+            {
+                state.Delete(JournalKeys.Tag(tag, place));
+                removals.Add(tag, place);
+            }
+
             Uploads.Remove(state, stored.Content);
         }
 
         record.Save(state, id);
-        return record.Removed < record.Deleted;
+        if (state.Level >= SecondLevel)
+            removals.Save(state);
+        return record.Removed < record.Deleted || RemoveForgottenParts(context);
     }
+
+    /// <summary>An upload that broke off may hold a copy of what is deleted. Returns true when there may be more of them.</summary>
+    private static bool RemoveForgottenParts(ApplyContext context)
+        => context.State.Level >= SecondLevel && Uploads.RemoveForgotten(context);
 
     /// <summary>Stores a snapshot, in place of one with the same number.</summary>
     private static void SaveSnapshot(ref ByteReader reader, ApplyContext context)
@@ -179,12 +247,14 @@ internal sealed class JournalMachine : IStateMachine
         content.Write(value);
         state.Put(key, value.ToArray());
         (record with { Snapshot = Math.Max(record.Snapshot, number) }).Save(state, id);
-        context.Publish(News, []);
+        if (known is null)
+            context.Publish(News, Topics.Encode([Topics.NewIds]));
     }
 
     /// <summary>Deletes snapshots. Returns true when there may be more to delete.</summary>
-    private static bool DeleteSnapshots(IStateSpace state, ReadOnlySpan<byte> id, SnapshotRange range)
+    private static bool DeleteSnapshots(ApplyContext context, ReadOnlySpan<byte> id, SnapshotRange range)
     {
+        var state = context.State;
         if (IdRecord.Of(state, id) is not { Snapshot: >= 0 } record)
             return false;
         var found = SnapshotsIn(state, id, range).Take(MaxSteps).ToList();
@@ -196,7 +266,7 @@ internal sealed class JournalMachine : IStateMachine
 
         if (found.Any(snapshot => snapshot.Number == record.Snapshot))
             (record with { Snapshot = SnapshotsIn(state, id, Any).LastOrDefault()?.Number ?? -1 }).Save(state, id);
-        return found.Count == MaxSteps;
+        return found.Count == MaxSteps || RemoveForgottenParts(context);
     }
 
     /// <summary>Reads a page of an actor's events. The answer has the number at which the next page begins.</summary>
@@ -227,11 +297,10 @@ internal sealed class JournalMachine : IStateMachine
     {
         var (tag, after, to) = (reader.Block(), reader.Int64(), reader.Int64());
         var last = JournalCounters.Of(state).Events;
-        to = Math.Min(to, last);
+        to = Removals.EndOfPage(state, tag.Span, after, Math.Min(to, last));
         var (page, seen) = (new ByteWriter(), Math.Max(after, to));
-        foreach (var place in tag.IsEmpty ? Places(state, after, to) : Tagged(state, tag.Span, after, to))
+        foreach (var (place, where) in tag.IsEmpty ? Places(state, after, to) : Tagged(state, tag.Span, after, to))
         {
-            var where = state.Get(JournalKeys.Place(place))!;
             var fields = new ByteReader(where);
             var number = fields.Int64();
             var id = where.AsSpan(sizeof(long));
@@ -257,9 +326,10 @@ internal sealed class JournalMachine : IStateMachine
     {
         var last = JournalCounters.Of(state).Ids;
         answer.Int64(last);
-        for (var place = after + 1; place <= last; place++)
+        if (after >= last)
+            return;
+        foreach (var (_, id) in state.Scan(JournalKeys.IdPlace(after + 1), JournalKeys.IdPlace(last + 1)).Take(MaxSteps))
         {
-            var id = state.Get(JournalKeys.IdPlace(place))!;
             if (answer.Length + id.Length > PageBytes)
                 break;
             answer.Block(id);
@@ -267,40 +337,62 @@ internal sealed class JournalMachine : IStateMachine
     }
 
     /// <summary>Reads the newest of the snapshots in a range; nothing when there is none.</summary>
+    /// <remarks>For a client that allows it, a long search ends early. The number at which it continues then follows.</remarks>
     private static void ReadSnapshot(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var id = reader.Block().Span;
         if (IdRecord.Of(state, id) is not { Snapshot: >= 0 } record)
             return;
         var range = ReadRange(ref reader);
+        var stepsLeft = reader.Remaining > 0 ? MaxSnapshotSteps : int.MaxValue;
+        var (key, next) = (JournalKeys.Snapshot(id, record.Snapshot), (long?)null);
         // Usually the newest one is wanted. The others need not be read then.
-        if ((SnapshotsIn(state, id, range with { MinNumber = Math.Max(range.MinNumber, record.Snapshot) }).LastOrDefault() ?? SnapshotsIn(state, id, range).LastOrDefault()) is not { } snapshot)
-            return;
-        answer.Int64(snapshot.Number);
-        answer.Int64(snapshot.Time.Ticks);
-        snapshot.Content.Write(answer);
+        var newest = SnapshotOf(key, state.Get(key)!) is var last && range.Contains(last) ? last : null;
+        var ofAllTimes = range with { MinTime = Any.MinTime, MaxTime = Any.MaxTime };
+        foreach (var snapshot in newest is null ? SnapshotsIn(state, id, ofAllTimes) : [])
+        {
+            if (stepsLeft-- == 0)
+            {
+                next = snapshot.Number;
+                break;
+            }
+
+            newest = range.Contains(snapshot) ? snapshot : newest;
+        }
+
+        if (newest is not null)
+        {
+            answer.Int64(newest.Number);
+            answer.Int64(newest.Time.Ticks);
+            newest.Content.Write(answer);
+        }
+
+        if (next is { } number)
+            answer.Int64(number);
     }
 
     private static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
 
-    /// <summary>The places from <paramref name="after"/> to <paramref name="to"/> that still have an event. Most have one, so single reads are faster than a scan.</summary>
-    private static IEnumerable<long> Places(IStateReader state, long after, long to)
+    /// <summary>The places after one and up to another that still have an event, with its number and id.</summary>
+    /// <remarks>A live query reads a few places at the end. There single reads are faster than a scan.</remarks>
+    private static IEnumerable<(long Place, byte[] Where)> Places(IStateReader state, long after, long to)
     {
-        for (var place = after + 1; place <= to; place++)
+        const int Few = 16;
+        if (to - after > Few)
         {
-            if (state.Get(JournalKeys.Place(place)) is null)
-            {
-                if (state.Scan(JournalKeys.Place(place), JournalKeys.Place(to + 1)).FirstOrDefault().Key is not { } next)
-                    yield break;
-                place = JournalKeys.NumberOf(next);
-            }
-
-            yield return place;
+            return state.Scan(JournalKeys.Place(after + 1), JournalKeys.Place(to + 1))
+                .Select(pair => (JournalKeys.NumberOf(pair.Key), pair.Value));
         }
+
+        return Enumerable.Range(1, (int)Math.Max(0, to - after))
+            .Select(step => (Place: after + step, Where: state.Get(JournalKeys.Place(after + step))!))
+            .Where(found => found.Where is not null);
     }
 
-    private static IEnumerable<long> Tagged(IStateReader state, ReadOnlySpan<byte> tag, long after, long to)
-        => state.Scan(JournalKeys.Tag(tag, after + 1), JournalKeys.Tag(tag, Math.Max(after, to) + 1)).Select(pair => JournalKeys.NumberOf(pair.Key));
+    private static IEnumerable<(long Place, byte[] Where)> Tagged(IStateReader state, ReadOnlySpan<byte> tag, long after, long to)
+        => to <= after ? [] : state.Scan(JournalKeys.Tag(tag, after + 1), JournalKeys.Tag(tag, to + 1))
+            .Select(pair => JournalKeys.NumberOf(pair.Key))
+            .Select(place => (place, state.Get(JournalKeys.Place(place))!));
 
     private static IEnumerable<StoredSnapshot> SnapshotsIn(IStateReader state, ReadOnlySpan<byte> id, SnapshotRange range)
     {
@@ -308,7 +400,7 @@ internal sealed class JournalMachine : IStateMachine
             return [];
         return state.Scan(JournalKeys.Snapshot(id, range.MinNumber), [.. JournalKeys.Snapshot(id, range.MaxNumber), 0])
             .Select(pair => SnapshotOf(pair.Key, pair.Value))
-            .Where(snapshot => snapshot.Time >= range.MinTime && snapshot.Time <= range.MaxTime);
+            .Where(range.Contains);
     }
 
     private static StoredSnapshot SnapshotOf(byte[] key, byte[] value)

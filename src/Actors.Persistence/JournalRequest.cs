@@ -16,7 +16,7 @@ internal enum JournalRequest : byte
     SaveSnapshot = 5,
     DeleteSnapshots = 6,
 
-    /// <summary>Stores the number of the journal's groups, unless it is stored already.</summary>
+    /// <summary>Stores the number of the journal's groups, and whether plugin ids share them, unless that is stored already.</summary>
     Found = 7,
 
     /// <summary>Lets an id continue after numbers that have no events, as in the journal from which it is copied.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Persistence;
@@ -8,9 +9,16 @@ namespace Actors.Persistence;
 
 /// <summary>Turns events and snapshots into bytes and back, with the serializers of the actor system.</summary>
 /// <param name="system">The actor system.</param>
-/// <param name="serializer">The name of the serializer for types without a binding.</param>
+/// <param name="serializer">The name of the serializer for types without a binding; null for that of <c>System.Object</c>.</param>
 internal sealed class PayloadCodec(ExtendedActorSystem system, string? serializer)
 {
+    /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
+    public static long TimestampOf(ReadOnlyMemory<byte> content) => new ByteReader(content).Int64();
+
+    /// <summary>The failure of a serializer or an adapter, with the <paramref name="record"/> that it could not read.</summary>
+    public static SerializationException Unreadable(string record, Exception cause)
+        => new($"{record} cannot be read: {cause.Message}", cause);
+
     /// <summary>The bytes of an event, and its tags.</summary>
     public (ReadOnlyMemory<byte> Content, IReadOnlyList<string> Tags) Encode(IPersistentRepresentation persistent)
     {

@@ -4,6 +4,7 @@ using Actors.Replication;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Akka.Event;
 
 namespace Actors.Persistence;
 
@@ -17,30 +18,105 @@ internal sealed class GroupSetup<TMachine>(Func<GroupSettings, GroupSettings>? w
 /// <summary>The replicated groups that hold the journal and the leases. A group starts when it is first needed.</summary>
 internal sealed class PersistenceGroups : IExtension
 {
-    private readonly ActorSystem _system;
-    private readonly Lazy<IReplicatedGroup[]> _journal;
-    private readonly Lazy<IReplicatedGroup> _leases;
-    private readonly Lazy<JournalNews[]> _news;
+    private static readonly TimeSpan NewsPatience = TimeSpan.FromSeconds(10);
 
-    private PersistenceGroups(ActorSystem system)
+    private readonly ExtendedActorSystem _system;
+    private readonly Lazy<IReplicatedGroup> _leases;
+    private readonly Lazy<PluginSettings> _settings;
+    private readonly CancellationToken _end;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, (IReplicatedGroup Group, string First)> _journals = [];       // First names its journal
+    private readonly Dictionary<string, PluginData> _plugins = [];
+    private readonly Dictionary<GroupId, JournalNews> _news = [];
+    private int _warnings;
+
+    private PersistenceGroups(ExtendedActorSystem system)
     {
         _system = system;
-        _journal = new Lazy<IReplicatedGroup[]>(() => [.. JournalGroups.Names(system.Settings.Config).Select(name => Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)))]);
         _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", nameof(PersistenceHosting.WithReplicatedLease)));
-        _news = new Lazy<JournalNews[]>(() => [.. Clients(TimeSpan.FromSeconds(10)).Select(client => new JournalNews(client, ReplicationExtension.EndOf(system)))]);
+        _settings = new Lazy<PluginSettings>(() => new PluginSettings(system.Settings.Config));
+        _end = ReplicationExtension.EndOf(system);
     }
 
     public IReplicatedGroup Leases => _leases.Value;
 
-    /// <summary>Wakes the live queries of this node, for each group of the journal.</summary>
-    public IReadOnlyList<JournalNews> News => _news.Value;
+    private PluginSettings Settings => _settings.Value;
 
     public static PersistenceGroups Of(ActorSystem system) => system.WithExtension<PersistenceGroups, Id>();
 
-    /// <summary>The clients of a plugin, with the plugin's time limit.</summary>
-    public JournalGroups JournalFor(Config plugin) => new([.. Clients(plugin.GetTimeSpan("timeout"))]);
+    /// <summary>Starts the groups of all plugins that have settings.</summary>
+    public void StartPlugins()
+    {
+        foreach (var id in Settings.Ids)
+            _ = DataOf(id);
+    }
 
-    private IEnumerable<JournalClient> Clients(TimeSpan patience) => _journal.Value.Select(group => new JournalClient(group, TimeProvider.System, patience));
+    /// <summary>What the actor of a plugin needs. Akka names that actor by the plugin's id.</summary>
+    public (PluginData Data, PayloadCodec Codec) Open(IActorRef plugin, Config config)
+        => (DataOf(plugin.Path.Name), new PayloadCodec(_system, Settings.SerializerOf(plugin.Path.Name, config)));
+
+    /// <summary>The data of a journal or snapshot store, by the path of its settings.</summary>
+    public PluginData DataOf(string id)
+    {
+        lock (_lock)
+        {
+            if (_plugins.TryGetValue(id, out var data))
+                return data;
+            if (Settings.IsFixed(id))
+                return _plugins[id] = new PluginData(Own());
+            _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, _end);
+            _ = ReportAsync(id, data);
+            return data;
+        }
+
+        JournalGroups Own() => JournalOf(Settings.GroupOf(id), id);
+    }
+
+    /// <summary>Wakes the live queries of this node that read <paramref name="group"/>.</summary>
+    public JournalNews NewsOf(IReplicatedGroup group)
+    {
+        lock (_lock)
+        {
+            return _news.GetValueOrDefault(group.Id)
+                ?? (_news[group.Id] = new JournalNews(new JournalClient(group, TimeProvider.System, NewsPatience), _end));
+        }
+    }
+
+    /// <summary>The clients of the groups that begin with <paramref name="first"/>, with the time limit of a plugin.</summary>
+    private JournalGroups JournalOf(string first, string plugin)
+    {
+        var patience = Settings.TimeoutOf(plugin);
+        var clients = Settings.NamesOf(first).Select(name => new JournalClient(GroupOf(name, first), TimeProvider.System, patience));
+        return new JournalGroups([.. clients], Settings.NumberSettingOf(first));
+    }
+
+    private IReplicatedGroup GroupOf(string name, string first)
+    {
+        lock (_lock)
+        {
+            if (!_journals.TryGetValue(name, out var known))
+                _journals[name] = known = (Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)), first);
+            return known.First == first
+                ? known.Group
+                : throw new ConfigurationException(
+                    $"the journals '{first}' and '{known.First}' both need group '{name}': change the setting 'group' of one");
+        }
+    }
+
+    private async Task ReportAsync(string id, PluginData data)
+    {
+        await ((Task)data.Settled).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (data.Settled.Exception?.InnerException is { } failure)
+            _system.Log.Error("the plugin {0} cannot start: {1}", id, failure.Message);
+        if (data.IsShared && Interlocked.Increment(ref _warnings) == 1)
+        {
+            _system.Log.Warning(
+                "the plugins {0} share the events and snapshots of group '{1}', because that journal was founded before all nodes could "
+                + "keep plugins apart. Set 'group' in a plugin to give it its own data, or 'group = {1}' to keep sharing",
+                string.Join(", ", Settings.Ids.Append(id).Distinct().Where(other => !Settings.IsFixed(other))),
+                PluginSettings.FirstGroup);
+        }
+    }
 
     private IReplicatedGroup Start<TMachine>(string name, string call) where TMachine : IStateMachine, new()
     {

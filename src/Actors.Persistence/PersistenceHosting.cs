@@ -46,7 +46,7 @@ public static class PersistenceHosting
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .WithActors((system, registry) =>
             {
-                _ = PersistenceGroups.Of(system).JournalFor(system.Settings.Config.GetConfig(JournalPlugins.Replicated.Journal));     // the other nodes need these replicas
+                PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas
                 if (remembers)
                     system.Log.Info("{0}.{1} = eventsourced: sharding remembers entities in the replicated journal, also while all nodes are down", Sharding, Store);
             });

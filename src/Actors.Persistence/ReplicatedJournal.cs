@@ -13,31 +13,40 @@ namespace Actors.Persistence;
 /// </remarks>
 public sealed class ReplicatedJournal : AsyncWriteJournal
 {
-    private readonly JournalGroups _groups;
+    private readonly PluginData _data;
     private readonly PayloadCodec _codec;
+    private readonly PendingChanges _pending = new();
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        _groups = PersistenceGroups.Of(Context.System).JournalFor(config);
-        _codec = new PayloadCodec((ExtendedActorSystem)Context.System, config.GetString("serializer"));
+        (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
     }
+
+    /// <summary>Healthy while each group of the journal commits a command.</summary>
+    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)
+        => _data.CheckHealthAsync(cancellationToken);
 
     /// <inheritdoc/>
     public override async Task ReplayMessagesAsync(IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max, Action<IPersistentRepresentation> recoveryCallback)
     {
         ArgumentNullException.ThrowIfNull(recoveryCallback);
-        var journal = await _groups.ReaderAsync(persistenceId).ConfigureAwait(false);
+        if (await _data.ReaderAsync(persistenceId).ConfigureAwait(false) is not { } journal)
+            return;
         await foreach (var stored in journal.ReplayAsync(persistenceId, fromSequenceNr, toSequenceNr, max).ConfigureAwait(false))
-            recoveryCallback(_codec.Decode(stored, await journal.BytesOfAsync(stored.Event.Content).ConfigureAwait(false)));
+        {
+            var content = await journal.FindBytesAsync(stored.Event.Content).ConfigureAwait(false);
+            recoveryCallback(Decode(stored, content ?? throw JournalClient.DeletedDuringRecovery(persistenceId, stored.Number)));
+        }
     }
 
     /// <inheritdoc/>
     public override async Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
-        var journal = await _groups.ReaderAsync(persistenceId).ConfigureAwait(false);
-        return await journal.HighestAsync(persistenceId).ConfigureAwait(false);
+        await _pending.EndedAsync(persistenceId).ConfigureAwait(false);
+        var journal = await _data.ReaderAsync(persistenceId).ConfigureAwait(false);
+        return journal is null ? 0 : await journal.HighestAsync(persistenceId).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -50,15 +59,31 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         if (events.Where((persistent, i) => persistent.PersistenceId != first.PersistenceId || persistent.SequenceNr != first.SequenceNr + i).FirstOrDefault() is { } other)
             throw new ArgumentException($"event {other.SequenceNr} of '{other.PersistenceId}' does not follow event {first.SequenceNr} of '{first.PersistenceId}' in one request, so nothing was stored");
         var encoded = events.ConvertAll(_codec.Encode);
-        var journal = await _groups.WriterAsync(first.PersistenceId).ConfigureAwait(false);
-        await journal.WriteAsync(first.PersistenceId, first.SequenceNr, encoded).ConfigureAwait(false);
+        var id = first.PersistenceId;
+        await ChangeAsync(id, journal => journal.WriteAsync(id, first.SequenceNr, encoded)).ConfigureAwait(false);
         return null!;       // no event was rejected
     }
 
     /// <inheritdoc/>
-    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+    protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+        => ChangeAsync(persistenceId, journal => journal.DeleteAsync(persistenceId, toSequenceNr));
+
+    private Task ChangeAsync(string id, Func<JournalClient, Task> change)
     {
-        var journal = await _groups.WriterAsync(persistenceId).ConfigureAwait(false);
-        await journal.DeleteAsync(persistenceId, toSequenceNr).ConfigureAwait(false);
+        return _pending.TrackAsync(id, RunAsync());
+
+        async Task RunAsync() => await change(await _data.WriterAsync(id).ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    private IPersistentRepresentation Decode(StoredEvent stored, ReadOnlyMemory<byte> content)
+    {
+        try
+        {
+            return _codec.Decode(stored, content);
+        }
+        catch (Exception e)
+        {
+            throw PayloadCodec.Unreadable($"event {stored.Number} of '{stored.Id}'", e);
+        }
     }
 }

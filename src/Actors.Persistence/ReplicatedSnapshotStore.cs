@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
@@ -8,25 +7,33 @@ namespace Actors.Persistence;
 /// <summary>The snapshot store <c>akka.persistence.snapshot-store.replicated</c>, which <see cref="PersistenceHosting.WithReplicatedPersistence"/> sets up. It uses the same groups as the journal.</summary>
 public sealed class ReplicatedSnapshotStore : SnapshotStore
 {
-    private readonly JournalGroups _groups;
+    private readonly PluginData _data;
     private readonly PayloadCodec _codec;
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedSnapshotStore(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        _groups = PersistenceGroups.Of(Context.System).JournalFor(config);
-        _codec = new PayloadCodec((ExtendedActorSystem)Context.System, config.GetString("serializer"));
+        (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
     }
+
+    /// <summary>Healthy while each group of the snapshot store commits a command.</summary>
+    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)
+        => _data.CheckHealthAsync(cancellationToken);
 
     /// <inheritdoc/>
     protected override async Task<SelectedSnapshot> LoadAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
-        var journal = await _groups.ReaderAsync(persistenceId).ConfigureAwait(false);
-        if (await journal.LoadSnapshotAsync(persistenceId, RangeOf(criteria)).ConfigureAwait(false) is not { } stored)
-            return null!;       // there is none
-        var content = await journal.BytesOfAsync(stored.Content).ConfigureAwait(false);
-        return new SelectedSnapshot(new SnapshotMetadata(persistenceId, stored.Number, stored.Time), _codec.Decode(content));
+        var journal = await _data.ReaderAsync(persistenceId).ConfigureAwait(false);
+        while (journal is not null && await journal.LoadSnapshotAsync(persistenceId, RangeOf(criteria)).ConfigureAwait(false) is { } stored)
+        {
+            var metadata = new SnapshotMetadata(persistenceId, stored.Number, stored.Time);
+            if (await journal.FindBytesAsync(stored.Content).ConfigureAwait(false) is { } content)
+                return new SelectedSnapshot(metadata, Decode(metadata, content));
+            cancellationToken.ThrowIfCancellationRequested();       // the snapshot was deleted or replaced meanwhile: look again
+        }
+
+        return null!;       // there is none
     }
 
     /// <inheritdoc/>
@@ -34,7 +41,7 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
     {
         ArgumentNullException.ThrowIfNull(metadata);
         var content = _codec.Encode(snapshot);
-        var journal = await _groups.WriterAsync(metadata.PersistenceId).ConfigureAwait(false);
+        var journal = await _data.WriterAsync(metadata.PersistenceId).ConfigureAwait(false);
         await journal.SaveSnapshotAsync(metadata.PersistenceId, metadata.SequenceNr, metadata.Timestamp, content).ConfigureAwait(false);
     }
 
@@ -51,8 +58,20 @@ public sealed class ReplicatedSnapshotStore : SnapshotStore
 
     private async Task DeleteRangeAsync(string id, SnapshotRange range)
     {
-        var journal = await _groups.WriterAsync(id).ConfigureAwait(false);
+        var journal = await _data.WriterAsync(id).ConfigureAwait(false);
         await journal.DeleteSnapshotsAsync(id, range).ConfigureAwait(false);
+    }
+
+    private object Decode(SnapshotMetadata metadata, ReadOnlyMemory<byte> content)
+    {
+        try
+        {
+            return _codec.Decode(content);
+        }
+        catch (Exception e)
+        {
+            throw PayloadCodec.Unreadable($"snapshot {metadata.SequenceNr} of '{metadata.PersistenceId}'", e);
+        }
     }
 
     private static SnapshotRange RangeOf(SnapshotSelectionCriteria criteria) => new(criteria.MinSequenceNr, criteria.MaxSequenceNr, criteria.MinTimestamp ?? DateTime.MinValue, criteria.MaxTimeStamp);

@@ -9,6 +9,9 @@ internal static class Uploads
     /// <summary>The bytes of a part.</summary>
     public const int PartBytes = 60 << 10;
 
+    /// <summary>The refusal to read a part that is gone. Clients know it by this text, also from replicas of earlier versions.</summary>
+    public const string Deleted = "it was deleted meanwhile";
+
     /// <summary>The log time after which parts without a last command are removed.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromHours(1);
 
@@ -57,16 +60,28 @@ internal static class Uploads
         return whole.ToArray();
     }
 
-    private static void RemoveForgotten(ApplyContext context)
+    /// <summary>Removes the parts of an upload that no record will refer to.</summary>
+    public static void Drop(IStateSpace state, long upload)
     {
-        var (key, open) = context.State.Scan(JournalKeys.Upload(0), JournalKeys.Upload(long.MaxValue)).FirstOrDefault();
-        if (key is null)
+        if (upload == 0 || state.Get(JournalKeys.Upload(upload)) is not { } open)
             return;
-        var (time, parts) = ReadOpen(open);
-        if (context.Timestamp - time <= Patience)
-            return;
-        Remove(context.State, new Content(JournalKeys.NumberOf(key), parts, default));
-        context.State.Delete(key);
+        Remove(state, new Content(upload, ReadOpen(open).Parts, default));
+        state.Delete(JournalKeys.Upload(upload));
+    }
+
+    /// <summary>Removes the oldest open upload, if its client has given it up. Returns true when it did.</summary>
+    public static bool RemoveForgotten(ApplyContext context)
+    {
+        // Each finished upload has left a removed row, which the scan need not pass again.
+        var (state, remembers) = (context.State, context.State.Level >= JournalMachine.SecondLevel);
+        var from = remembers ? state.Get(JournalKeys.OldestUpload) : null;
+        var (key, open) = state.Scan(from ?? JournalKeys.Upload(0), JournalKeys.Upload(long.MaxValue)).FirstOrDefault();
+        if (remembers)
+            state.Put(JournalKeys.OldestUpload, key ?? JournalKeys.Upload(context.Index));
+        if (key is null || context.Timestamp - ReadOpen(open).Time <= Patience)
+            return false;
+        Drop(state, JournalKeys.NumberOf(key));
+        return true;
     }
 
     private static (DateTimeOffset Time, int Parts) ReadOpen(byte[] open)

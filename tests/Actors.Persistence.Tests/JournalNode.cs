@@ -1,4 +1,6 @@
 using Actors.Hosting;
+using Actors.Replication;
+using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
@@ -7,6 +9,8 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Persistence.Sql;
 using Akka.Remote.Hosting;
+using Akka.Streams;
+using Akka.Streams.Dsl;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -22,6 +26,10 @@ public abstract class JournalNode : IAsyncLifetime
 
     protected ActorSystem Sys => _host!.Services.GetRequiredService<ActorSystem>();
 
+    protected static TimeSpan Limit { get; } = TimeSpan.FromSeconds(60);
+
+    protected IReplication Replication => Sys.GetReplication();
+
     protected ReplicatedReadJournal Queries => PersistenceQuery.Get(Sys).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier);
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -33,7 +41,12 @@ public abstract class JournalNode : IAsyncLifetime
     }
 
     /// <summary>Starts the node, perhaps again.</summary>
-    protected async Task StartAsync(int groups)
+    /// <param name="groups">The number of the journal's groups.</param>
+    /// <param name="settings">More HOCON.</param>
+    /// <param name="data">The name of the data folder.</param>
+    /// <param name="group">Changes the settings of the groups.</param>
+    protected async Task StartAsync(
+        int groups = 1, string settings = "", string data = "n1", Func<GroupSettings, GroupSettings>? group = null)
     {
         await StopAsync();
         var sqlite = $$"""{ provider-name = SQLite.MS, connection-string = "Data Source={{_folder}}/sql.db" }""";
@@ -44,14 +57,15 @@ public abstract class JournalNode : IAsyncLifetime
               journal.sql {{sqlite}}
               snapshot-store.sql {{sqlite}}
             }
+            {{settings}}
             """;
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddAkka("test", akka => akka
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
             .WithClustering()
-            .WithReplication(options => (options.Cluster, options.Node, options.DataDirectory, options.Nodes["n1"]) = ("test", "n1", Path.Combine(_folder, "n1"), ReplicationOptions.FromCluster))
-            .WithReplicatedPersistence()
+            .WithReplication(options => (options.Cluster, options.Node, options.DataDirectory, options.Nodes["n1"]) = ("test", "n1", Path.Combine(_folder, data), ReplicationOptions.FromCluster))
+            .WithReplicatedPersistence(group)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
         _host = builder.Build();
         await _host.StartAsync();
@@ -60,6 +74,15 @@ public abstract class JournalNode : IAsyncLifetime
     /// <summary>Writes events such as "cart 7", also after a gap.</summary>
     protected Task WriteAsync(JournalPlugins plugins, string id, int first, int count, string? text = null) => Client(plugins)
         .WriteAsync([.. Enumerable.Range(first, count).Select(number => new Persistent($"{text ?? id} {number}", number, id, writerGuid: "writer"))], after: 0);
+
+    protected async Task<IReadOnlyList<T>> AllAsync<T>(Source<T, NotUsed> query)
+        => await query.RunWith(Sink.Seq<T>(), Sys.Materializer()).WaitAsync(Limit);
+
+    protected async Task<string> TextsAsync(Source<EventEnvelope, NotUsed> query)
+        => string.Join(", ", await AllAsync(query.Select(item => item.Event)));
+
+    private protected ValueTask<JournalClient> JournalAsync(string id)
+        => PersistenceGroups.Of(Sys).DataOf(JournalPlugins.Replicated.Journal).WriterAsync(id);
 
     private protected PluginClient Client(JournalPlugins plugins) => new(Sys, plugins, CancellationToken.None);
 

@@ -175,12 +175,12 @@ public sealed class JournalTests
         {
             (var page, next) = await _journal.ReadAsync(id, next, highest);
             foreach (var stored in page)
-                texts.Add(Encoding.UTF8.GetString((await _journal.BytesOfAsync(stored.Event.Content)).Span));
+                texts.Add(Encoding.UTF8.GetString((await _journal.FindBytesAsync(stored.Event.Content))!.Value.Span));
         }
 
         return texts;
     }
 
     private async Task<string?> SnapshotAsync(SnapshotRange range)
-        => await _journal.LoadSnapshotAsync("cart", range) is { } stored ? Encoding.UTF8.GetString((await _journal.BytesOfAsync(stored.Content)).Span) : null;
+        => await _journal.LoadSnapshotAsync("cart", range) is { } stored ? Encoding.UTF8.GetString((await _journal.FindBytesAsync(stored.Content))!.Value.Span) : null;
 }

@@ -124,7 +124,7 @@ internal sealed class PersistenceSwarm
             (var page, next) = await journal.ReadAsync(id, next, highest).ConfigureAwait(false);
             foreach (var stored in page)
             {
-                var text = Encoding.UTF8.GetString((await journal.BytesOfAsync(stored.Event.Content).ConfigureAwait(false)).Span);
+                var text = Encoding.UTF8.GetString((await journal.FindBytesAsync(stored.Event.Content).ConfigureAwait(false))!.Value.Span);
                 var known = _confirmed.GetValueOrDefault((id, ++number));
                 if (stored.Number != number || (known is not null && known != text))
                     _simulation.Fail("Every Confirmed Event Is There", $"event {number} of '{id}' is {stored.Number}: {text.Trim()}; {known?.Trim()} was confirmed");

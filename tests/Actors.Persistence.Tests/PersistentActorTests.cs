@@ -48,6 +48,17 @@ public sealed class PersistentActorTests(Node node)
     }
 
     [Fact]
+    public async Task An_actor_that_restarts_while_its_write_is_under_way_recovers_that_write()
+    {
+        var (actor, large) = (Start(), new string('x', 1_000_000));      // is sent in many parts, so a recovery would overtake it
+        Assert.Equal("a", await actor.Ask<string>("a", Limit));
+
+        actor.Tell(new StoreAndThrow(large));
+
+        Assert.Equal($"a {large} b", await actor.Ask<string>("b", Limit));
+    }
+
+    [Fact]
     public async Task An_actor_with_an_unreadable_snapshot_stops()
     {
         await (await JournalAsync()).SaveSnapshotAsync(_id, 5, DateTime.UtcNow, "no snapshot"u8.ToArray());
@@ -86,9 +97,12 @@ public sealed class PersistentActorTests(Node node)
         Assert.Contains(_id, await queries.CurrentPersistenceIds().RunWith(Sink.Seq<string>(), materializer));
     }
 
-    private ValueTask<JournalClient> JournalAsync() => PersistenceGroups.Of(node.System).JournalFor(node.System.Settings.Config.GetConfig(JournalPlugins.Replicated.Journal)).WriterAsync(_id);
+    private ValueTask<JournalClient> JournalAsync()
+        => PersistenceGroups.Of(node.System).DataOf(JournalPlugins.Replicated.Journal).WriterAsync(_id);
 
     private IActorRef Start() => node.System.ActorOf(Props.Create(() => new Words(_id)));
+
+    private sealed record StoreAndThrow(string Word);
 
     /// <summary>Stores each word, and answers with all of them.</summary>
     private sealed class Words : ReceivePersistentActor
@@ -110,6 +124,11 @@ public sealed class PersistentActorTests(Node node)
                     SaveSnapshot(_words);
                 else
                     Store(word == "b and a lambda" ? ["b", () => word] : [word]);
+            });
+            Command<StoreAndThrow>(last =>
+            {
+                Persist(last.Word, Add);
+                throw new InvalidOperationException("a mistake of the application");
             });
             Command<SaveSnapshotSuccess>(_ => _asker.Tell("saved"));
         }

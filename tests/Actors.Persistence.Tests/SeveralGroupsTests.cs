@@ -1,8 +1,6 @@
 using Actors.Tests.ShardingTests;
-using Akka;
 using Akka.Configuration;
 using Akka.Persistence.Query;
-using Akka.Streams;
 using Akka.Streams.Dsl;
 
 namespace Actors.Persistence.Tests;
@@ -51,7 +49,7 @@ public sealed class SeveralGroupsTests : JournalNode
     {
         var group = new AppliedGroup(new JournalMachine());
         var client = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(10));
-        await new JournalGroups([client]).ReaderAsync("cart");
+        await new JournalGroups([client], "groups").ReaderAsync("cart");
         Assert.Empty(group.Places);
 
         await client.WriteAsync("cart", 1, [(default, [])]);
@@ -62,7 +60,8 @@ public sealed class SeveralGroupsTests : JournalNode
     [InlineData("0")]
     [InlineData("65")]
     [InlineData("many")]
-    public void The_number_of_groups_is_from_1_to_64(string number) => Assert.Throws<ConfigurationException>(() => JournalGroups.Names($"akka.persistence.journal.replicated.groups = {number}"));
+    public void The_number_of_groups_is_from_1_to_64(string number) => Assert.Throws<ConfigurationException>(
+        () => new PluginSettings($"akka.persistence.journal.replicated.groups = {number}").NamesOf("persistence"));
 
     [Theory]
     [InlineData("")]
@@ -72,6 +71,4 @@ public sealed class SeveralGroupsTests : JournalNode
     public void A_text_that_is_no_offset_is_refused(string text) => Assert.Throws<FormatException>(() => GroupOffsets.Parse(text));
 
     private static IEnumerable<string> Texts(IEnumerable<EventEnvelope> events) => events.Select(item => (string)item.Event).Order();
-
-    private async Task<IReadOnlyList<T>> AllAsync<T>(Source<T, NotUsed> query) => await query.RunWith(Sink.Seq<T>(), Sys.Materializer()).WaitAsync(TimeSpan.FromSeconds(60));
 }

@@ -15,7 +15,9 @@ public sealed class StoredRecordsTests
 
     [Fact]
     public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
-        Require("StoredPersistenceRecords", [.. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync()]);
+        Require(
+            "StoredPersistenceRecords",
+            [.. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(), .. await SecondLevelAsync()]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
     {
@@ -30,6 +32,18 @@ public sealed class StoredRecordsTests
         await journal.WriteAsync("order", 8, [(Bytes(Content.MaxInline), []), (Bytes(Content.MaxInline), [])]);      // too large for one command
 
         return Records("journal", group);
+    }
+
+    private static async Task<IEnumerable<string>> SecondLevelAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.SecondLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        await journal.FoundAsync(groups: 1, isSeparate: true);
+        await journal.WriteAsync("cart", 1, [(Bytes(3), ["tag"])]);
+        await journal.DeleteAsync("cart", 1);
+
+        return [.. Records("journal at level 2", group), .. group.Changes.Select(change => Line("journal, change", change.Payload.Span))];
     }
 
     private static async Task<IEnumerable<string>> LeasesAsync()

@@ -13,8 +13,8 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
     private readonly IActorRef _snapshots = Akka.Persistence.Persistence.Instance.Apply(system).SnapshotStoreFor(plugins.SnapshotStore);
 
     // The replicated journal accepts a gap in the numbers only after a command of its own.
-    private readonly JournalGroups? _replicated = system.Settings.Config.GetConfig(plugins.Journal) is var config && Type.GetType(config.GetString("class")) == typeof(ReplicatedJournal)
-        ? PersistenceGroups.Of(system).JournalFor(config)
+    private readonly PluginData? _replicated = system.Settings.Config.GetConfig(plugins.Journal) is var config && Type.GetType(config.GetString("class")) == typeof(ReplicatedJournal)
+        ? PersistenceGroups.Of(system).DataOf(plugins.Journal)
         : null;
 
     public async Task<(IReadOnlyList<IPersistentRepresentation> Events, long Highest)> ReplayAsync(string id, long from, long to, long max)

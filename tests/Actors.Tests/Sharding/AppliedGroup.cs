@@ -29,6 +29,12 @@ internal sealed class AppliedGroup : IReplicatedGroup
 
     public GroupId Id { get; } = new("shard");
 
+    /// <summary>The log time from one entry to the next.</summary>
+    public TimeSpan Step { get; set; } = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>The changes that were published.</summary>
+    public IReadOnlyList<GroupEvent> Changes => Locked(() => _applier.Events.After(0, default));
+
     /// <summary>The keys of the state, which begin with their places.</summary>
     public IReadOnlyList<byte[]> Places => [.. State.Select(pair => pair.Key)];
 
@@ -45,6 +51,16 @@ internal sealed class AppliedGroup : IReplicatedGroup
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Task.FromResult(Locked(() => Reply(_applier.Query(query))));
+
+    /// <summary>All nodes know a higher level of the state machine. Sessions then last for a century.</summary>
+    public void RaiseLevel(int machineLevel) => Locked(() =>
+    {
+        var terms = new GroupTerms(GroupLevel.Newest, Limits with { SessionTimeoutMs = 36_500 * TimeSpan.MillisecondsPerDay }, 1 << 20)
+        {
+            MachineLevel = machineLevel,
+        };
+        return Append(new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode()));
+    });
 
     /// <summary>An operator accepts the loss of all later entries. The group is still at the first level. A new shard stays there until all its members have answered.</summary>
     public void AcceptLoss() => Locked(() =>
@@ -76,7 +92,7 @@ internal sealed class AppliedGroup : IReplicatedGroup
             return request();
     }
 
-    private Applied Append(EntryDraft draft) => _applier.Apply(_last = LogEntry.Create(new LogPosition(_last.Epoch, _last.Index + 1), _last.Hash, _last.Timestamp + 1, draft));
+    private Applied Append(EntryDraft draft) => _applier.Apply(_last = LogEntry.Create(new LogPosition(_last.Epoch, _last.Index + 1), _last.Hash, _last.Timestamp + (long)Step.TotalMilliseconds, draft));
 
     private static GroupReply Reply(in Applied applied) => new(applied.Outcome, applied.Payload, applied.Index, default, applied.Error);
 }

@@ -1,0 +1,107 @@
+using System.Globalization;
+using System.IO.Hashing;
+using System.Text;
+using Actors.Membership;
+using Actors.Replication;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+
+namespace Actors.Persistence;
+
+/// <summary>The settings of the journals and snapshot stores of this package. The id of a plugin is the path of its settings.</summary>
+internal sealed class PluginSettings(Config config)
+{
+    /// <summary>The group of the default plugins. It also stores whether the other plugin ids share it.</summary>
+    public const string FirstGroup = "persistence";
+
+    private const string Journals = "akka.persistence.journal.";
+    private const string SnapshotStores = "akka.persistence.snapshot-store.";
+    private const string Default = "replicated";
+    private const int MaxGroups = 64;
+
+    /// <summary>The longest name that leaves room for the number of a group, such as <c>-64</c>.</summary>
+    private const int MaxNameLength = Name.MaxLength - 3;
+
+    private static readonly string?[] Classes = [typeof(ReplicatedJournal).FullName, typeof(ReplicatedSnapshotStore).FullName];
+
+    /// <summary>The ids of all plugins of this package that have settings.</summary>
+    public IReadOnlyList<string> Ids { get; } = [.. Parts(config)
+        .SelectMany(part => PathsWithClass(part.Root, ""))
+        .Distinct()
+        .Where(id => Classes.Contains(config.GetString($"{id}.class")?.Split(',')[0].Trim()))
+        .Order(StringComparer.Ordinal)];
+
+    /// <summary>The names of the groups over which the persistence ids of <paramref name="group"/> are spread.</summary>
+    /// <exception cref="ConfigurationException">The number is out of range, or two plugins have different ones.</exception>
+    public IReadOnlyList<string> NamesOf(string group)
+    {
+        var counts = NumberSettingsOf(group).Select(setting => (Setting: setting, Count: NumberOf(setting))).DistinctBy(pair => pair.Count);
+        if (counts.ToList() is [var one, var other, ..])
+            throw new ConfigurationException($"{one.Setting} and {other.Setting} must be equal, because both plugins use group '{group}'");
+        return [.. Enumerable.Range(1, NumberOf(NumberSettingOf(group))).Select(number => number == 1 ? group : $"{group}-{number}")];
+    }
+
+    /// <summary>The path of the setting that says how many groups <paramref name="group"/> has.</summary>
+    public string NumberSettingOf(string group)
+        => NumberSettingsOf(group).FirstOrDefault() ?? $"{Ids.FirstOrDefault(id => GroupOf(id) == group)}.groups";
+
+    /// <summary>True when the plugin has the same group in every journal. False when the journal decides whether it shares.</summary>
+    public bool IsFixed(string id) => NamedGroupOf(id) is not null || NameOf(id) == Default;
+
+    /// <summary>The group of a plugin's own data. Stored data depends on these names.</summary>
+    /// <exception cref="ConfigurationException">The setting <c>group</c> is not valid.</exception>
+    public string GroupOf(string id) => NamedGroupOf(id) ?? NameOf(id) switch
+    {
+        Default => FirstGroup,
+        { } name when IsValid($"{FirstGroup}.{name}") => $"{FirstGroup}.{name}",
+        var name => $"{FirstGroup}.{XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(name ?? $"/{id}")):x16}",
+    };
+
+    public TimeSpan TimeoutOf(string id) => config.GetTimeSpan($"{id}.timeout", config.GetTimeSpan($"{Journals}{Default}.timeout"));
+
+    /// <summary>The serializer that the application has chosen for a plugin; null when the bindings decide.</summary>
+    /// <param name="id">The plugin's id.</param>
+    /// <param name="withFallback">Its settings as Akka hands them over. Akka adds <c>json</c> to those of every plugin.</param>
+    public string? SerializerOf(string id, Config withFallback)
+        => config.GetString($"{id}.serializer") ?? (withFallback.GetString("serializer") is var name and not "json" ? name : null);
+
+    /// <summary>The name that a journal shares with its snapshot store; null for an id outside of Akka's usual paths.</summary>
+    private static string? NameOf(string id) => id.StartsWith(Journals, StringComparison.Ordinal) ? id[Journals.Length..]
+        : id.StartsWith(SnapshotStores, StringComparison.Ordinal) ? id[SnapshotStores.Length..]
+        : null;
+
+    private static bool IsValid(string group) => Name.IsValid(group) && group.Length <= MaxNameLength;
+
+    private static IEnumerable<Config> Parts(Config config)
+    {
+        for (var part = config; part is not null; part = part.Fallback)
+            yield return part;
+    }
+
+    private static IEnumerable<string> PathsWithClass(HoconValue? value, string path) => value?.GetObject()?.Items.SelectMany(item
+        => item.Key == "class" ? [path] : PathsWithClass(item.Value, path.Length == 0 ? item.Key : $"{path}.{item.Key}")) ?? [];
+
+    private string? NamedGroupOf(string id)
+    {
+        var group = config.GetString($"{id}.group");
+        if (string.IsNullOrEmpty(group))
+            return id.StartsWith(SnapshotStores, StringComparison.Ordinal) ? NamedGroupOf(Journals + NameOf(id)) : null;
+        return IsValid(group) && group != "leases" && !ReservedGroups.Contains(new GroupId(group))
+            ? group
+            : throw new ConfigurationException(
+                $"{id}.group = {group} is refused: write 1 to {MaxNameLength} of a-z, 0-9, '-', '_' and '.', beginning with a letter or "
+                + $"digit. 'leases' and '{ReservedGroups.Prefix}*' are taken");
+    }
+
+    private IEnumerable<string> NumberSettingsOf(string group) => group == FirstGroup
+        ? [$"{Journals}{Default}.groups"]
+        : Ids.Where(id => GroupOf(id) == group).Select(id => $"{id}.groups").Where(config.HasPath);
+
+    private int NumberOf(string setting)
+    {
+        var text = config.GetString(setting, "1");
+        return int.TryParse(text, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MaxGroups
+            ? count
+            : throw new ConfigurationException($"{setting} = {text} is not a number from 1 to {MaxGroups}");
+    }
+}

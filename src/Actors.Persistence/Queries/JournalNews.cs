@@ -1,0 +1,86 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
+
+namespace Actors.Persistence;
+
+/// <summary>Wakes the live queries that a change of the journal concerns. One watch of the group serves all queries of a node.</summary>
+internal sealed class JournalNews(JournalClient journal, CancellationToken end)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, HashSet<Listener>> _listeners = [];      // by topic
+    private bool _isWatching;
+
+    /// <summary>Listens for the changes of one of the <see cref="Topics"/>, until <paramref name="stop"/> is cancelled.</summary>
+    public Listener Listen(int topic, CancellationToken stop)
+    {
+        var listener = new Listener();
+        lock (_lock)
+        {
+            (_listeners.GetValueOrDefault(topic) ?? (_listeners[topic] = [])).Add(listener);
+            if (!_isWatching)
+                _ = WatchAsync();
+            _isWatching = true;
+        }
+
+        stop.Register(() => Remove(topic, listener));
+        return listener;
+    }
+
+    private void Remove(int topic, Listener listener)
+    {
+        lock (_lock)
+        {
+            if (_listeners[topic].Remove(listener) && _listeners[topic].Count == 0)
+                _listeners.Remove(topic);
+        }
+
+        listener.Wake();
+    }
+
+    private async Task WatchAsync()
+    {
+        while (!end.IsCancellationRequested)
+        {
+            try
+            {
+                var seen = await journal.PresentAsync().ConfigureAwait(false);
+                Wake([]);       // waiting queries have perhaps read before this index
+                await foreach (var change in journal.Group.WatchAsync(JournalMachine.News, seen, end).ConfigureAwait(false))
+                    Wake(Topics.Decode(change.Payload));
+            }
+            catch (Exception e) when (e is CompactedException or OperationFailedException)
+            {
+                // The group was away, or changed faster than the watch. Waiting queries read again.
+            }
+            catch (OperationCanceledException)
+            {
+                return;
+            }
+
+            await Task.Delay(Pause, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void Wake(List<int> topics)
+    {
+        lock (_lock)
+        {
+            var concerned = topics.Count == 0 ? _listeners.Values : topics.Where(_listeners.ContainsKey).Select(topic => _listeners[topic]);
+            foreach (var listener in concerned.SelectMany(listeners => listeners))
+                listener.Wake();
+        }
+    }
+
+    /// <summary>The news for one query.</summary>
+    internal sealed class Listener
+    {
+        private volatile TaskCompletionSource? _next;
+
+        /// <summary>Ends at the next change. Call it before a read: then no change is missed between the read and the waiting.</summary>
+        public Task NextAsync() => (_next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
+        public void Wake() => _next?.TrySetResult();
+    }
+}

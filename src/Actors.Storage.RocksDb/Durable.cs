@@ -12,7 +12,25 @@ internal static partial class Durable
     {
         using var file = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None);
         file.Write(content);
-        file.Flush(flushToDisk: true);
+        Sync(file);
+    }
+
+    /// <summary>Makes all writes to the file durable.</summary>
+    /// <remarks>.NET's own methods for this return normally when <c>fsync</c> fails. So nothing else in the product calls them.</remarks>
+    /// <exception cref="IOException">The writes may be lost.</exception>
+    public static void Sync(FileStream file)
+    {
+        file.Flush();
+        Sync(file.SafeFileHandle, file.Name);
+    }
+
+    /// <inheritdoc cref="Sync(FileStream)"/>
+    public static void Sync(SafeFileHandle file, string path)
+    {
+        if (!OperatingSystem.IsWindows() && Fsync(file) != 0)
+            throw Failed("fsync", path);
+        if (!OperatingSystem.IsLinux())
+            RandomAccess.FlushToDisk(file);     // on macOS, only this call also empties the cache of the disk
     }
 
     /// <summary>Writes a new file in the place of an old one. A crash leaves one of the two.</summary>
@@ -60,15 +78,9 @@ internal static partial class Durable
         var descriptor = Open(path, 0);
         if (descriptor < 0)
             throw Failed("open", path);
-        try
-        {
-            if (Fsync(descriptor) != 0)
-                throw Failed("fsync", path);
-        }
-        finally
-        {
-            _ = Close(descriptor);
-        }
+        using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
+        if (Fsync(folder) != 0)
+            throw Failed("fsync", path);
     }
 
     private static IOException Failed(string call, string path) => new($"{call} of {path}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
@@ -77,8 +89,5 @@ internal static partial class Durable
     private static partial int Open(string path, int flags);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int Fsync(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    private static partial int Close(int descriptor);
+    private static partial int Fsync(SafeFileHandle file);
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Actors.Replication.Operations;
+using Actors.Storage;
 
 namespace Actors.Node.Commands;
 
@@ -25,6 +26,7 @@ internal static class BackupCommand
             {
                 var info = await FetchAsync(context, unfinished);
                 File.Move(unfinished, path);
+                Durable.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
                 await terminal.Error.WriteLineAsync(string.Create(
                     CultureInfo.InvariantCulture, $"{path}: group '{info.Group}' of cluster '{info.Cluster}' at index {info.Index}, {info.Keys} keys, {info.Bytes} bytes"));
                 return ExitCode.Ok;
@@ -53,7 +55,7 @@ internal static class BackupCommand
         var (body, buffer) = (await answer.Content.ReadAsStreamAsync(), new byte[1 << 16]);
         while (await context.Client.NextAsync(body.ReadAsync(buffer)) is > 0 and var length)
             await file.WriteAsync(buffer.AsMemory(0, length));
-        file.Flush(flushToDisk: true);
+        Durable.Sync(file);
         file.Position = 0;
         return await BackupFile.CheckAsync(file, CancellationToken.None);      // checks the file, not the answer
     }

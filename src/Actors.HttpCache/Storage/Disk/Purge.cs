@@ -22,7 +22,7 @@ internal sealed record Purge(long Sequence, PurgeTarget Target)
         {
             foreach (var purge in purges)
                 file.Write(purge.ToBytes());
-            file.Flush(flushToDisk: true);
+            Durable.Sync(file);
         }
         catch (IOException)
         {

@@ -1,0 +1,27 @@
+using System.Text.RegularExpressions;
+using Actors.Storage;
+using Actors.Tests.Manual;
+
+namespace Actors.Tests.StorageTests;
+
+public sealed partial class DurableTests
+{
+    [SkippableFact]
+    public void A_sync_that_fails_is_reported_with_the_file()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux(), "fsync of this device fails on Linux");
+        using var file = new FileStream("/dev/null", FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        Assert.StartsWith("fsync of /dev/null: ", Assert.Throws<IOException>(() => Durable.Sync(file)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void No_other_file_of_the_product_syncs_through_the_runtime_which_hides_a_failure()
+    {
+        var syncing = Directory.EnumerateFiles(ManualPage.FileOf("src"), "*.cs", SearchOption.AllDirectories)
+            .Where(file => UncheckedSync().IsMatch(File.ReadAllText(file)));
+        Assert.Equal(["Durable.cs"], syncing.Select(Path.GetFileName));
+    }
+
+    [GeneratedRegex(@"flushToDisk|\.Flush\(true", RegexOptions.IgnoreCase)]
+    private static partial Regex UncheckedSync();
+}

@@ -3,6 +3,7 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
+using Actors.Storage;
 
 namespace Actors.Hosting;
 
@@ -25,6 +26,8 @@ internal sealed record NodeSettings(
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
 
     public TimeSpan ReplaceAfter { get; init; }
+
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
 
     /// <summary>How long messages to a node are held back; null for not at all.</summary>
     public Func<NodeId, TimeSpan>? DelayTo { get; init; }

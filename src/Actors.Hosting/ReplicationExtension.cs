@@ -6,6 +6,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 using Actors.Replication.Order;
 using Actors.Sharding;
 using Actors.Storage;
@@ -50,7 +51,9 @@ internal sealed class ReplicationExtension : IExtension
         var labels = Labels(Settings);
         Peers.OnDetours(text => labels["detours"] = text);
         // Not on the scheduler's thread: a stalled disk would stop all timers.
-        system.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, LogSizeInterval, () => Task.Run(() => labels["log-bytes"] = store.LogBytes.ToString(CultureInfo.InvariantCulture)));
+        system.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, LogSizeInterval, () => Task.Run(() => Describe(store, labels)));
+        Describe(store, labels);
+        OutOfMemory.Watch();
         var start = NodeStart.Next(store, SystemClock.Instance);
         var environment = new ReplicationEnvironment
         {
@@ -60,7 +63,9 @@ internal sealed class ReplicationExtension : IExtension
             Nodes = [.. Settings.Nodes.Keys],
             Incarnation = store.Incarnation,
             Store = Store,
-            LevelsBegin = store.LevelsBegin,
+            LevelBegins = store.LevelBegins,
+            Reclaimer = store.Reclaimer,
+            Memory = Settings.Memory,
             Peers = Peers,
             Clock = SystemClock.Instance,
             Seed = Random.Shared.Next(),
@@ -189,13 +194,21 @@ internal sealed class ReplicationExtension : IExtension
         return Done.Instance;
     }
 
+    private static void Describe(RocksDbStore store, ConcurrentDictionary<string, string> labels)
+    {
+        const int NamedQuarantines = 10;        // a label has at most 256 characters
+        labels["log-bytes"] = store.LogBytes.ToString(CultureInfo.InvariantCulture);
+        labels[Purge.QuarantinesLabel] = string.Join(", ", store.Quarantines.Order(StringComparer.Ordinal).Take(NamedQuarantines));
+    }
+
     private static ConcurrentDictionary<string, string> Labels(NodeSettings settings)
     {
         var labels = new ConcurrentDictionary<string, string>
         {
             ["pid"] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture),
-            ["detours"] = "",       // this and the next change, but the number of labels must not: a message may be written at that moment
+            ["detours"] = "",       // these change, but the number of labels must not: a message may be written at that moment
             ["log-bytes"] = "",
+            [Purge.QuarantinesLabel] = "",
         };
         if (settings.Http is { } http)
             labels["http"] = $"{(settings.Tls is null ? "http" : "https")}://{http}";

@@ -15,6 +15,8 @@ internal static class ReplicationHealth
     /// <summary>Ready when this node's replica of every group knows the primary, and is a member if its node belongs to the group. Then this node can answer requests.</summary>
     public static async Task<HealthCheckResult> Ready(ActorSystem system)
     {
+        if (OutOfMemory.HasHappened)
+            return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var replication = ReplicationExtension.Of(system).Replication;
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         var troubles = replication.Groups.Concat(replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards))
@@ -39,6 +41,8 @@ internal static class ReplicationHealth
     /// <summary>Live while the replicas answer. A replica that is out of service also answers, because a restart would not help it.</summary>
     public static async Task<HealthCheckResult> Live(ActorSystem system)
     {
+        if (OutOfMemory.HasHappened)
+            return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var replication = ReplicationExtension.Of(system).Replication;
         var statuses = await replication.StatusAsync(Limit).ConfigureAwait(false);
         return statuses.Any(status => status.Node == replication.Node) || replication.Groups.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"no replica of {replication.Node} answered within {Limit.TotalMilliseconds} ms");

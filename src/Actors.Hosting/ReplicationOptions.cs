@@ -7,6 +7,7 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Order;
 using Actors.Sharding;
+using Actors.Storage;
 using Akka.Configuration;
 
 namespace Actors.Hosting;
@@ -57,6 +58,12 @@ public sealed class ReplicationOptions
 
     /// <summary>For trials on one machine: how long a message to a node in another region takes. Zero by default.</summary>
     public TimeSpan RegionDelay { get; set; }
+
+    /// <summary>
+    /// The bytes of memory for RocksDB and for the histories, log caches and transfers of all groups of this node; at least 32 MiB.
+    /// By default a quarter of the memory that .NET allows the process, and at most 1 GiB where no container limits it.
+    /// </summary>
+    public long Memory { get; set; } = MemoryBudget.Default.Bytes;
 
     /// <summary>The settings of this node's clients.</summary>
     public ClientSettings Client { get; set; } = new();
@@ -157,7 +164,7 @@ public sealed class ReplicationOptions
     {
         try
         {
-            return Settings() with { HasOwnTls = HasOwnTls, GroupKeys = GroupKeys.ToImmutableDictionary() };
+            return Settings() with { Memory = new(Memory), HasOwnTls = HasOwnTls, GroupKeys = GroupKeys.ToImmutableDictionary() };
         }
         catch (ArgumentException e)
         {
@@ -200,6 +207,10 @@ public sealed class ReplicationOptions
             throw new ConfigurationException("actors.region-delay is the delay between regions: name them in actors.regions");
         if (ReplaceAfter <= TimeSpan.Zero)
             throw new ConfigurationException("actors.balance.replace-after must be above 0");
+        if (Memory < MemoryBudget.Least)
+            throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
+        if (MemoryBudget.Available is var available && Memory > Math.Max(MemoryBudget.Least, available))
+            throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {available >> 20} MiB");
         var groups = Groups();
         var keyspaces = Keyspaces(groups);
         var broadcastGroups = _broadcastGroups.ConvertAll(g => BroadcastGroup(g.Name, g.With));

@@ -25,7 +25,9 @@ internal sealed class ReplicationSetup : Setup
         var port = Listening.BindsOwnAddress(settings, config) ? Listening.Hold(settings) : null;
         try
         {
-            return new ReplicationSetup(settings, port, RocksDbStore.Open(settings.DataDirectory, new StoreIdentity(settings.Cluster, settings.Node), Random.Shared));
+            var identity = new StoreIdentity(settings.Cluster, settings.Node);
+            var store = RocksDbStore.Open(settings.DataDirectory, identity, Random.Shared, settings.Memory);
+            return new ReplicationSetup(settings, port, store);
         }
         catch
         {

@@ -22,6 +22,8 @@ internal sealed class SlowableStore(IStore store) : IStore
 
     public IStoreSnapshot Snapshot() => store.Snapshot();
 
+    IStoreSnapshot IStore.SnapshotOfState() => store.SnapshotOfState();
+
     public void Write(WriteSet writes, bool sync)
     {
         store.Write(writes, sync);

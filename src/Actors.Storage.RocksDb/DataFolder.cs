@@ -94,6 +94,9 @@ internal sealed class DataFolder : IDisposable
         return QuarantinePath(number);
     });
 
+    /// <summary>The names of the stores that were set aside.</summary>
+    public IEnumerable<string> Quarantines => new DirectoryInfo(FullPath).EnumerateDirectories("quarantine-*").Select(store => store.Name);
+
     /// <summary>Unlocks the folder.</summary>
     public void Dispose() => _lock.Dispose();
 
@@ -106,7 +109,7 @@ internal sealed class DataFolder : IDisposable
         Durable.WriteFile(IdentityIn(unfinished), IdentityFile.Encode(identity, incarnation, format));
         RocksDbTables.Create(DatabaseIn(unfinished));
         if (format >= IdentityFile.FormatWithLog)
-            LoggedStore.Create(new LogFiles(LogIn(unfinished)));
+            LoggedStore.Create(new LogFiles(LogIn(unfinished), format));
         Durable.SyncDirectory(unfinished);
         Durable.RenameDirectory(unfinished, Store);
     }

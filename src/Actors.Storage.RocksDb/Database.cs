@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using RocksDbSharp;
 
@@ -64,10 +65,55 @@ internal sealed class Database : SafeHandle
             Native.Instance.rocksdb_flush_cf(handle, FlushOptions.Handle, table.Handle);
     }
 
+    /// <summary>The number of the last write.</summary>
+    public ulong Sequence => Using(() => Native.Instance.rocksdb_get_latest_sequence_number(handle));
+
+    /// <summary>The names of the table files that hold the present rows.</summary>
+    public IReadOnlyList<string> LiveFiles => Using(() => _db.GetLiveFileNames().ConvertAll(name => Path.GetFileName(name)));
+
+    /// <summary>True when a snapshot shows the rows as they were before the write <paramref name="sequence"/>.</summary>
+    public bool HasSnapshotBefore(ulong sequence) =>
+        Number("rocksdb.num-snapshots") > 0 && Number("rocksdb.oldest-snapshot-sequence") < sequence;
+
+    /// <summary>Writes the files of a range again, without deleted rows. A null key means no bound.</summary>
+    /// <remarks>RocksDB reports a failure to the next write or flush.</remarks>
+    public void Compact(Table table, byte[]? from, byte[]? to)
+    {
+        const byte AlsoTheLastLevel = 2;
+        using var use = new Use(this);
+        var options = Native.Instance.rocksdb_compactoptions_create();
+        Native.Instance.rocksdb_compactoptions_set_bottommost_level_compaction(options, AlsoTheLastLevel);
+        Native.Instance.rocksdb_compact_range_cf_opt(
+            handle, this[table].Handle, options, from, (nuint)(from?.Length ?? 0), to, (nuint)(to?.Length ?? 0));
+        Native.Instance.rocksdb_compactoptions_destroy(options);
+    }
+
+    /// <summary>Lets the present call of <see cref="Compact"/> and all later ones return early.</summary>
+    public void EndCompacting()
+    {
+        using var use = new Use(this);
+        Native.Instance.rocksdb_disable_manual_compaction(handle);
+    }
+
+    /// <summary>Sets the size above which the next change of files begins a new manifest.</summary>
+    public void LimitManifest(ulong bytes)
+    {
+        using var use = new Use(this);
+        Native.Instance.rocksdb_set_db_options(handle, 1, ["max_manifest_file_size"], [bytes.ToString(CultureInfo.InvariantCulture)]);
+    }
+
     protected override bool ReleaseHandle()
     {
         _db.Dispose();
         return true;
+    }
+
+    private ulong Number(string property) => ulong.Parse(Using(() => _db.GetProperty(property)), CultureInfo.InvariantCulture);
+
+    private T Using<T>(Func<T> read)
+    {
+        using var use = new Use(this);
+        return read();
     }
 
     private readonly ref struct Use

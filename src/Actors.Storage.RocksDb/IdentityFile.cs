@@ -17,7 +17,10 @@ internal static class IdentityFile
     /// <summary>In this format, there is a write-ahead log beside the database.</summary>
     public const int FormatWithLog = 5;
 
-    public const int NewestFormat = FormatWithLog;
+    /// <summary>In this format, the files of the log end in <c>.wal</c>, and the log must have a note of its last segment.</summary>
+    public const int FormatWithLast = 6;
+
+    public const int NewestFormat = FormatWithLast;
 
     public static byte[] Encode(StoreIdentity identity, Incarnation incarnation, int format) =>
         ChecksummedText.Encode($"{Title}{format}\ncluster {identity.Cluster}\nnode {identity.Node}\nincarnation {incarnation}\n");

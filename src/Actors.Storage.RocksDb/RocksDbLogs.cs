@@ -29,6 +29,7 @@ internal static class RocksDbLogs
     /// <exception cref="InvalidDataException">A file is damaged. The message names the file and the place.</exception>
     public static void Check(string database)
     {
+        ManifestLength.Check(database);
         var current = Path.Combine(database, "CURRENT");
         var manifest = File.Exists(current) ? Path.Combine(database, File.ReadAllText(current).TrimEnd()) : null;
         if (File.Exists(manifest))      // if it is missing, RocksDB reports that
@@ -37,6 +38,14 @@ internal static class RocksDbLogs
         ulong? tornAt = null;           // an earlier log is incomplete: the sequence number of its first missing record
         foreach (var log in Directory.EnumerateFiles(database, "*.log").OrderBy(Number))
             tornAt = CheckOne(log, tornAt);
+    }
+
+    /// <summary>For a database that has its latest writes in its own log. RocksDB has created such a log whenever it was opened.</summary>
+    /// <exception cref="InvalidDataException">There is none.</exception>
+    public static void RequireLog(string database)
+    {
+        if (!Directory.EnumerateFiles(database, "*.log").Any())
+            throw new InvalidDataException($"the write-ahead log in {database} is missing: there is no file *.log");
     }
 
     private static ulong Number(string log) => ulong.Parse(Path.GetFileNameWithoutExtension(log), CultureInfo.InvariantCulture);

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication;
 using RocksDbSharp;
 
 namespace Actors.Storage;
@@ -11,14 +12,45 @@ public sealed class RocksDbStore : IStore
 {
     private readonly DataFolder _folder;
     private readonly IStore _store;
+    private readonly LogFiles? _files;  // null in a folder of format 3 or 4
+    private readonly Reclaimer _reclaimer;
+    private readonly Lock _formatGate = new();
+    private int _format;
     private string? _failure;           // why a write failed; after that, all others are refused
     private volatile bool _disposed;
 
-    private RocksDbStore(DataFolder folder, Incarnation incarnation, IStore store)
+    private RocksDbStore(DataFolder folder, Incarnation incarnation, int format, MemoryBudget memory)
     {
-        _folder = folder;
-        Incarnation = incarnation;
-        _store = store;
+        (_folder, Incarnation, _format) = (folder, incarnation, format);
+        RocksDbLogs.Check(folder.Database);
+        if (format < IdentityFile.FormatWithLog)
+            RocksDbLogs.RequireLog(folder.Database);
+
+        // Folders of version 0.1.0 stay as they are while the groups are at the first level, so that the node can return to that version.
+        if (format == IdentityFile.FormatWithLevels)
+            AddLog(memory);
+        _files = _format >= IdentityFile.FormatWithLog ? new LogFiles(folder.Log, _format) : null;
+        if (_format >= IdentityFile.FormatWithLast)
+        {
+            _ = _files!.Last ?? throw new InvalidDataException($"{Path.Combine(folder.Log, "last")} is missing");
+            _files.Rename();        // a crash may have interrupted the change of the format
+        }
+
+        var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: _files is null, memory);
+        _reclaimer = new Reclaimer(tables);
+        try
+        {
+            ManifestLength.Note(folder.Database);
+            var limits = new LogLimits { IndexedEntries = memory.LogIndex / LogIndex.BytesPerKey };
+            var log = _files is null ? null : LoggedStore.Open(tables, _files, Task.Run, limits);
+            _store = log ?? (IStore)tables;
+            _reclaimer.Start(log);
+        }
+        catch
+        {
+            tables.Dispose();
+            throw;
+        }
     }
 
     /// <summary>The identity of the data in this folder. It is drawn when the folder is first used, and again when its data was set aside.</summary>
@@ -30,7 +62,11 @@ public sealed class RocksDbStore : IStore
     /// <param name="random">Draws the incarnation of a new folder.</param>
     /// <exception cref="DataFolderException">The folder is in use, belongs to another node or cluster, has an unknown format, or cannot be reached.</exception>
     /// <exception cref="StoreFailedException">The data is damaged, or the disk is full or failing.</exception>
-    public static RocksDbStore Open(string folder, StoreIdentity identity, Random random)
+    public static RocksDbStore Open(string folder, StoreIdentity identity, Random random) =>
+        Open(folder, identity, random, MemoryBudget.Default);
+
+    /// <summary>As <see cref="Open(string, StoreIdentity, Random)"/>, with the memory of the node.</summary>
+    internal static RocksDbStore Open(string folder, StoreIdentity identity, Random random, MemoryBudget memory)
     {
         ArgumentException.ThrowIfNullOrEmpty(folder);
         ArgumentNullException.ThrowIfNull(identity);
@@ -39,8 +75,7 @@ public sealed class RocksDbStore : IStore
         try
         {
             var (incarnation, format) = locked.Claim(identity, random);
-            RocksDbLogs.Check(locked.Database);
-            return new RocksDbStore(locked, incarnation, OpenStore(locked, format));
+            return new RocksDbStore(locked, incarnation, format, memory);
         }
         catch (Exception e) when (e is RocksDbException or InvalidDataException or IOException)
         {
@@ -64,12 +99,36 @@ public sealed class RocksDbStore : IStore
         return locked.Quarantine();
     }
 
-    /// <summary>Called before a group in this store leaves the first level. After that, programs that do not know levels refuse to open the folder.</summary>
+    /// <summary>Called before a group in this store leaves the first level, and with each later level.</summary>
+    /// <remarks>All nodes of the group know that level. So the folder takes its format, which older programs refuse.</remarks>
     /// <exception cref="DataFolderException">The folder cannot be written.</exception>
-    internal void LevelsBegin() => _folder.Require(IdentityFile.FormatWithLevels);
+    /// <exception cref="StoreFailedException">The files of the log cannot be renamed.</exception>
+    internal void LevelBegins(int level)
+    {
+        var format = level >= GroupLevel.Purges && _files is not null ? IdentityFile.FormatWithLast : IdentityFile.FormatWithLevels;
+        using var gate = _formatGate.EnterScope();
+        if (_format >= format)
+            return;
+        _folder.Require(format);
+        try
+        {
+            _files?.Rename();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StoreFailedException(_failure = $"data folder {_folder.FullPath}: renaming the log failed: {OneLine(e)}", e);
+        }
+
+        _format = format;
+    }
 
     /// <summary>The size of the write-ahead log in bytes. 0 in a folder of an earlier format, which has none of its own.</summary>
-    internal long LogBytes => Directory.Exists(_folder.Log) ? new LogFiles(_folder.Log).Bytes : 0;
+    internal long LogBytes => _files?.Bytes ?? 0;
+
+    internal IReclaimer Reclaimer => _reclaimer;
+
+    /// <inheritdoc cref="DataFolder.Quarantines"/>
+    internal IEnumerable<string> Quarantines => _folder.Quarantines;
 
     /// <inheritdoc/>
     /// <exception cref="StoreFailedException">The data is damaged, or the disk is failing.</exception>
@@ -98,6 +157,12 @@ public sealed class RocksDbStore : IStore
         return _store.Snapshot();
     }
 
+    IStoreSnapshot IStore.SnapshotOfState()
+    {
+        ObjectDisposedException.ThrowIf(_disposed, this);
+        return _store.SnapshotOfState();
+    }
+
     /// <inheritdoc/>
     public void Write(WriteSet writes, bool sync)
     {
@@ -120,35 +185,17 @@ public sealed class RocksDbStore : IStore
     public void Dispose()
     {
         _disposed = true;
+        _reclaimer.Dispose();
         _store.Dispose();
         _folder.Dispose();
     }
 
-    // Folders of version 0.1.0 stay as they are while the groups are at the first level, so that the node can return to that version.
-    private static IStore OpenStore(DataFolder folder, int format)
+    private void AddLog(MemoryBudget memory)
     {
-        var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: format < IdentityFile.FormatWithLog);
-        try
-        {
-            if (format == IdentityFile.FirstFormat)
-                return tables;
-            var files = new LogFiles(folder.Log);
-            if (format < IdentityFile.FormatWithLog)
-            {
-                tables.Flush();
-                LoggedStore.Create(files);
-                folder.Require(IdentityFile.FormatWithLog);
-                tables.Dispose();
-                return OpenStore(folder, IdentityFile.FormatWithLog);
-            }
-
-            return LoggedStore.Open(tables, files, Task.Run);
-        }
-        catch
-        {
-            tables.Dispose();
-            throw;
-        }
+        using var tables = new RocksDbTables(_folder.FullPath, _folder.Database, isLogged: true, memory);
+        tables.Flush();
+        LoggedStore.Create(new LogFiles(_folder.Log, IdentityFile.FormatWithLog));
+        _folder.Require(_format = IdentityFile.FormatWithLog);
     }
 
     private static string OneLine(Exception e) => e.Message.ReplaceLineEndings(" ").Trim();

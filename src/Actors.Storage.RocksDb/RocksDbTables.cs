@@ -4,11 +4,16 @@ namespace Actors.Storage;
 
 /// <summary>One RocksDB database for each data folder, with one column family for each table.</summary>
 /// <remarks>
-/// Memory: 16 MiB for the read cache, and 32 MiB for data that is not in table files yet, or 66 MiB while the disk is slow. All databases of a process share two background threads.
+/// A <see cref="MemoryBudget"/> bounds the read cache and the rows that are not in table files yet. All databases of a process share two
+/// background threads.
 /// </remarks>
 internal sealed class RocksDbTables : ITables
 {
     private const ulong MiB = 1024 * 1024;
+    private const ulong ManifestBytes = 4 * MiB;
+
+    /// <summary>A deleted range of state with so many bytes is worth a compaction.</summary>
+    private const long LargeRangeBytes = 4 << 20;
 
     private static readonly string[] Names = ["meta", "log", "state"];   // in the order of Table
     private static readonly WriteOptions Synced = new WriteOptions().SetSync(true);
@@ -18,20 +23,31 @@ internal sealed class RocksDbTables : ITables
     private readonly string _folder;
     private readonly Database _database;
     private readonly bool _isLogged;
+    private readonly Lock _flushing = new();
+    private readonly List<(byte[] From, byte[] To)> _largeRanges = [];      // that the present write deletes
     private readonly WriteBatch _batch = new();     // every write clears and reuses it
 
     /// <param name="folder">The data folder, for messages.</param>
     /// <param name="path">The database, which exists.</param>
     /// <param name="isLogged">True when writes go to RocksDB's own log first. Otherwise a crash loses all that were not flushed.</param>
+    /// <param name="memory">The memory of the node.</param>
     /// <exception cref="RocksDbException">The database is damaged, or the disk is full or failing.</exception>
-    public RocksDbTables(string folder, string path, bool isLogged)
+    public RocksDbTables(string folder, string path, bool isLogged, MemoryBudget memory)
     {
-        (_folder, _isLogged) = (folder, isLogged);
-        _database = new Database(Open(path, create: false), Names);
+        (_folder, Path, _isLogged) = (folder, path, isLogged);
+        _database = new Database(Open(path, create: false, memory), Names);
     }
 
+    /// <summary>Raised after a write has deleted a large range of <see cref="Table.State"/>.</summary>
+    public event Action<byte[], byte[]>? LargeRangeDeleted;
+
+    /// <summary>The folder of the database.</summary>
+    public string Path { get; }
+
+    public Database Database => _database;
+
     /// <summary>Creates an empty database.</summary>
-    public static void Create(string path) => Open(path, create: true).Dispose();
+    public static void Create(string path) => Open(path, create: true, MemoryBudget.Default).Dispose();
 
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {
@@ -58,9 +74,28 @@ internal sealed class RocksDbTables : ITables
         for (var i = 0; i < operations.Count; i++)
             Add(operations[i]);
         _database.Write(_batch, !_isLogged ? Unlogged : sync ? Synced : Unsynced);
+        foreach (var (from, to) in _largeRanges)
+            LargeRangeDeleted?.Invoke(from, to);
+        _largeRanges.Clear();
     }
 
-    public void Flush() => _database.Flush();
+    public void Flush()
+    {
+        using var flushing = _flushing.EnterScope();
+        _database.Flush();
+        ManifestLength.Note(Path);
+    }
+
+    /// <summary>Flushes, and begins a new manifest. The old one names the first and the last key of files that are gone.</summary>
+    public void RenewManifest()
+    {
+        using var nothing = new WriteBatch();
+        nothing.Delete([], _database[Table.Meta]);       // a flush without rows would not write to the manifest
+        _database.LimitManifest(1);
+        _database.Write(nothing, _isLogged ? Unsynced : Unlogged);
+        Flush();
+        _database.LimitManifest(ManifestBytes);
+    }
 
     /// <summary>Closes the database, after the running scans have ended.</summary>
     public void Dispose()
@@ -86,6 +121,8 @@ internal sealed class RocksDbTables : ITables
                 // RocksDB refuses a range whose end is before its start, but only after the range is in the log.
                 if (key.SequenceCompareTo(value) < 0)
                 {
+                    if (operation.Table is Table.State && EstimateBytes(Table.State, key.ToArray(), value.ToArray()) >= LargeRangeBytes)
+                        _largeRanges.Add((key.ToArray(), value.ToArray()));
                     fixed (byte* from = key)
                     fixed (byte* to = value)
                         _batch.DeleteRange(from, (ulong)key.Length, to, (ulong)value.Length, table);
@@ -99,16 +136,17 @@ internal sealed class RocksDbTables : ITables
 
     private StoreFailedException ReadFailed(RocksDbException e) => new($"data folder {_folder}: read failed: {e.Message.ReplaceLineEndings(" ").Trim()}", e);
 
-    private static RocksDb Open(string path, bool create)
+    private static RocksDb Open(string path, bool create, MemoryBudget memory)
     {
+        var writeBuffer = Math.Min(16 * MiB, (ulong)memory.WriteBuffers / 4);       // two large tables have two buffers each
         var options = new DbOptions()
             .SetCreateIfMissing(create)
             .SetCreateMissingColumnFamilies(create)
             .SetParanoidChecks(true)
             .SetWalRecoveryMode(Recovery.TolerateCorruptedTailRecords)  // this mode mistakes some damage for a torn tail, but RocksDbLogs finds that
             .SetMaxTotalWalSize(64 * MiB)           // limits the time of a recovery: a rarely written table keeps old logs alive
-            .SetDbWriteBufferSize(32 * MiB)
-            .SetMaxManifestFileSize(4 * MiB)
+            .SetDbWriteBufferSize(2 * writeBuffer)
+            .SetMaxManifestFileSize(ManifestBytes)
             .SetMaxOpenFiles(256)
             .SetBytesPerSync(MiB)                   // writes tables steadily, so that a log sync need not wait for a whole table
             .SetInfoLogLevel(InfoLogLevel.Warn)
@@ -116,22 +154,47 @@ internal sealed class RocksDbTables : ITables
             .SetMaxLogFileSize(MiB)
             .SetStatsDumpPeriodSec(0);
         Native.Instance.rocksdb_options_set_max_background_jobs(options.Handle, 2);
+        Native.Instance.rocksdb_options_set_max_manifest_space_amp_pct(options.Handle, 0);      // the size alone decides on a new manifest
         Native.Instance.rocksdb_options_set_stats_persist_period_sec(options.Handle, 0);
         Native.Instance.rocksdb_options_set_track_and_verify_wals_in_manifest(options.Handle, 1);
         Native.Instance.rocksdb_options_set_avoid_flush_during_shutdown(options.Handle, 1);     // a start after a stop is the same as after a crash
 
-        var blocks = Cache.CreateLru(16 * MiB);
-        return RocksDb.Open(options, path, new ColumnFamilies(TableOptions(blocks, MiB))
+        var blocks = CreateCache(memory.BlockCache);
+        try
         {
-            { Names[(int)Table.Meta], TableOptions(blocks, MiB) },
-            { Names[(int)Table.Log], Queue(TableOptions(blocks, 16 * MiB)) },
-            { Names[(int)Table.State], TableOptions(blocks, 16 * MiB, BloomFilterPolicy.Create(bits_per_key: 10)) },
-        });
+            return RocksDb.Open(options, path, new ColumnFamilies(TableOptions(blocks, MiB))
+            {
+                { Names[(int)Table.Meta], TableOptions(blocks, MiB) },
+                { Names[(int)Table.Log], Queue(TableOptions(blocks, writeBuffer)) },
+                { Names[(int)Table.State], TableOptions(blocks, writeBuffer, BloomFilterPolicy.Create(bits_per_key: 10)) },
+            });
+        }
+        finally
+        {
+            Native.Instance.rocksdb_cache_destroy(blocks);      // the options have their own references
+        }
     }
 
-    private static ColumnFamilyOptions TableOptions(Cache blocks, ulong writeBuffer, BloomFilterPolicy? filter = null)
+    // Files of earlier versions have their filter in one block of about 1 MiB. It stays in the cache only if a shard has room for it.
+    private static nint CreateCache(long bytes)
     {
-        var format = new BlockBasedTableOptions().SetBlockCache(blocks).SetCacheIndexAndFilterBlocks(true).SetPinL0FilterAndIndexBlocksInCache(true);
+        const long LeastShardBytes = 8 << 20;
+        var options = Native.Instance.rocksdb_lru_cache_options_create();
+        Native.Instance.rocksdb_lru_cache_options_set_capacity(options, (nuint)bytes);
+        Native.Instance.rocksdb_lru_cache_options_set_num_shard_bits(options, Math.Min(4, (int)long.Log2(bytes / LeastShardBytes)));
+        var cache = Native.Instance.rocksdb_cache_create_lru_opts(options);
+        Native.Instance.rocksdb_lru_cache_options_destroy(options);
+        return cache;
+    }
+
+    private static ColumnFamilyOptions TableOptions(nint blocks, ulong writeBuffer, BloomFilterPolicy? filter = null)
+    {
+        // Index and filter are in blocks of 4 KiB. So a read that misses the cache reads little, however large the file is.
+        var format = new BlockBasedTableOptions()
+            .SetBlockCache(blocks)
+            .SetCacheIndexAndFilterBlocks(true)
+            .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex);
+        Native.Instance.rocksdb_block_based_options_set_partition_filters(format.Handle, 1);
         if (filter is not null)
             format.SetFilterPolicy(filter);
         return new ColumnFamilyOptions()

@@ -178,7 +178,7 @@ public class DamageTests(ITestOutputHelper output)
     /// <summary>Flips a bit of the value that was written as <see cref="Needle"/>, in the log entry that wrote it.</summary>
     private static void FlipBit(RealNode node)
     {
-        foreach (var path in Directory.EnumerateFiles(Path.Combine(node.DataFolder, "store", "log"), "*.log"))
+        foreach (var path in Directory.EnumerateFiles(Path.Combine(node.DataFolder, "store", "log"), "*.wal"))
         {
             var at = File.ReadAllBytes(path).AsSpan().IndexOf(Encoding.ASCII.GetBytes("needle\0" + Needle));      // as the put stands in a log entry
             if (at < 0)

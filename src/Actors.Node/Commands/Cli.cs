@@ -111,6 +111,7 @@ internal static class Cli
         BackupCommand.Create(terminal),
         RestoreCommand.Create(terminal),
         VerifyCommand.Create(terminal),
+        PurgeCommand.Create(terminal),
         RepairCommand.Create(terminal),
         AcceptLossCommand.Create(terminal),
         EdgeCommand.Create(terminal),

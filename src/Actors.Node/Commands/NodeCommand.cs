@@ -18,6 +18,7 @@ internal static class NodeCommand
         {
             // The thread that waits for the sockets then also handles the received data, instead of waking a pool thread. The first socket reads this variable.
             Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
+            EndWhenOutOfMemory();
             try
             {
                 while (await RunAsync(UserPath.File(parsed.GetValue(config)!), parsed.GetValue(supervised), terminal))
@@ -32,6 +33,24 @@ internal static class NodeCommand
             }
         });
         return command;
+    }
+
+    /// <summary>A supervisor then starts the node again. An orderly stop would need memory.</summary>
+    private static void EndWhenOutOfMemory()
+    {
+        var (error, line) = (Console.OpenStandardError(), System.Text.Encoding.UTF8.GetBytes(OutOfMemory.Line + "\n"));
+        var self = System.Diagnostics.Process.GetCurrentProcess();
+        OutOfMemory.Happens += () =>
+        {
+            try
+            {
+                error.Write(line);
+            }
+            finally
+            {
+                self.Kill();
+            }
+        };
     }
 
     /// <summary>Runs the node until it stops. True when it must start again.</summary>

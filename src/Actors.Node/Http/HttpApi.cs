@@ -120,6 +120,7 @@ internal static class HttpApi
         app.MapPost("/v1/groups/{group}/restore", context => operations.RestoreAsync(context, Id(context)));
         app.MapPost("/v1/groups/{group}/verify", context => operations.VerifyAsync(context, Id(context)));
         app.MapPost("/v1/groups/{group}/accept-loss", context => operations.AcceptLossAsync(context, Name(context)));
+        app.MapPost("/v1/purge", operations.PurgeAsync);
         MapRead("/v1/balance", context => BalanceEndpoint.GetAsync(context, replication));
         app.MapPut("/v1/balance", context => BalanceEndpoint.PutAsync(context, replication));
         app.MapPut("/v1/balance/drained/{node}", context => BalanceEndpoint.DrainAsync(context, replication, Balancer(), isDrained: true));

@@ -11,10 +11,15 @@ internal sealed record CheckEntry(string Node, string Role, long Index, string L
 /// <summary>The results of all replicas at one index.</summary>
 internal sealed record CheckDocument(long Index, bool Agree, IReadOnlyList<CheckEntry> Replicas);
 
+/// <summary>The answer to <c>POST /v1/purge</c>.</summary>
+internal sealed record PurgeDocument(IReadOnlyList<string> Groups, IReadOnlyList<string> Nodes, IReadOnlyList<string> Remains);
+
 /// <summary>The operator's requests for a group: <c>GET .../backup</c>, <c>POST .../restore</c>, <c>POST .../verify</c>.</summary>
 internal sealed class OperationEndpoints(IReplication replication, NodeInfo self)
 {
     private static readonly TimeSpan CheckLimit = TimeSpan.FromMinutes(10);
+
+    public static readonly TimeSpan PurgeLimit = TimeSpan.FromHours(1);
 
     public async Task BackupAsync(HttpContext context, GroupId group)
     {
@@ -48,6 +53,21 @@ internal sealed class OperationEndpoints(IReplication replication, NodeInfo self
             .. missing.Select(node => new CheckEntry(node.Value, "unreachable", 0, "", "", 0, 0, 0, "")),
         ];
         await context.Response.WriteAsJsonAsync(new CheckDocument(check.Index, check.Agree, [.. entries.OrderBy(e => e.Node, StringComparer.Ordinal)]), context.RequestAborted);
+    }
+
+    public async Task PurgeAsync(HttpContext context)
+    {
+        _ = new Query(context);
+        try
+        {
+            var (groups, nodes, remains) = await replication.PurgeAsync(PurgeLimit, context.RequestAborted);
+            var document = new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains);
+            await context.Response.WriteAsJsonAsync(document, context.RequestAborted);
+        }
+        catch (Replication.Operations.OperationFailedException e)
+        {
+            throw new ProblemException(new Problem(409, "not-purged", e.Message));
+        }
     }
 
     /// <summary>Also works for reserved groups, such as the directory's.</summary>

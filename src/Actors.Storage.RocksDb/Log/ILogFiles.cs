@@ -7,11 +7,18 @@ internal interface ILogFiles
     /// <exception cref="InvalidDataException">The record of it is damaged.</exception>
     LogStart? Start { get; }
 
+    /// <summary>A segment that has a record and a file of full length, usually the last one. Null when no such note was written.</summary>
+    /// <exception cref="InvalidDataException">The note is damaged.</exception>
+    uint? Last { get; }
+
     /// <summary>The size of all files.</summary>
     long Bytes { get; }
 
     /// <summary>Replaces <see cref="Start"/>. A crash leaves the old one or the new one. Called by one thread at a time.</summary>
     void SetStart(LogStart start);
+
+    /// <summary>Replaces <see cref="Last"/>. A crash leaves the old one or the new one.</summary>
+    void SetLast(uint segment);
 
     /// <summary>The files of earlier runs, in any order.</summary>
     IReadOnlyList<ILogFile> Open();
@@ -32,10 +39,18 @@ internal interface ILogFile : IDisposable
     int PageBytes { get; }
 
     /// <summary>Replaces the bytes from <paramref name="offset"/> on. The file grows when it is too short. A crash may leave any part of the new bytes.</summary>
+    /// <remarks>The bytes after the new ones may become zeros.</remarks>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
     /// <summary>Returns how many bytes there were.</summary>
+    /// <exception cref="ObjectDisposedException">The file was deleted.</exception>
     int Read(long offset, Span<byte> bytes);
+
+    /// <summary>Adds zeros to a file that is shorter than <paramref name="length"/>. They need not take space on the disk.</summary>
+    void Extend(long length);
+
+    /// <summary>Closes and removes the file. A crash may bring it back.</summary>
+    void Delete();
 }
 
 /// <summary>The beginning of the part of the log that is in use.</summary>

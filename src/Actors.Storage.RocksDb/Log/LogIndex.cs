@@ -8,8 +8,14 @@ internal sealed class LogIndex
 {
     public const int NumberBytes = 8;
 
+    /// <summary>The memory of a key, in an array that is half full.</summary>
+    public const int BytesPerKey = 32;
+
     private readonly List<Series> _series = [];     // in the order of their heads
     private Series? _recent;
+
+    /// <summary>The number of keys. A copy does not keep it.</summary>
+    public long Count { get; private set; }
 
     public void Put(ReadOnlySpan<byte> key, LogPlace place)
     {
@@ -22,7 +28,9 @@ internal sealed class LogIndex
             _recent = _series[at];
         }
 
+        Count -= _recent.Count;
         _recent.Put(number, place);
+        Count += _recent.Count;
     }
 
     public LogPlace? Find(ReadOnlySpan<byte> key)
@@ -42,7 +50,9 @@ internal sealed class LogIndex
         for (var i = _series.Count - 1; i >= 0; i--)
         {
             var series = _series[i];
+            Count -= series.Count;
             series.Remove(series.At(from), series.At(to));
+            Count += series.Count;
             if (series.Count > 0)
                 continue;
             _series.RemoveAt(i);
@@ -173,6 +183,8 @@ internal sealed class LogIndex
             else
                 Entries[to..].CopyTo(Entries[from..]);
             Count -= to - from;
+            if (_entries.Length > 1024 && Count < _entries.Length / 4)
+                Move(new (ulong, LogPlace)[_entries.Length / 2]);
         }
 
         public Series Copy(int from, int to) => new(head) { _entries = Entries[from..to].ToArray(), Count = to - from, IsAppendedOnly = IsAppendedOnly };
@@ -211,9 +223,10 @@ internal sealed class LogIndex
         }
 
         // Reuses the space of removed entries when that is at least half, and otherwise doubles the array.
-        private void MakeRoom()
+        private void MakeRoom() => Move(_start >= _entries.Length / 2 ? _entries : new (ulong, LogPlace)[2 * _entries.Length]);
+
+        private void Move((ulong, LogPlace)[] entries)
         {
-            var entries = _start >= _entries.Length / 2 ? _entries : new (ulong, LogPlace)[2 * _entries.Length];
             Entries.CopyTo(entries);
             (_entries, _start) = (entries, 0);
         }

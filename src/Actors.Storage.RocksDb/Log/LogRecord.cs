@@ -149,5 +149,5 @@ internal static class LogRecord
 
     private static uint ContentChecksum(ReadOnlySpan<byte> operation) => (uint)XxHash3.HashToUInt64(operation[OperationHeaderBytes..]);
 
-    private static int Aligned(int size) => checked(size + Alignment - 1) / Alignment * Alignment;
+    public static int Aligned(int size) => checked(size + Alignment - 1) / Alignment * Alignment;
 }

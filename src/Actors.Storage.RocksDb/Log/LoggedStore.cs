@@ -13,7 +13,14 @@ internal interface ITables : IStore
 /// <param name="SegmentBytes">See <see cref="WriteAheadLog.SegmentBytes"/>.</param>
 /// <param name="FlushBytes">After so many bytes of the log the tables are flushed. That limits what the next start has to write again.</param>
 /// <param name="LogBytes">When the log is longer, entries that are still in use move from it to the tables.</param>
-internal sealed record LogLimits(int SegmentBytes = WriteAheadLog.SegmentBytes, long FlushBytes = 64 << 20, long LogBytes = 512 << 20);
+internal sealed record LogLimits(int SegmentBytes = WriteAheadLog.SegmentBytes, long FlushBytes = 64 << 20, long LogBytes = 512 << 20)
+{
+    /// <summary>When the index has more entries, the oldest ones also move to the tables.</summary>
+    public long IndexedEntries { get; init; } = long.MaxValue;
+
+    /// <summary>The files of a log of full length, with the segments that wait for a flush.</summary>
+    public int MostFiles => (int)((LogBytes + 2 * FlushBytes) / SegmentBytes);
+}
 
 /// <summary>A store that puts each write into a write-ahead log first, and keeps the entries of <see cref="Table.Log"/> only there.</summary>
 /// <remarks>
@@ -27,7 +34,7 @@ internal sealed record LogLimits(int SegmentBytes = WriteAheadLog.SegmentBytes, 
 /// </para>
 /// <para>All writes are durable when they return, whether the caller asks for it or not.</para>
 /// </remarks>
-internal sealed class LoggedStore : IStore
+internal sealed partial class LoggedStore : IStore
 {
     private readonly ITables _tables;
     private readonly ILogFiles _files;
@@ -35,6 +42,8 @@ internal sealed class LoggedStore : IStore
     private readonly Func<Action, Task> _background;
     private readonly LogLimits _limits;
     private readonly Lock _gate = new();        // an entry moves between index and tables only under this lock
+    private readonly Lock _writing = new();     // lets Empty change the log between two writes
+    private readonly Lock _flushing = new();
     private readonly LogIndex _index = new();
     private readonly WriteSet _rest = new();    // the operations of the present write that the tables need
     private long _unflushed;                    // bytes of the log since the last flush began
@@ -42,15 +51,26 @@ internal sealed class LoggedStore : IStore
     private IEnumerator<(Operation Operation, LogPlace Place)>? _oldest;    // what the oldest segment has left to move
     private uint _moved;                        // all segments up to this one have no entries left
     private uint _checked;                      // the last segment at whose beginning the index was asked for its oldest entry
+    private LogStart _start;                    // as it is on the disk
+    private volatile Exception? _failure;       // of work beside the writes; it fails the next write
 
     private LoggedStore(ITables tables, ILogFiles files, Func<Action, Task> background, LogLimits limits)
     {
         (_tables, _files, _background, _limits) = (tables, files, background, limits);
-        _log = new WriteAheadLog(files, background, limits.SegmentBytes);
+        _log = new WriteAheadLog(files, background, limits.SegmentBytes) { MostFiles = limits.MostFiles };
     }
 
     /// <summary>Creates an empty log for tables that are durable.</summary>
-    public static void Create(ILogFiles files) => files.SetStart(new LogStart(1, new LogPlace(1, 0)));
+    /// <remarks>Its first record has no operations. So a log without any record has lost its files.</remarks>
+    public static void Create(ILogFiles files, int segmentBytes = WriteAheadLog.SegmentBytes)
+    {
+        var start = new LogStart(1, new LogPlace(1, 0));
+        files.SetStart(start);
+        using var log = new WriteAheadLog(files, _ => Task.CompletedTask, segmentBytes);
+        log.Recover(start, _ => { });       // a crash may have interrupted an earlier call
+        if (log.End.Offset == 0)
+            log.Append(new WriteSet());
+    }
 
     /// <summary>Opens the store, and writes to <paramref name="tables"/> what they lack.</summary>
     /// <param name="tables">The tables, as a crash may have left them.</param>
@@ -70,7 +90,9 @@ internal sealed class LoggedStore : IStore
             if (LogRecord.PlaceOf(record.Span).CompareTo(start.From) >= 0)
                 store._unflushed += record.Length;
         });
-        store._moved = start.First - 1;
+        if (store._log.End.Offset == 0)
+            throw new InvalidDataException($"the write-ahead log in {files} has no record: its files are missing or empty");
+        (store._moved, store._start) = (start.First - 1, start);
         return store;
     }
 
@@ -106,11 +128,15 @@ internal sealed class LoggedStore : IStore
             return new View(this, _tables.Snapshot(), _index.Copy([], null));
     }
 
+    IStoreSnapshot IStore.SnapshotOfState() => _tables.Snapshot();
+
     /// <exception cref="IOException">The disk is full or fails. The store must not be used any more.</exception>
     public void Write(WriteSet writes, bool sync)
     {
         if (writes.Count == 0)
             return;
+        using var writing = _writing.EnterScope();
+        RequireNoFailure();
         var place = _log.Append(writes);
         lock (_gate)
         {
@@ -139,9 +165,6 @@ internal sealed class LoggedStore : IStore
         _log.Dispose();
         _tables.Dispose();
     }
-
-    /// <summary>The first segment that has entries which are in use, or the last one.</summary>
-    private uint FirstInUse => Math.Min(_index.Oldest()?.Segment ?? uint.MaxValue, _log.End.Segment);
 
     private static bool IsIndexed(Table table, ReadOnlySpan<byte> key) => table is Table.Log && key.Length >= LogIndex.NumberBytes;
 
@@ -179,86 +202,18 @@ internal sealed class LoggedStore : IStore
         _rest.Clear();
     }
 
-    // While the log is too long, each write moves the entries of some older bytes. So no write has to wait for a whole segment.
-    private void Shorten(long bytes)
-    {
-        if (_log.End.Segment != _checked)
-        {
-            _checked = _log.End.Segment;
-            Skip(FirstInUse);       // most entries are removed before the log becomes too long
-        }
-
-        while (bytes > 0 && (_log.End.Segment - _moved) * (long)_limits.SegmentBytes > _limits.LogBytes)
-        {
-            _oldest ??= _log.OperationsOf(_moved + 1).GetEnumerator();
-            if (!_oldest.MoveNext())
-            {
-                _oldest.Dispose();
-                _oldest = null;
-                _moved++;
-                continue;
-            }
-
-            var (operation, place) = _oldest.Current;
-            bytes -= LogRecord.SizeOf(operation);
-            if (operation.Kind is not WriteSet.Kind.Put || !IsIndexed(operation.Table, operation.Key.Span))
-                continue;
-            lock (_gate)
-            {
-                if (_index.Find(operation.Key.Span) != place)
-                    continue;
-                Add(operation);
-                WriteRest();
-                _index.Remove(operation.Key.Span);
-            }
-        }
-    }
-
-    private void BeginFlush()
-    {
-        if (_flush is { Task.IsCompleted: false } && _unflushed < 2 * _limits.FlushBytes)
-            return;
-        EndFlush();
-        var start = new LogStart(FirstInUse, _log.End);
-        _unflushed = 0;
-        _flush = (_background(() =>
-        {
-            _tables.Flush();
-            _files.SetStart(start);
-        }), start);
-    }
-
-    private void EndFlush()
-    {
-        if (_flush is not var (flush, start))
-            return;
-        flush.GetAwaiter().GetResult();
-        _flush = null;
-        _log.Release(start.First);
-        Skip(start.First);
-    }
-
-    /// <summary>Notes that no segment before <paramref name="first"/> has entries left.</summary>
-    private void Skip(uint first)
-    {
-        if (_moved >= first - 1)
-            return;
-        _moved = first - 1;
-        _oldest?.Dispose();
-        _oldest = null;
-    }
-
     /// <summary>The pairs of both, in ascending order. Where both have a key, the one in <paramref name="entries"/> is newer.</summary>
-    private IEnumerable<KeyValuePair<byte[], byte[]>> Merged(LogIndex entries, IEnumerable<KeyValuePair<byte[], byte[]>> rows)
+    private StartedScan Merged(LogIndex entries, IEnumerable<KeyValuePair<byte[], byte[]>> rows)
     {
         _log.Hold();
-        return Merge();
+        return new StartedScan(Merge().GetEnumerator());
 
         IEnumerable<KeyValuePair<byte[], byte[]>> Merge()
         {
             try
             {
                 using var row = rows.GetEnumerator();
+                yield return default;       // see StartedScan
                 var hasRow = row.MoveNext();
                 foreach (var (key, place) in entries.All())
                 {
@@ -279,6 +234,18 @@ internal sealed class LoggedStore : IStore
                 _log.LetGo();
             }
         }
+    }
+
+    /// <summary>Skips the first element at once, because an iterator that has not started ignores <c>Dispose</c>.</summary>
+    private sealed class StartedScan : IEnumerable<KeyValuePair<byte[], byte[]>>
+    {
+        private readonly IEnumerator<KeyValuePair<byte[], byte[]>> _pairs;
+
+        public StartedScan(IEnumerator<KeyValuePair<byte[], byte[]>> pairs) => (_pairs = pairs).MoveNext();
+
+        public IEnumerator<KeyValuePair<byte[], byte[]>> GetEnumerator() => _pairs;
+
+        System.Collections.IEnumerator System.Collections.IEnumerable.GetEnumerator() => _pairs;
     }
 
     private sealed class View : IStoreSnapshot

@@ -13,6 +13,10 @@ namespace Actors.Storage;
 /// Each write is durable before the next begins. So only the last record can be incomplete after a crash. A record that cannot be read and has a valid one after it is damage.
 /// The bytes after the last record are left from earlier use of the file. The records there name other places, so they are not mistaken for records of this segment.
 /// </para>
+/// <para>
+/// A log without its last file, or with a part of it, would look like a shorter log. So a file gets its full length before its first
+/// record, and <see cref="ILogFiles.Last"/> names the segment before the write of that record returns.
+/// </para>
 /// </remarks>
 internal sealed class WriteAheadLog : IDisposable
 {
@@ -31,6 +35,7 @@ internal sealed class WriteAheadLog : IDisposable
     private ulong _last;        // checksum of the last record
     private int _records;       // that this run has written to the last segment
     private int _holders = 1;   // this object and all open snapshots
+    private uint _reusedFrom;   // the files of earlier segments are deleted, because they may hold erased data
 
     /// <param name="files">The files, which nothing else uses.</param>
     /// <param name="background">Runs an action beside the writes.</param>
@@ -41,6 +46,9 @@ internal sealed class WriteAheadLog : IDisposable
         _background = background;
         _segmentBytes = segmentBytes;
     }
+
+    /// <summary>While there are more files, those without a segment are deleted.</summary>
+    public int MostFiles { get; init; } = int.MaxValue;
 
     /// <summary>The first segment that is in use.</summary>
     public uint First { get; private set; }
@@ -88,9 +96,18 @@ internal sealed class WriteAheadLog : IDisposable
         if (End.CompareTo(start.From) < 0)
             throw new InvalidDataException($"the write-ahead log ends at {End}, but it was longer than {start.From}");
 
+        var noted = _files.Last;
+        if (noted is { } segment)
+            RequireWhole(segment);
+        if (last.IsEmpty)
+            return;
+
         // After a failed write, the operating system may show a record that the disk lacks. Later records must not follow such a hole.
-        if (!last.IsEmpty && LogRecord.PlaceOf(last.Span) is var lastPlace)
-            _segments[lastPlace.Segment].Write(lastPlace.Offset, last.Span);
+        _segments[End.Segment].Extend(_segmentBytes);
+        _segments[End.Segment].Write(LogRecord.PlaceOf(last.Span).Offset, last.Span);
+        if (noted != End.Segment)
+            _files.SetLast(End.Segment);
+        DeleteUnused(MostFiles);
     }
 
     /// <summary>Writes a record, which is durable when this method returns. Returns the place of its first operation.</summary>
@@ -101,7 +118,10 @@ internal sealed class WriteAheadLog : IDisposable
         if (End.Offset > 0 && End.Offset + (long)size > _segmentBytes)
             End = new LogPlace(End.Segment + 1, 0);
         if (!_segments.TryGetValue(End.Segment, out var file))
+        {
             _segments[End.Segment] = file = UnusedFile();
+            file.Extend(_segmentBytes);
+        }
 
         // Zeros fill the last page. Otherwise the operating system would first read the rest of that page from the disk, unless it is cached.
         var padded = size + (int)(-(End.Offset + size) & (file.PageBytes - 1));
@@ -110,6 +130,8 @@ internal sealed class WriteAheadLog : IDisposable
         var record = _buffer.AsSpan(0, padded);
         _last = LogRecord.Write(record, End, _last, writes.Operations);
         file.Write(End.Offset, record);
+        if (End.Offset == 0)
+            _files.SetLast(End.Segment);
         var place = End;
         End += size;
         _records = place.Offset == 0 ? 1 : _records + 1;
@@ -124,16 +146,14 @@ internal sealed class WriteAheadLog : IDisposable
     {
         if (!_segments.TryGetValue(place.Segment, out var file))
             return null;
-        Span<byte> start = stackalloc byte[1024];
-        var read = file.Read(place.Offset, start);
-        var size = read < LogRecord.OperationHeaderBytes ? -1 : LogRecord.OperationSizeOf(start);
-        byte[]? value = null;
-        if (size >= LogRecord.OperationHeaderBytes && size <= file.Length)
+        byte[]? value;
+        try
         {
-            var bytes = size <= read ? start[..size] : new byte[size];
-            if (size > read)
-                file.Read(place.Offset, bytes);
-            value = LogRecord.ValueOf(bytes);
+            value = ValueAt(file, place.Offset);
+        }
+        catch (ObjectDisposedException) when (!_segments.ContainsKey(place.Segment))
+        {
+            return null;
         }
 
         if (!_segments.TryGetValue(place.Segment, out var present) || present != file)
@@ -153,7 +173,26 @@ internal sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>Lets later segments write over all segments before <paramref name="first"/>, as soon as no snapshot needs them.</summary>
-    public void Release(uint first) => First = first;
+    public void Release(uint first) => First = Math.Max(First, first);
+
+    /// <summary>Continues the log in a file without old records. No file of an earlier segment is used again.</summary>
+    /// <inheritdoc cref="Append" path="/exception"/>
+    public void BeginCleanSegment()
+    {
+        End = new LogPlace(End.Segment + 1, 0);
+        _reusedFrom = End.Segment;
+        DeleteReleased();
+        Append(new WriteSet());
+    }
+
+    /// <summary>Deletes all files that are not in use. False while a snapshot keeps a released segment.</summary>
+    public bool DeleteReleased()
+    {
+        TakeReleased();
+        TakeNext();
+        DeleteUnused(0);
+        return _segments.Keys.All(number => number >= First);
+    }
 
     /// <summary>Keeps all segments until <see cref="LetGo"/> is called.</summary>
     public void Hold() => Interlocked.Increment(ref _holders);
@@ -173,14 +212,25 @@ internal sealed class WriteAheadLog : IDisposable
     private ILogFile UnusedFile()
     {
         TakeReleased();
-        if (_next is ({ IsCompleted: true } task, var next))
-        {
-            _next = null;
-            _unused.Push(next);
-            task.GetAwaiter().GetResult();
-        }
+        TakeNext();
+        var file = _unused.TryPop(out var unused) ? unused : _files.Create();
+        DeleteUnused(MostFiles - 1);
+        return file;
+    }
 
-        return _unused.TryPop(out var unused) ? unused : _files.Create();
+    private void TakeNext()
+    {
+        if (_next is not ({ IsCompleted: true } task, var next))
+            return;
+        _next = null;
+        _unused.Push(next);
+        task.GetAwaiter().GetResult();
+    }
+
+    private void DeleteUnused(int mostFiles)
+    {
+        while (_segments.Count + _unused.Count > mostFiles && _unused.TryPop(out var file))
+            file.Delete();
     }
 
     // A write that makes a file longer takes more time than one over zeros. So the next file gets its full length beside the writes.
@@ -205,8 +255,35 @@ internal sealed class WriteAheadLog : IDisposable
         foreach (var number in _segments.Keys.Where(number => number < First))
         {
             _segments.TryRemove(number, out var file);
-            _unused.Push(file!);
+            if (number < _reusedFrom)
+                file!.Delete();
+            else
+                _unused.Push(file!);
         }
+    }
+
+    // A program that does not write the note may have continued the log. So the segment need not be the last one, or still be in use.
+    private void RequireWhole(uint segment)
+    {
+        if (segment < First)
+            return;
+        if (!_segments.TryGetValue(segment, out var file))
+            throw new InvalidDataException($"the write-ahead log in {_files} lacks segment {segment}: a file is missing or empty");
+        if (file.Length < _segmentBytes)
+            throw new InvalidDataException($"{file.Name} is cut: it has {file.Length} bytes, and had at least {_segmentBytes}");
+    }
+
+    private static byte[]? ValueAt(ILogFile file, uint offset)
+    {
+        Span<byte> start = stackalloc byte[1024];
+        var read = file.Read(offset, start);
+        var size = read < LogRecord.OperationHeaderBytes ? -1 : LogRecord.OperationSizeOf(start);
+        if (size < LogRecord.OperationHeaderBytes || size > file.Length)
+            return null;
+        var bytes = size <= read ? start[..size] : new byte[size];
+        if (size > read)
+            file.Read(offset, bytes);
+        return LogRecord.ValueOf(bytes);
     }
 
     private void ReadSegment(ILogFile file, uint number, Action<ReadOnlyMemory<byte>> visit)
@@ -261,7 +338,7 @@ internal sealed class WriteAheadLog : IDisposable
 
     private static byte[] Content(ILogFile file)
     {
-        var content = GC.AllocateUninitializedArray<byte>(checked((int)file.Length));
-        return file.Read(0, content) == content.Length ? content : throw new IOException($"{file.Name} became shorter while it was read");
+        var content = new byte[LogRecord.Aligned(checked((int)file.Length))];       // a cut may have removed the padding of a record
+        return file.Read(0, content) == file.Length ? content : throw new IOException($"{file.Name} became shorter while it was read");
     }
 }

@@ -10,14 +10,16 @@ namespace Actors.Replication;
 /// <item>1: version 0.1.0.</item>
 /// <item>2: the group has <see cref="GroupTerms"/>; idempotency tokens are bounded by bytes; a restore chooses the revisions that follow it; the directory takes views from the members after an accepted loss.</item>
 /// <item>3: the group can change its <see cref="GroupMode"/>.</item>
+/// <item>4: the group can purge deleted data, and its nodes take format 6 for their data folders.</item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
 {
     public const int First = 1;
     public const int Modes = 3;
+    public const int Purges = 4;
 
-    public const int Newest = Modes;
+    public const int Newest = Purges;
 
     /// <exception cref="InvariantViolation">This program does not know <paramref name="level"/>.</exception>
     public static void Require(int level, int known)

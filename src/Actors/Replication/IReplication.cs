@@ -99,12 +99,22 @@ public sealed record ReplicaStatus(
 
     internal ReplicaLoad Load { get; init; }
 
+    /// <summary>Null from a replica that is out of service, and from a version that cannot purge.</summary>
+    internal PurgeStatus? Purge { get; init; }
+
     /// <summary>The time from the question to this answer, at the node that asked.</summary>
     internal TimeSpan RoundTrip { get; init; }
 }
 
 /// <summary>The work of one run of a replica so far: answered reads, bytes of applied entries, and its syncs with their whole time.</summary>
 internal readonly record struct ReplicaLoad(long Reads, long EntryBytes, long Syncs, TimeSpan SyncTime);
+
+/// <summary>What a node says about deleted data of one group.</summary>
+/// <param name="Index">The index of the group's last purge, once this node has completed it; otherwise 0.</param>
+/// <param name="Failure">The reason why this node could not complete it; otherwise empty.</param>
+/// <param name="HasData">False for a node that has never held the group.</param>
+/// <param name="Aside">The number of entries that the replica has put aside after an accepted loss.</param>
+internal sealed record PurgeStatus(long Index, string Failure, bool HasData, long Aside);
 
 /// <summary>A group went on without entries that were in its log, because an operator accepted the loss. A lossy group also does so after a failover or a start of all its nodes.</summary>
 /// <param name="At">The entry with which the group went on.</param>
@@ -178,6 +188,16 @@ public interface IReplication
     /// <param name="cancellation">Stops the waiting.</param>
     /// <exception cref="OperationFailedException">The group did not answer.</exception>
     Task<GroupCheck> CheckAsync(GroupId id, TimeSpan timeout, CancellationToken cancellation);
+
+    /// <summary>
+    /// Removes all data that was deleted or overwritten before the call from the files of every member of every group, shard and journal.
+    /// The groups serve clients meanwhile. Backups that were made earlier keep their data.
+    /// </summary>
+    /// <param name="timeout">How long the members may take. Each writes its whole store again.</param>
+    /// <param name="cancellation">Stops the waiting. Members that know of the purge complete it.</param>
+    /// <exception cref="OperationFailedException">A member has not completed the purge. The message names each one.</exception>
+    Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        throw new NotSupportedException($"{GetType().Name} cannot purge");
 
     /// <summary>
     /// Lets a group that has lost its quorum for good go on from this node's replica alone. Entries that only other replicas hold are lost. The other replicas come back as new members.

@@ -51,6 +51,13 @@ internal interface ILossAware
     string ConditionOf(IStateReader state) => "";
 }
 
+/// <summary>A state machine with replies that may repeat stored data. Sessions and tokens keep replies, so a purge shortens them.</summary>
+internal interface IQuotesData
+{
+    /// <summary>A reply with the same meaning and without such data.</summary>
+    Applied WithoutData(Applied reply);
+}
+
 /// <summary>A state machine whose type alone does not say what its state means.</summary>
 internal interface INamedMachine
 {

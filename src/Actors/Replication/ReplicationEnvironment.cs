@@ -23,8 +23,17 @@ public sealed record ReplicationEnvironment
     /// <summary>The highest group level that this program knows. A simulation also runs older programs.</summary>
     internal int LevelKnown { get; init; } = GroupLevel.Newest;
 
-    /// <summary>Called before a group stores anything above the first level. From then on, a program that knows no levels must not open the store.</summary>
-    internal Action? LevelsBegin { get; init; }
+    /// <summary>Called before a group stores anything of a level above the first. Older programs must not open the store then.</summary>
+    internal Action<int>? LevelBegins { get; init; }
+
+    /// <summary>Removes deleted rows from the files of <see cref="Store"/>; null for a store without files.</summary>
+    internal Storage.IReclaimer? Reclaimer { get; init; }
+
+    /// <summary>The memory of the node; null when only the settings of the groups limit it.</summary>
+    internal Storage.MemoryBudget? Memory { get; init; }
+
+    /// <summary>For one replica: its part of <see cref="Memory"/> at its start.</summary>
+    internal Storage.GroupMemory MemoryShare { get; init; } = Storage.GroupMemory.Unlimited;
 
     /// <summary>This node's store.</summary>
     public required Storage.IStore Store { get; init; }

@@ -8,5 +8,9 @@ internal static class ReservedGroups
     /// <summary>The prefix of their names.</summary>
     public const string Prefix = "actors.";
 
+    /// <summary>False for the groups that only say which groups exist and where they are.</summary>
+    public static bool HasUserData(GroupId group) =>
+        group.Value is not (Prefix + "directory" or Prefix + "groups" or Prefix + "keyspaces" or Prefix + "views");
+
     public static bool Contains(GroupId group) => group.Value.StartsWith(Prefix, StringComparison.Ordinal);
 }

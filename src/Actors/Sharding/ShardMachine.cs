@@ -13,7 +13,8 @@ namespace Actors.Sharding;
 /// <param name="founding">The range with which the group began; null for none.</param>
 /// <param name="order">Where the keys are.</param>
 /// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
-internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes) : IStateMachine, INamedMachine, IDividedMachine, ILossAware
+internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
+    : IStateMachine, INamedMachine, IDividedMachine, ILossAware, IQuotesData
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
@@ -71,6 +72,8 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
                 throw ShardRequest.Unknown(query[0]);
         }
     }
+
+    public Applied WithoutData(Applied reply) => inner is IQuotesData machine ? machine.WithoutData(reply) : reply;
 
     public byte[]? PartOf(ReadOnlySpan<byte> command, IStateReader state)
         => TrySplit(command, out var space, out _) && _range.OwnerIn(state).Served is { } served && served.Contains(space) ? space : null;

@@ -33,6 +33,9 @@ public interface IStore : IDisposable
     /// <summary>The content of the store at this moment, for long reads.</summary>
     IStoreSnapshot Snapshot();
 
+    /// <summary>As <see cref="Snapshot"/>, for a reader of <see cref="Table.State"/> alone. The store need not keep its log.</summary>
+    internal IStoreSnapshot SnapshotOfState() => Snapshot();
+
     /// <summary>
     /// Applies <paramref name="writes"/> atomically, after all earlier ones. With <paramref name="sync"/>, it returns after these and all earlier writes are
     /// durable.

@@ -17,6 +17,8 @@ internal sealed class VolatileStore(IStore durable) : IStore
 
     public IStoreSnapshot Snapshot() => new Both(durable.Snapshot(), _memory.Snapshot());
 
+    IStoreSnapshot IStore.SnapshotOfState() => new Both(durable.SnapshotOfState(), _memory.Snapshot());
+
     public void Write(WriteSet writes, bool sync)
     {
         if (!writes.Operations.Any(o => IsVolatile(o.Key.Span)))

@@ -14,7 +14,7 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class ReplicationCodecTests
 {
-    private const int BytesOfNoNodes = 4 + 8 + 8 + 1;
+    private const int BytesOfNoNodes = 4 + 8 + 8 + 1 + 1;
     private const int BytesOfNoLosses = 4;
     private const int BytesOfNoReaders = 4;
 
@@ -126,6 +126,8 @@ public sealed class ReplicationCodecTests
             for (var length = 0; length < bytes.Length; length++)
             {
                 if (length == first || (message is Appended && length == first - 1))      // the first release had no level either
+                    continue;
+                if (message is StatusReply && length == bytes.Length - 1)       // the second release said nothing about purges
                     continue;
                 Assert.Throws<MalformedException>(() => ReplicationCodec.Decode(ReplicationCodec.Manifest(message), bytes.AsMemory(0, length)));
             }

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Storage;
 
 namespace Actors.Tests.StorageTests;
@@ -49,8 +50,8 @@ public sealed class DataFolderTests : IDisposable
         using (var store = _folder.OpenStore())
         {
             Assert.StartsWith("actors data folder, format 3\n", File.ReadAllText(IdentityFile), StringComparison.Ordinal);      // version 0.1.0 may still open it
-            store.LevelsBegin();
-            store.LevelsBegin();
+            store.LevelBegins(GroupLevel.Newest);
+            store.LevelBegins(GroupLevel.Newest);
             Assert.StartsWith("actors data folder, format 4\n", File.ReadAllText(IdentityFile), StringComparison.Ordinal);
         }
 
@@ -67,11 +68,11 @@ public sealed class DataFolderTests : IDisposable
         {
             store.Append(1, 50);
             store.Append(1, 50, table: Table.State);
-            store.LevelsBegin();
+            store.LevelBegins(GroupLevel.Newest);
         }
 
         if (wasInterrupted)
-            LoggedStore.Create(new LogFiles(Path.Combine(_folder.Data, "store", "log")));
+            LoggedStore.Create(new LogFiles(Path.Combine(_folder.Data, "store", "log"), Actors.Storage.IdentityFile.FormatWithLog));
         using (var store = _folder.OpenStore())
         {
             Assert.StartsWith("actors data folder, format 5\n", File.ReadAllText(IdentityFile), StringComparison.Ordinal);
@@ -86,9 +87,9 @@ public sealed class DataFolderTests : IDisposable
     public void A_folder_of_an_unknown_format_is_refused()
     {
         _folder.OpenStore().Dispose();
-        File.WriteAllText(IdentityFile, File.ReadAllText(IdentityFile).Replace("format 5", "format 1", StringComparison.Ordinal));
+        File.WriteAllText(IdentityFile, File.ReadAllText(IdentityFile).Replace("format 6", "format 1", StringComparison.Ordinal));
         Assert.Equal(
-            $"data folder {_folder.Data} has format 1, but this program reads formats 3 to 5",
+            $"data folder {_folder.Data} has format 1, but this program reads formats 3 to 6",
             Assert.Throws<DataFolderException>(() => _folder.OpenStore()).Message);
     }
 

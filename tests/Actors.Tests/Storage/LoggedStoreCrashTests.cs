@@ -3,14 +3,15 @@ using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.StorageTests;
 
-/// <summary>A store on a simulated disk. Any write may fail, also during the conversion of old data and during recovery. At the end a bit flips.</summary>
+/// <summary>A store on a simulated disk. At the end a bit flips.</summary>
+/// <remarks>Any write may fail, also during the conversion of old data, during recovery, and while the log is emptied.</remarks>
 public class LoggedStoreCrashTests
 {
     private const int Lives = 4;
     private const int Writes = 60;
 
     // So small that a few writes fill a segment, flush the tables, or move old entries to them.
-    private static readonly LogLimits Limits = new(SegmentBytes: 600, FlushBytes: 1_500, LogBytes: 2_400);
+    private static readonly LogLimits Limits = new(SegmentBytes: 600, FlushBytes: 1_500, LogBytes: 2_400) { IndexedEntries = 25 };
 
     [Fact]
     public void Every_write_that_has_returned_is_there_after_a_failure_and_no_other_is_there_in_part()
@@ -64,7 +65,7 @@ public class LoggedStoreCrashTests
         LoggedStore Open()
         {
             if (!isConverted)
-                LoggedStore.Create(disk);
+                LoggedStore.Create(disk, Limits.SegmentBytes);
             isConverted = true;
             var store = LoggedStore.Open(disk.Tables, disk, Later, Limits);
             if (inDoubt is not null && !Content(store).SequenceEqual(Content(expected)))
@@ -76,8 +77,13 @@ public class LoggedStoreCrashTests
 
         void Write(LoggedStore store)
         {
+            IEnumerator<bool>? emptying = null;
             for (int i = 0, age = 0; i < Writes; i++)
             {
+                if (emptying is null && random.Next(30) == 0)
+                    emptying = store.Empty().GetEnumerator();
+                if (emptying?.MoveNext() is false)
+                    emptying = null;
                 inDoubt = Draw(random);
                 store.Write(inDoubt, sync: true);
                 expected.Write(inDoubt, sync: true);

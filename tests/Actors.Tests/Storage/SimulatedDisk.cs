@@ -11,11 +11,14 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
     private const int SectorBytes = 64;     // small, so that short records have several
 
     private readonly List<SimulatedFile> _files = [];
+    private readonly List<SimulatedFile> _deleted = [];     // a power failure may bring them back
     private int _left = int.MaxValue;
 
     public SimulatedTables Tables { get; } = new();
 
     public LogStart? Start { get; private set; }
+
+    public uint? Last { get; set; }
 
     public long Bytes => _files.Sum(file => file.Length);
 
@@ -30,7 +33,12 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
     public void Restart(bool lostPower)
     {
         if (lostPower)
+        {
+            _files.AddRange(_deleted.Where(_ => RandomBit()));
             _files.ForEach(file => file.DropCache());
+        }
+
+        _deleted.Clear();
         _left = int.MaxValue;
         Tables.Crash(random);
     }
@@ -39,6 +47,13 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
     {
         if (Write() || RandomBit())
             Start = start;
+        ThrowIfOff();
+    }
+
+    public void SetLast(uint segment)
+    {
+        if (Write() || RandomBit())
+            Last = segment;
         ThrowIfOff();
     }
 
@@ -106,6 +121,15 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
             return there.Length;
         }
 
+        public void Extend(long length)
+        {
+            if (Content.Length >= length)
+                return;
+            if (disk.Write() || disk.RandomBit())
+                Content = [.. Content, .. new byte[length - Content.Length]];
+            disk.ThrowIfOff();
+        }
+
         public void DropCache()
         {
             foreach (var (at, value) in _onDisk)
@@ -113,7 +137,11 @@ internal sealed class SimulatedDisk(Random random) : ILogFiles
             _onDisk.Clear();
         }
 
-        public void Delete() => disk._files.Remove(this);
+        public void Delete()
+        {
+            disk._files.Remove(this);
+            disk._deleted.Add(this);
+        }
 
         public void Dispose()
         {

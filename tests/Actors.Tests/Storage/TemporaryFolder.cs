@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Actors.Membership;
 using Actors.Storage;
 
@@ -18,6 +19,18 @@ internal sealed class TemporaryFolder : IDisposable
 
     /// <summary>The write-ahead logs of RocksDB, the oldest first. Only folders of earlier formats have entries there.</summary>
     public string[] Logs => [.. Directory.GetFiles(Database, "*.log").Order(StringComparer.Ordinal)];
+
+    /// <summary>The folder of the store's own write-ahead log.</summary>
+    public string Log => Path.Combine(Data, "store", "log");
+
+    /// <summary>The files of the data folder that contain <paramref name="text"/>.</summary>
+    public List<string> FilesWith(string text) => FilesWith(Data, text);
+
+    public static List<string> FilesWith(string folder, string text) =>
+    [
+        .. Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .Where(file => new FileInfo(file).Length > 0 && File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0),
+    ];
 
     /// <summary>Creates an empty store in an earlier format.</summary>
     public void Create(int format)

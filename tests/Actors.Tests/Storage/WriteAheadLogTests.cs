@@ -44,12 +44,40 @@ public class WriteAheadLogTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [InlineData(2)]
     public void A_missing_file_is_reported(int file)
     {
         var disk = Written(records: 12, out _);
-        Assert.True(disk.Files.Count > 2);
+        Assert.Equal(3, Records(disk).Count(record => record.At == 0));
         disk.Files[file].Delete();
         Assert.NotNull(Damage(disk));
+    }
+
+    [Fact]
+    public void A_cut_at_any_place_of_any_file_is_reported_or_loses_nothing()
+    {
+        var disk = Written(records: 12, out _);
+        var records = Records(disk);
+        foreach (var file in disk.Files)
+        {
+            var written = file.Content;
+            for (var length = 0; length < written.Length; length++)
+            {
+                file.Content = written[..length];
+                Assert.True(Damage(disk) is not null || Records(disk).SequenceEqual(records), $"{length} bytes of {file.Name}");
+            }
+
+            file.Content = written;
+        }
+    }
+
+    [Fact]
+    public void A_log_that_an_older_program_has_continued_is_read_completely()
+    {
+        var disk = Written(records: 12, out _);
+        disk.Last = 1;
+        Assert.Equal(12, Records(disk).Count);
+        Assert.Equal(3u, disk.Last);
     }
 
     [Fact]
@@ -64,7 +92,7 @@ public class WriteAheadLogTests
     public void A_record_that_is_larger_than_a_segment_has_its_own_file()
     {
         var disk = new SimulatedDisk(new Random(1));
-        LoggedStore.Create(disk);
+        disk.SetStart(new LogStart(1, new LogPlace(1, 0)));
         var log = new WriteAheadLog(disk, _ => Task.CompletedTask, SegmentBytes);
         log.Recover(disk.Start!.Value, _ => { });
         foreach (var size in (int[])[10, 5 * SegmentBytes, 10])
@@ -76,7 +104,7 @@ public class WriteAheadLogTests
     private static SimulatedDisk Written(int records, out Dictionary<string, int> ends)
     {
         var disk = new SimulatedDisk(new Random(1));
-        LoggedStore.Create(disk);
+        disk.SetStart(new LogStart(1, new LogPlace(1, 0)));
         var log = new WriteAheadLog(disk, _ => Task.CompletedTask, SegmentBytes);
         log.Recover(disk.Start!.Value, _ => { });
         for (var i = 1; i <= records; i++)

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Threading.Channels;
 using Actors.Membership;
 using Actors.Replication.Operations;
 
@@ -11,9 +10,6 @@ namespace Actors.Replication.Client;
 /// <param name="replica">Sends a message to the replica on this node. Without a replica, the client actor gets it.</param>
 internal sealed class GroupHandle(GroupId id, Action<object> client, Action<object> replica) : IReplicatedGroup
 {
-    /// <summary>The number of changes that may wait for a slow watcher before its watch ends.</summary>
-    private const int WatchBuffer = 10_000;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How long the replica on this node may take to report its revision. A replica that is just stopping never does.</summary>
@@ -26,6 +22,9 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
 
     /// <summary>How a caller continues after a status, a hand-over or a change. In a simulation it continues at once, on the only thread.</summary>
     public TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
+
+    /// <summary>The bytes of changes that may wait for a slow watcher before its watch ends.</summary>
+    public long WatchBytes { get; init; } = long.MaxValue;
 
     /// <summary>An operator's requests.</summary>
     public GroupOperations Operations => new(this, client, replica);
@@ -61,16 +60,16 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     {
         if (after is { } index)
             await RequireReachedAsync(index, cancellation).ConfigureAwait(false);
-        var channel = Channel.CreateBounded<GroupEvent>(new BoundedChannelOptions(WatchBuffer) { SingleReader = true, SingleWriter = true });
-        replica(new Subscribe(prefix, after, channel.Writer) { WithPositions = withPositions });
+        var buffer = new WatchBuffer(WatchBytes);
+        replica(new Subscribe(prefix, after, buffer) { WithPositions = withPositions });
         try
         {
-            await foreach (var change in channel.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
+            await foreach (var change in buffer.ReadAllAsync(cancellation).ConfigureAwait(false))
                 yield return change;
         }
         finally
         {
-            replica(new Unsubscribe(channel.Writer));
+            replica(new Unsubscribe(buffer));
         }
     }
 

@@ -9,7 +9,7 @@ namespace Actors.Replication.KeyValue;
 /// The revision of a key is the index of the command that wrote it last, so a put without condition reads nothing. The revisions of a key always
 /// grow, even when it is deleted and written again. A command changes at most one key, and publishes one event if it does. See <c>docs/embedding.md</c>.
 /// </remarks>
-public sealed class KeyValueMachine : IStateMachine
+public sealed class KeyValueMachine : IStateMachine, IQuotesData
 {
     private const int MaxNumberBytes = 20;    // the length of -9223372036854775808
 
@@ -45,6 +45,15 @@ public sealed class KeyValueMachine : IStateMachine
 
     /// <inheritdoc/>
     public IReadOnlyList<byte[]>? KeysOf(ReadOnlySpan<byte> command) => [KeyValueCodec.ReadCommand(command).Key.ToArray()];
+
+    // A failed compare-and-set returns the present value, and the text of a refusal names the key.
+    Applied IQuotesData.WithoutData(Applied reply) => reply switch
+    {
+        { Outcome: Outcome.Failed } => reply with { Error = "the command was refused, and a purge has removed the reason" },
+        { Outcome: Outcome.Ok, Payload.Span: [(byte)WriteStatus.ConditionFailedWithValue, .. var rest] } =>
+            reply with { Payload = (byte[])[(byte)WriteStatus.ConditionFailed, .. rest[..sizeof(long)]] },
+        _ => reply,
+    };
 
     private static void Put(in KeyValueCommand put, ApplyContext context, IBufferWriter<byte> reply)
     {

@@ -28,6 +28,7 @@ internal sealed class GroupKeys
         Record = Key("record"u8);
         Losses = Key("losses"u8);
         Mode = Key("mode"u8);
+        Erasure = Key("erasure"u8);
     }
 
     /// <summary>Meta: epoch and vote.</summary>
@@ -68,6 +69,9 @@ internal sealed class GroupKeys
 
     /// <summary>Meta: the group's last change of mode.</summary>
     public byte[] Mode { get; }
+
+    /// <summary>Meta: see <see cref="ErasureRecord"/>.</summary>
+    public byte[] Erasure { get; }
 
     /// <summary>Log: an entry that this replica has put aside, because the group went on without it. Such entries come after all others, ordered by the epoch of the loss.</summary>
     public byte[] Aside(Epoch loss, long index)

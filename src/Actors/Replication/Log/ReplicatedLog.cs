@@ -32,7 +32,6 @@ internal sealed class ReplicatedLog
 
     private readonly IStore _store;
     private readonly GroupKeys _keys;
-    private readonly long _cacheBytesLimit;
     private readonly long _limitBytes;
     private readonly Queue<(long Ticket, long UpTo)> _inFlight = new();
     private WriteSet _writes = new();
@@ -55,7 +54,7 @@ internal sealed class ReplicatedLog
     {
         _store = store;
         _keys = keys;
-        _cacheBytesLimit = cacheBytesLimit;
+        CacheBytesLimit = cacheBytesLimit;
         _limitBytes = limitBytes;
         if (store.Get(Table.Meta, keys.Base) is { } start)
             Base = LogBase.Decode(start);
@@ -75,6 +74,20 @@ internal sealed class ReplicatedLog
 
     /// <summary>The last index that is durable.</summary>
     public long Durable { get; private set; }
+
+    /// <summary>About how many bytes the entries have.</summary>
+    public long Bytes => _markedBytes + _bytesSinceMark;
+
+    /// <summary>The bytes of durable entries that are kept in memory.</summary>
+    public long CacheBytesLimit
+    {
+        get;
+        set
+        {
+            field = value;
+            Trim();
+        }
+    }
 
     /// <summary>True when there is something to write.</summary>
     public bool HasWrites => _writes.Count > 0;
@@ -225,18 +238,35 @@ internal sealed class ReplicatedLog
     /// <remarks>The cut is one of the log's next writes. The store keeps them in order after the state that covers the cut, so no crash keeps the cut and loses that state.</remarks>
     public void Cut(long covered)
     {
-        if (_markedBytes + _bytesSinceMark <= _limitBytes)
+        if (Bytes <= _limitBytes)
             return;
         var start = Base;
-        while (_markedBytes + _bytesSinceMark > _limitBytes / 2 && _marks.Count > 0 && _marks[0].Base.Position.Index <= covered)
+        while (Bytes > _limitBytes / 2 && _marks.Count > 0 && _marks[0].Base.Position.Index <= covered)
         {
             var mark = _marks.PopFront();
             _markedBytes -= mark.Bytes;
             start = mark.Base with { Generation = Base.Generation };
         }
 
-        if (start == Base)
+        if (start != Base)
+            BeginAt(start);
+    }
+
+    /// <summary>As <see cref="Cut"/>, but cuts off all entries up to <paramref name="covered"/>, however short the log is.</summary>
+    public void CutAll(long covered)
+    {
+        if (covered <= Base.Position.Index)
             return;
+        var entry = Read(covered);
+        while (_marks.Count > 0 && _marks[0].Base.Position.Index <= covered)
+            _markedBytes -= _marks.PopFront().Bytes;
+        if (covered == Last.Index)
+            _bytesSinceMark = 0;
+        BeginAt(new LogBase(entry.Position, entry.Hash, entry.Timestamp, Base.Generation));
+    }
+
+    private void BeginAt(LogBase start)
+    {
         _writes.DeleteRange(Table.Log, _keys.Entry(Base.Position.Index + 1), _keys.Entry(start.Position.Index + 1));
         _writes.Put(Table.Meta, _keys.Base, start.Encode());
         Base = start;
@@ -331,7 +361,7 @@ internal sealed class ReplicatedLog
         }
     }
 
-    private void Trim() => Trim(_cacheBytesLimit, Durable);
+    private void Trim() => Trim(CacheBytesLimit, Durable);
 
     private void Trim(long bytes, long upTo)
     {

@@ -45,9 +45,20 @@ internal static class StatusCodec
         w.Int64(status.StateBytes);
         w.Int64(BitConverter.DoubleToInt64Bits(status.EntriesPerSecond));
         w.Bool(status.Mode is not null);
-        if (status.Mode is null)
+        if (status.Mode is not null)
+            WriteMode(w, status);
+        w.Bool(status.Purge is not null);
+        if (status.Purge is not { } purge)
             return;
-        status.Mode.Write(w);
+        w.Int64(purge.Index);
+        w.Text(purge.Failure);
+        w.Bool(purge.HasData);
+        w.Int64(purge.Aside);
+    }
+
+    private static void WriteMode(ByteWriter w, ReplicaStatus status)
+    {
+        status.Mode!.Write(w);
         w.Bool(status.HasDirectory);
         w.Int64(status.Load.Reads);
         w.Int64(status.Load.EntryBytes);
@@ -79,6 +90,12 @@ internal static class StatusCodec
         if (r.Remaining == 0)
             return status;      // from the first release
         status = status with { Nodes = Fields.ReadNodes(ref r), StateBytes = r.Int64(), EntriesPerSecond = BitConverter.Int64BitsToDouble(r.Int64()) };
-        return !r.Bool() ? status : status with { Mode = GroupMode.Read(ref r), HasDirectory = r.Bool(), Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
+        if (r.Bool())
+        {
+            status = status with { Mode = GroupMode.Read(ref r), HasDirectory = r.Bool() };
+            status = status with { Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
+        }
+
+        return r.Remaining > 0 && r.Bool() ? status with { Purge = new PurgeStatus(r.Int64(), r.Text(), r.Bool(), r.Int64()) } : status;
     }
 }

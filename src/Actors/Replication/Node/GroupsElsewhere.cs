@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Storage;
 using Akka.Actor;
 
 namespace Actors.Replication;
@@ -35,7 +36,7 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment)
         switch (message)
         {
             case StatusRequest m:
-                Reply(m.ReplyTo, new StatusReply(m.Group, m.Number, new ReplicaStatus(m.Group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], "", environment.Labels)));
+                Reply(m.ReplyTo, new StatusReply(m.Group, m.Number, Status(m.Group)));
                 break;
             case Requests m:
                 Reply(m.ReplyTo, new Redirect(m.Group, environment.Node, default, m.Run == 0 ? m.Number : 0, false));      // an earlier replica here may have ordered a copy that names its run
@@ -58,6 +59,12 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment)
     /// <summary>Tells a replica that looks for its group that the group is not here.</summary>
     public void AnswerEmpty(Probe m)
         => environment.Peers.Replica(m.Node, m.Group).Tell(new Probed(m.Group, environment.Cluster, environment.Node, environment.Incarnation, m.Round, default), ActorRefs.NoSender);
+
+    private ReplicaStatus Status(GroupId group) =>
+        new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], "", environment.Labels)
+        {
+            Purge = new PurgeStatus(0, "", HasData: environment.Store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null, 0),
+        };
 
     private OperatorReply Refusal(GroupId group, long number) => new(group, number, $"{environment.Node} does not belong to group '{group}'");
 

@@ -12,11 +12,13 @@ internal sealed class ReplicationHandle : IReplication
     private readonly ConcurrentDictionary<GroupId, GroupHandle> _groups = [];
     private readonly ConcurrentDictionary<GroupId, GroupHandle> _shards = [];       // groups of keyspaces
     private readonly ConcurrentDictionary<string, IKeyspace> _keyspaces = [];
+    private readonly ReplicationEnvironment _environment;
     private readonly IActorRef _node;
 
-    private ReplicationHandle(NodeId name, IActorRef node)
+    private ReplicationHandle(ReplicationEnvironment environment, IActorRef node)
     {
-        Node = name;
+        Node = environment.Node;
+        _environment = environment;
         _node = node;
     }
 
@@ -33,9 +35,9 @@ internal sealed class ReplicationHandle : IReplication
     {
         var modes = new ConcurrentDictionary<GroupId, GroupMode>();
         var node = system.ActorOf(ReplicationNode.Props(environment with { ModeFound = (group, mode) => modes[group] = mode }, groups, settings), ReplicationNode.Name);
-        var handle = new ReplicationHandle(environment.Node, node) { ChangedModes = modes };
+        var handle = new ReplicationHandle(environment, node) { ChangedModes = modes };
         foreach (var group in groups)
-            handle._groups[group.Id] = GroupOf(node, group.Id);
+            handle._groups[group.Id] = GroupOf(node, group.Id, environment.Memory);
         return (handle, node);
     }
 
@@ -52,14 +54,17 @@ internal sealed class ReplicationHandle : IReplication
     private void Add(GroupSettings group, ConcurrentDictionary<GroupId, GroupHandle> to)
     {
         _node.Tell(new StartGroup(group.Validated()), ActorRefs.NoSender);
-        to.TryAdd(group.Id, GroupOf(_node, group.Id));
+        to.TryAdd(group.Id, GroupOf(_node, group.Id, _environment.Memory));
     }
 
     /// <summary>The handle of a group on the node whose actor is <paramref name="node"/>.</summary>
-    public static GroupHandle GroupOf(IActorRef node, GroupId group) => new(
+    public static GroupHandle GroupOf(IActorRef node, GroupId group, Storage.MemoryBudget? memory = null) => new(
         group,
         message => node.Tell(new ForClient(group, message), ActorRefs.NoSender),
-        message => node.Tell(new ForReplica(group, message), ActorRefs.NoSender));
+        message => node.Tell(new ForReplica(group, message), ActorRefs.NoSender))
+    {
+        WatchBytes = memory?.ShareOf(groups: 1).History ?? long.MaxValue,       // a watch that resumes gets a whole history at once
+    };
 
     public IReplicatedGroup Group(GroupId id) => Find(id);
 
@@ -89,6 +94,10 @@ internal sealed class ReplicationHandle : IReplication
     public Task<BackupInfo> RestoreAsync(GroupId id, Stream from, CancellationToken cancellation) => Find(id).Operations.RestoreAsync(from, cancellation);
 
     public Task<GroupCheck> CheckAsync(GroupId id, TimeSpan timeout, CancellationToken cancellation) => Find(id).Operations.CheckAsync(timeout, cancellation);
+
+    public Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        new Purge(_environment.Nodes, timeout, cancellation)
+            .RunAsync(_groups.Values.Concat(_shards.Values).Where(group => ReservedGroups.HasUserData(group.Id)));
 
     public Task<string> AcceptLossAsync(GroupId id, LogPosition last) => Find(id).Operations.AcceptLossAsync(last);
 

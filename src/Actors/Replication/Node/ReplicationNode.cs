@@ -200,6 +200,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         var settings = _groups[group];
         var environment = _environment with { Run = ++_replicaRun, Incarnation = settings.IsLossy ? IncarnationOf(group) : _environment.Incarnation };
         environment = environment with { Directory = HasDirectory ? Authority() : null, Changed = changed, IsFirstRunOfMode = _kept.ContainsKey(group) };
+        environment = environment with { MemoryShare = ShareMemory() };
         var props = settings.Authority is ViewAuthority.Self ? PrimaryBackupReplica.Props(environment, settings, _writer)
             : settings.Protocol is Protocol.Chain ? ChainReplica.Props(environment, settings, _writer)
             : DirectedPrimaryBackupReplica.Props(environment, settings, _writer);
@@ -246,6 +247,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             _run++;
         _roles[m.Group] = m.Role;
         NoteWhetherHere(m.Group, m.Role);
+        ShareMemory();
         if (m.Role is ReplicaRole.Primary or ReplicaRole.Backup or ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail)
             _pauses.Remove(m.Group);        // the replica works again
         StopWhenNothingIsLed();

@@ -11,7 +11,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <summary>How long to wait for a member that does not answer. A member that leaves service is silent for a moment.</summary>
-    private static readonly TimeSpan AbsenceLimit = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan AbsenceLimit = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -90,6 +90,19 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         }
     }
 
+    /// <summary>Appends the steps of a purge, and returns the index of the last one. Each replica then erases its own files.</summary>
+    public async Task<long> BeginPurgeAsync(CancellationToken cancellation)
+    {
+        var step = default(PurgeStep);
+        while (step.Point is null)
+        {
+            var operation = new Operation(OperationKind.Purge, 0, 0, step.Next);
+            step = PurgeStep.Decode((await OperateAsync(operation, cancellation, AbsenceLimit).ConfigureAwait(false)).Payload);
+        }
+
+        return step.Point.Value.Index;
+    }
+
     /// <summary>Lets the group go on from this node's replica alone. Returns an empty text, or the reason why not.</summary>
     public async Task<string> AcceptLossAsync(LogPosition last)
     {
@@ -101,7 +114,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     }
 
     // A step may be repeated without harm, so a step with an unknown result is sent again.
-    private async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation)
+    private async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
     {
         for (var start = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
         {
@@ -110,7 +123,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var reply = await done.Task.WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
-            if (reply.Outcome is Outcome.Failed or Outcome.TooLarge || Stopwatch.GetElapsedTime(start) > Patience)
+            if (reply.Outcome is Outcome.Failed or Outcome.TooLarge || Stopwatch.GetElapsedTime(start) > (patience ?? Patience))
                 throw new OperationFailedException(reply.Outcome, reply.Error);
         }
     }

@@ -19,6 +19,9 @@ internal enum OperationKind : byte
 
     /// <summary>The backup has this number of chunks and is complete, so the group serves again.</summary>
     EndRestore = 5,
+
+    /// <summary>One step of a purge; see <see cref="PurgeStep"/>. From <see cref="GroupLevel.Purges"/> on.</summary>
+    Purge = 6,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -46,7 +49,7 @@ internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, lo
     {
         var reader = new ByteReader(payload);
         var kind = (OperationKind)reader.Byte();
-        if (kind is < OperationKind.Point or > OperationKind.EndRestore)
+        if (kind is < OperationKind.Point or > OperationKind.Purge)
             throw new MalformedException($"the operation {(byte)kind} is unknown");
         return new Operation(kind, reader.UInt128(), reader.Int64(), payload[^reader.Remaining..]);
     }

@@ -13,6 +13,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     private long _rewoundAt;        // the number of the last message that was sent before or with the last rewind
     private long _rewoundTo;        // the index from which that rewind sent again
     private long _mayLack;          // the number of entries that the log keeps for this member beyond its limit
+    private long _mayKeepBytes;     // the size of the log up to which it does so
 
     public MemberId Id { get; } = id;
 
@@ -53,13 +54,16 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     public bool LacksState { get; set; }
 
     /// <summary>Notes that the member has the state. It still lacks the entries that were written during the transfer, up to <paramref name="last"/>.</summary>
-    public void TookState(long last) => (LacksState, _mayLack) = (false, 2 * (last - Match));
+    /// <param name="last">The last index of the log.</param>
+    /// <param name="logBytes">The size of the log.</param>
+    public void TookState(long last, long logBytes) => (LacksState, _mayLack, _mayKeepBytes) = (false, 2 * (last - Match), 2 * logBytes);
 
     /// <summary>Notes that the member has all committed entries.</summary>
     public void CaughtUp() => _mayLack = 0;
 
     /// <summary>The log after this index is kept while the member catches up after a transfer. A member that falls twice as far behind is too slow or gone, and the log is cut again.</summary>
-    public long KeptFrom(long last) => last - Match < _mayLack ? Match : long.MaxValue;
+    /// <remarks>That holds for entries and for bytes, because later entries may be much larger than those during the transfer.</remarks>
+    public long KeptFrom(long last, long logBytes) => last - Match < _mayLack && logBytes <= _mayKeepBytes ? Match : long.MaxValue;
 
     /// <summary>Entries before <paramref name="first"/> are cut from the log and cannot be sent.</summary>
     public void NotBefore(long first) => Next = Math.Max(Next, first);

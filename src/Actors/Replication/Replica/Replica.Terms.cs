@@ -36,6 +36,6 @@ internal abstract partial class Replica
     {
         GroupLevel.Require(level, _environment.LevelKnown);
         if (level > GroupLevel.First && !_settings.IsLossy)
-            _environment.LevelsBegin?.Invoke();
+            _environment.LevelBegins?.Invoke(level);
     }
 }

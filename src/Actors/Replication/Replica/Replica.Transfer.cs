@@ -14,17 +14,26 @@ internal abstract partial class Replica
     // ---- Cutting ----
 
     // A state transfer that is under way needs the log from its position on.
+    private long MayCutUpTo
+    {
+        get
+        {
+            var covered = Math.Min(_applier.FlushedIndex, _commit);     // the state of a lossy group's primary may be ahead of the commit
+            return Math.Min(covered, Math.Min(KeptFrom, _transfers.KeptFrom));
+        }
+    }
+
     protected void CutLog()
     {
         if (_records.Genesis.IsEmpty)
             return;
-        var covered = Math.Min(_applier.FlushedIndex, _commit);     // the state of a lossy group's primary may be ahead of the commit
-        _log.Cut(Math.Min(covered, Math.Min(KeptFrom, _transfers.KeptFrom)));
+        _log.Cut(MayCutUpTo);
         Save();
     }
 
     /// <summary>The log after this index is kept, because a follower with the state up to this index needs it.</summary>
-    protected virtual long KeptFrom => _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.KeptFrom(_log.Last.Index));
+    protected virtual long KeptFrom =>
+        _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.KeptFrom(_log.Last.Index, _log.Bytes));
 
     // ---- Primary ----
 
@@ -40,11 +49,11 @@ internal abstract partial class Replica
         if (_transfers.OfferTo(to) is not { } offer)
         {
             var keys = _keys.State(_log.Base.Generation);
-            var snapshot = _environment.Store.Snapshot();
+            var snapshot = _environment.Store.SnapshotOfState();
             var (position, _, _) = Applier.ReadStamp(snapshot.Scan(Table.State, keys.Of(Applier.PositionKey), keys.End).First().Value);
             offer = new StateOffer(_settings.Id, Epoch, Id, to, position, _records.Genesis) { Level = _applier.Level };
             var (peers, group, node) = (_environment.Peers, _settings.Id, to.Node);
-            _transfers.Send(Context.ActorOf(StateSender.Props(snapshot, keys, offer, _settings.TransferChunkBytes, chunk => peers.Replica(node, group).Tell(chunk, ActorRefs.NoSender))), offer);
+            _transfers.Send(Context.ActorOf(StateSender.Props(snapshot, keys, offer, ChunkBytes, chunk => peers.Replica(node, group).Tell(chunk, ActorRefs.NoSender))), offer);
             _logger.Info("[{0}] {1} needs entries that are cut from the log; offering it the state at {2}", _settings.Id, to, position);
         }
 
@@ -55,7 +64,7 @@ internal abstract partial class Replica
 
     protected void EndTransferTo(Progress progress)
     {
-        progress.TookState(_log.Last.Index);
+        progress.TookState(_log.Last.Index, Math.Max(_log.Bytes, _settings.LogLimitBytes));
         StopSender(progress.Id);
     }
 

@@ -12,6 +12,7 @@ namespace Actors.Replication;
 /// <remarks>
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
 /// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
+/// <c>Replica.Erasing.cs</c> removes deleted data from the files, and <c>Replica.Memory.cs</c> bounds the buffers.
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
@@ -60,6 +61,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _pauses = new OwnPauses(settings.HeartbeatInterval);
         _meter = new ReplicaMeter(settings.Id, environment.Node);
         _traces = new WriteTraces(settings.Id, environment.Node);
+        Use(environment.MemoryShare);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -146,6 +148,11 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case ChangeDecided m: OnChangeDecided(m); break;
             case ModeChanged m: OnModeChanged(m.Change); break;
             case Checked m: _check = m.Result; break;
+            case GroupMemory m: Use(m); break;
+            case DeletionTick m: OnDeletionTick(m); break;
+            case PurgeTick: OnPurgeTick(); break;
+            case HistoryDropped m: OnHistoryDropped(m); break;
+            case Erased m: OnErased(m); break;
             default: Unhandled(message); break;
         }
     }
@@ -156,6 +163,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         _history.Load(_environment.Store);
         _applier.Load();
+        NoteLevel(_applier.Level);
+        LoadErasure();
         _applier.Events.Load(_environment.Store, _keys.Events, _applier.Revision);
         var commit = _records.Load(_environment.Store);
         RecoverViews();
@@ -165,6 +174,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _commit = _applier.Position.Index;
         InvariantViolation.Require(commit <= _log.Last.Index, $"entries up to {commit} were committed here, the log ends at {_log.Last}");
         CommitUpTo(commit);
+        EraseWhenDue();
     }
 
     /// <summary>The stored state has <paramref name="view"/> as committed at <paramref name="index"/>.</summary>
@@ -259,8 +269,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _log.Release(Math.Min(index, HeldByFollowers));
         _watchers.Push();
         AnswerQuestions();
+        _applier.Events.Trim();
         AnswerFreezes();
-        if (_applier.ChangedBytes > GroupSettings.StateFlushBytes)
+        if (_applier.ChangedBytes > FlushBytes)
             FlushState();
         else
             FlushLater();
@@ -277,6 +288,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             return;
         var writes = _applier.TakeFlush();
         _applier.Events.SaveTo(writes, _keys.Events, _applier.Revision);
+        CountDeletions(writes);
         _meter.Tokens(_applier.TokenUsage);
         if (_settings.IsLossy)
             _records.AddPast(writes, _applier.Position.Index);
@@ -287,6 +299,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         _applier.Flushed();
         CutLog();
+        EraseWhenDue();
         if (_applier.NeedsFlush)
             FlushLater();
     }
@@ -334,7 +347,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Losses = _losses,
         IsLossy = _settings.IsLossy,
         Nodes = View?.Nodes ?? [],
-        StateBytes = _environment.Store.EstimateBytes(Table.State, _keys.State(_log.Base.Generation).Of([]), _keys.State(_log.Base.Generation).End),
+        StateBytes = StateBytes,
+        Purge = PurgeStatus,
         EntriesPerSecond = _rate.Measure(_commit, Now),
         Mode = GroupMode.Of(_settings),
         HasDirectory = _environment.Directory is not null,

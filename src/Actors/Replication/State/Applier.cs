@@ -21,6 +21,7 @@ internal sealed class Applier
     private static readonly byte[] TermsKey = [StateSpace.CoreSpace, 1];
     private static readonly byte[] TokensKey = [StateSpace.CoreSpace, 2];
     private static readonly byte[] ChangeKey = [StateSpace.CoreSpace, 3];
+    private static readonly byte[] PurgeKey = [StateSpace.CoreSpace, 4];
 
     private readonly IStateMachine _machine;
     private readonly StateSpace _space;
@@ -108,6 +109,12 @@ internal sealed class Applier
     /// <summary>Bytes changed since the last flush.</summary>
     public long ChangedBytes => _space.ChangedBytes;
 
+    /// <inheritdoc cref="StateSpace.DeletedBytes"/>
+    public long DeletedBytes => _space.DeletedBytes;
+
+    /// <summary>The last purge.</summary>
+    public PurgePoint Purge { get; private set; }
+
     /// <summary>Reads the applied position, sessions and tokens from the store.</summary>
     public void Load()
     {
@@ -123,6 +130,12 @@ internal sealed class Applier
 
         if (_space.GetFull(TermsKey) is { } terms)
             Adopt(terms);
+        if (_space.GetFull(PurgeKey) is { } purge)
+        {
+            var reader = new ByteReader(purge);
+            Purge = PurgePoint.Read(ref reader);
+        }
+
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         FlushedIndex = Position.Index;
@@ -318,6 +331,12 @@ internal sealed class Applier
             return;
         }
 
+        if (operation.Kind is OperationKind.Purge)
+        {
+            ContinuePurge(operation.Content.Span).Write(_reply);
+            return;
+        }
+
         var wasUnderWay = Restoring is not null;
         _restore = Restore.Apply(_restore, operation, StateMachine, _space, _reply);
         if (!wasUnderWay || _restore.IsUnderWay)
@@ -326,6 +345,24 @@ internal sealed class Applier
         _revisionsAhead = Math.Max(_revisionsAhead, revision - Position.Index);
         Events.StartAfter(Revision);        // the restored changes were published in another cluster
         (_machine as ILossAware)?.OnRestored(_context);
+    }
+
+    private PurgeStep ContinuePurge(ReadOnlySpan<byte> from)
+    {
+        if (Level < GroupLevel.Purges)
+            throw new MalformedException("the operation is unknown at this level");     // older programs store the same refusal
+        if (_machine is IQuotesData machine)
+        {
+            if (_tokens.Shorten(machine, from, PurgeStep.Tokens) is { Length: > 0 } next)
+                return new PurgeStep(null, next);
+            _sessions.Shorten(machine);
+        }
+
+        Purge = new PurgePoint(Position.Index, Revision);
+        var record = new ByteWriter();
+        Purge.Write(record);
+        _space.Set(PurgeKey, record.ToArray());
+        return new PurgeStep(Purge, default);
     }
 
     // These exceptions come from this replica alone. The other replicas would not get the same result for the command.

@@ -14,12 +14,19 @@ internal sealed class EventRing(int capacity)
     /// <summary>A larger record is not stored, and the stored changes begin after it. It would double the disk's work when the disk is busiest.</summary>
     public const int MaxRecordBytes = 3 << 20;
 
+    /// <summary>The memory of a change beside its key and payload.</summary>
+    private const int EventBytes = 64;
+
     private readonly Deque<GroupEvent> _events = new();
     private readonly Arena _arena = new();
     private readonly Queue<long> _records = new();      // the stored records; each is named by the index of its last change
     private long _saved;                                // changes up to this index are in the records
-    private long _skipped;                              // the last change of the last record that was too large
+    private long _skipped;                              // the last change that is not stored, although it may be held
     private bool _isOutdated;                           // the stored records do not belong to the present state
+    private long _bytes;
+
+    /// <summary>The memory that the changes may take after <see cref="Trim"/>.</summary>
+    public long BytesLimit { get; set; } = long.MaxValue;
 
     /// <summary>The lowest index after which every change is held.</summary>
     public long CompleteAfter { get; private set; }
@@ -28,7 +35,9 @@ internal sealed class EventRing(int capacity)
     public long Latest => _events.Count > 0 ? _events[_events.Count - 1].Index : CompleteAfter;
 
     /// <summary>An index in the middle of the changes that may be held. Half of them have come after it.</summary>
-    public long Middle => _events.Count > capacity / 2 ? _events[_events.Count - 1 - capacity / 2].Index : 0;
+    public long Middle => _events.Count > capacity / 2 ? _events[_events.Count - 1 - capacity / 2].Index
+        : _bytes > BytesLimit / 2 ? _events[_events.Count / 2].Index
+        : 0;
 
     /// <summary>Starts empty after <paramref name="index"/>.</summary>
     public void StartAfter(long index)
@@ -41,10 +50,36 @@ internal sealed class EventRing(int capacity)
     public void Add(in GroupEvent change)
     {
         _events.PushBack(change with { Key = _arena.Keep(change.Key), Payload = _arena.Keep(change.Payload) });
+        _bytes += BytesOf(change);
         while (_events.Count > capacity)
-            CompleteAfter = _events.PopFront().Index;
+            StartAfter(_events[0].Index);
         DropUpTo(CompleteAfter);
     }
+
+    /// <summary>Drops the oldest changes that exceed <see cref="BytesLimit"/>. Call it after the watchers have got the new ones.</summary>
+    public void Trim()
+    {
+        while (_bytes > BytesLimit)
+            StartAfter(_events[0].Index);
+    }
+
+    /// <summary>Drops the changes up to <paramref name="index"/>. A watch that has seen the last of them can still resume.</summary>
+    public void Forget(long index)
+    {
+        while (_events.Count > 0 && _events[0].Index <= index)
+            StartAfter(_events[0].Index);
+    }
+
+    /// <summary>Removes all stored changes from the store. They stay in memory.</summary>
+    public void ForgetStored(WriteSet writes, StateKeys keys)
+    {
+        writes.DeleteRange(Table.State, keys.Of([]), keys.End);
+        _records.Clear();
+        _skipped = Math.Max(_skipped, Math.Min(Latest, _saved));
+        writes.Put(Table.State, keys.Of([]), Head());
+    }
+
+    public static int BytesOf(in GroupEvent change) => EventBytes + change.Key.Length + change.Payload.Length;
 
     /// <summary>The changes with an index above <paramref name="after"/> to keys that begin with <paramref name="prefix"/>, oldest first.</summary>
     public List<GroupEvent> After(long after, ReadOnlyMemory<byte> prefix)
@@ -100,6 +135,7 @@ internal sealed class EventRing(int capacity)
             var reader = new ByteReader(record);
             for (var i = reader.Count(16); i > 0; i--)
                 Add(new GroupEvent(reader.Int64(), reader.Block(), reader.Block()));
+            Trim();
         }
     }
 
@@ -145,6 +181,6 @@ internal sealed class EventRing(int capacity)
     private void DropUpTo(long index)
     {
         while (_events.Count > 0 && _events[0].Index <= index)
-            _events.PopFront();
+            _bytes -= BytesOf(_events.PopFront());
     }
 }

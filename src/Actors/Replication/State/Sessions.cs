@@ -105,6 +105,19 @@ internal sealed class Sessions
     /// <summary>Keeps the reply to a request that was applied.</summary>
     public void Store(LogPosition id, long sequence, in Applied reply) => _sessions[id].Replies.Add(sequence, reply);
 
+    /// <summary>Replaces each stored reply by <see cref="IQuotesData.WithoutData"/>.</summary>
+    public void Shorten(IQuotesData machine)
+    {
+        foreach (var session in _byUse)
+        {
+            foreach (var (sequence, reply) in session.Replies.ToList())
+            {
+                if ((session.Replies[sequence] = machine.WithoutData(reply)) != reply)
+                    _dirty.Add(session.Id);
+            }
+        }
+    }
+
     /// <summary>Writes the sessions that changed since the last call into <paramref name="space"/>.</summary>
     public void SaveTo(StateSpace space)
     {

@@ -31,6 +31,9 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>The approximate size of the changes that no flush has taken yet.</summary>
     public long ChangedBytes { get; private set; }
 
+    /// <summary>About how many bytes the pairs had that this run has removed.</summary>
+    public long DeletedBytes { get; private set; }
+
     /// <summary>True while a batch is on its way to the store.</summary>
     public bool IsFlushing => _flushing is not null;
 
@@ -62,6 +65,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Sets a value by its full key. Null removes it.</summary>
     public void Set(byte[] key, byte[]? value)
     {
+        if (value is null && GetFull(key) is { } removed)
+            DeletedBytes += key.Length + removed.Length;
         ref var change = ref CollectionsMarshal.GetValueRefOrAddDefault(_changes, key, out var was);
         var old = change;
         if (_inCommand)
@@ -75,7 +80,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         => Merged(store.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, Ordered(Unwritten(), from, to));
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
-    public FrozenState Freeze() => new(store.Snapshot(), keys, [.. Unwritten()]);
+    public FrozenState Freeze() => new(store.SnapshotOfState(), keys, [.. Unwritten()]);
 
     // The latest change of each key.
     private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() => _flushing is null ? _changes : _changes.Concat(_flushing.Where(change => !_changes.ContainsKey(change.Key)));

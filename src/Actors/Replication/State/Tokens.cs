@@ -85,6 +85,29 @@ internal sealed class Tokens(StateSpace space)
         }
     }
 
+    /// <summary>Replaces the replies of some tokens by <see cref="IQuotesData.WithoutData"/>.</summary>
+    /// <param name="machine">The state machine.</param>
+    /// <param name="from">The first token; empty at the beginning.</param>
+    /// <param name="count">The number of tokens.</param>
+    /// <returns>The next token; empty when there is none.</returns>
+    public byte[] Shorten(IQuotesData machine, ReadOnlySpan<byte> from, int count)
+    {
+        var records = space.ScanFull(Key(from), [StateSpace.TokenSpace + 1]).Take(count + 1).ToList();
+        foreach (var (key, record) in records.Take(count))
+        {
+            var reader = new ByteReader(record);
+            var writer = new ByteWriter(record.Length);
+            writer.UInt128(reader.UInt128());
+            machine.WithoutData(Applied.Read(ref reader)).Write(writer);
+            if (writer.Written.SequenceEqual(record))
+                continue;
+            space.Set(key, writer.ToArray());
+            Bytes += writer.Length - record.Length;
+        }
+
+        return records.Count > count ? records[count].Key[1..] : [];
+    }
+
     /// <summary>Loads the number of tokens and their size from <paramref name="record"/>, which <see cref="Encode"/> made. Without a record, it reads all tokens.</summary>
     public void Load(byte[]? record)
     {

@@ -1,0 +1,19 @@
+using System.CommandLine;
+using Actors.Node.Http;
+
+namespace Actors.Node.Commands;
+
+/// <summary><c>actors purge</c>: every member of every group removes deleted data from its files.</summary>
+internal static class PurgeCommand
+{
+    private const string Description = "Removes deleted data from the files of all members, or fails and names those that have not";
+
+    public static Command Create(Terminal terminal) => ClientCommand.Create(terminal, "purge", Description, [], async context =>
+    {
+        var purge = (await context.Client.RequireAsync(HttpMethod.Post, "/v1/purge")).As<PurgeDocument>();
+        await terminal.Text.WriteLineAsync($"deleted data is purged from the files of {string.Join(", ", purge.Nodes)}");
+        foreach (var line in purge.Remains)
+            await terminal.Text.WriteLineAsync($"not purged: {line}");
+        return ExitCode.Ok;
+    }, hasGroup: false, timeoutSeconds: OperationEndpoints.PurgeLimit.TotalSeconds + 60);
+}

@@ -1,0 +1,157 @@
+using RocksDbSharp;
+
+namespace Actors.Storage;
+
+/// <summary>Removes deleted rows from the write-ahead log and from RocksDB's files. Its thread exists only while it has work.</summary>
+/// <remarks>Requests that arrive during the work share the next round, because the groups of a node often ask together.</remarks>
+internal sealed class Reclaimer : IReclaimer, IDisposable
+{
+    private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private readonly RocksDbTables _tables;
+    private readonly CancellationTokenSource _end = new();
+    private readonly Lock _gate = new();
+    private Work _next = new();
+    private Thread? _thread;
+    private LoggedStore? _log;
+    private bool _isStarted;
+
+    public Reclaimer(RocksDbTables tables)
+    {
+        _tables = tables;
+        tables.LargeRangeDeleted += (from, to) => Add(work => work.Ranges.Add((Table.State, from, to)));
+    }
+
+    /// <summary>Begins the work, after the store has recovered.</summary>
+    /// <param name="log">Null in a folder without a log beside RocksDB.</param>
+    public void Start(LoggedStore? log) => Add(_ => (_log, _isStarted) = (log, true));
+
+    public void Reclaim(byte[] from, byte[] to) => Add(work =>
+    {
+        work.EmptiesLog = true;
+        work.Ranges.AddRange([(Table.Log, from, to), (Table.State, from, to)]);
+    });
+
+    public void Erase(Action<string> done) => Add(work => work.Erasures.Add(done));
+
+    /// <summary>Interrupts the work, and waits for its thread.</summary>
+    public void Dispose()
+    {
+        Thread? thread;
+        lock (_gate)
+        {
+            if (_end.IsCancellationRequested)
+                return;
+            _end.Cancel();
+            thread = _thread;
+        }
+
+        _tables.Database.EndCompacting();
+        thread?.Join();
+    }
+
+    private void Add(Action<Work> request)
+    {
+        lock (_gate)
+        {
+            request(_next);
+            if (_thread is null && _isStarted && !_next.IsEmpty && !_end.IsCancellationRequested)
+                (_thread = new Thread(Run) { Name = "actors.store-reclaimer", IsBackground = true }).Start();
+        }
+    }
+
+    private Work? Take()
+    {
+        lock (_gate)
+        {
+            (var work, _next) = (_next, new Work());
+            if (!work.IsEmpty && !_end.IsCancellationRequested)
+                return work;
+            _thread = null;
+            return null;
+        }
+    }
+
+    private void Run()
+    {
+        while (Take() is { } work)
+        {
+            var failure = "";
+            try
+            {
+                if (work.Erasures.Count > 0)
+                    Erase();
+                else
+                    Reclaim(work);
+            }
+            catch (Exception e) when (e is IOException or RocksDbException or StoreFailedException or UnauthorizedAccessException
+                or OperationCanceledException or OutOfMemoryException)
+            {
+                failure = e.Message.ReplaceLineEndings(" ").Trim();     // after a failure of the disk, the next write fails too
+            }
+
+            work.Erasures.ForEach(done => done(failure));
+        }
+    }
+
+    private void Reclaim(Work work)
+    {
+        if (work.EmptiesLog)
+            EmptyLog();
+        foreach (var (table, from, to) in work.Ranges)
+            _tables.Database.Compact(table, from, to);
+    }
+
+    private void Erase()
+    {
+        var database = _tables.Database;
+        var sequence = database.Sequence;
+        EmptyLog();
+        WaitWhile(() => database.HasSnapshotBefore(sequence));
+        var old = Files("*.sst");
+        foreach (var table in Enum.GetValues<Table>())
+            database.Compact(table, null, null);
+        _end.Token.ThrowIfCancellationRequested();
+        old.AddRange([.. Files("MANIFEST-*"), .. Files("*.log")]);
+        _tables.RenewManifest();
+
+        // A scan keeps the files that it began with. A live file among the old ones is from a flush that ran beside the compaction.
+        WaitWhile(() => old.Except(database.LiveFiles).Any(name => File.Exists(Path.Combine(_tables.Path, name))));
+        Durable.SyncDirectory(_tables.Path);
+    }
+
+    private void EmptyLog()
+    {
+        if (_log is null)
+            _tables.Flush();
+        foreach (var hasWorked in _log?.Empty() ?? [])
+            Wait(hasWorked ? ShortPause : Pause);       // also the short pause lets waiting writes go first
+    }
+
+    private List<string> Files(string pattern) =>
+        [.. from file in new DirectoryInfo(_tables.Path).EnumerateFiles(pattern) where file.Exists && file.Length > 0 select file.Name];
+
+    private void WaitWhile(Func<bool> condition)
+    {
+        while (condition())
+            Wait(Pause);
+    }
+
+    private void Wait(TimeSpan time)
+    {
+        if (_end.Token.WaitHandle.WaitOne(time))
+            throw new OperationCanceledException("the store was closed");
+    }
+
+    private sealed class Work
+    {
+        public List<(Table Table, byte[] From, byte[] To)> Ranges { get; } = [];
+
+        public List<Action<string>> Erasures { get; } = [];
+
+        public bool EmptiesLog { get; set; }
+
+        public bool IsEmpty => Ranges.Count == 0 && Erasures.Count == 0;
+    }
+}

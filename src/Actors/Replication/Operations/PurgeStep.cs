@@ -1,0 +1,39 @@
+using Actors.Wire;
+
+namespace Actors.Replication.Operations;
+
+/// <summary>The reply to one <see cref="OperationKind.Purge"/>. Each step shortens the stored replies of some idempotency tokens.</summary>
+/// <param name="Point">After the last step: its entry. Each replica then erases what was deleted before it. Otherwise null.</param>
+/// <param name="Next">The content of the next step; empty after the last one.</param>
+internal readonly record struct PurgeStep(PurgePoint? Point, ReadOnlyMemory<byte> Next)
+{
+    /// <summary>A step reads so many tokens, so that other entries need not wait long.</summary>
+    public const int Tokens = 2_000;
+
+    public void Write(ByteWriter writer)
+    {
+        writer.Block(Next.Span);
+        Point?.Write(writer);
+    }
+
+    public static PurgeStep Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new ByteReader(bytes);
+        var next = reader.Block();
+        return new PurgeStep(next.IsEmpty ? PurgePoint.Read(ref reader) : null, next);
+    }
+}
+
+/// <summary>The entry that completed the last purge of a group. It is part of the state, so a replica that was away learns of it.</summary>
+/// <param name="Index">The index of the entry; 0 before the first purge.</param>
+/// <param name="Revision">The revision at that entry.</param>
+internal readonly record struct PurgePoint(long Index, long Revision)
+{
+    public void Write(ByteWriter writer)
+    {
+        writer.Int64(Index);
+        writer.Int64(Revision);
+    }
+
+    public static PurgePoint Read(ref ByteReader reader) => new(reader.Int64(), reader.Int64());
+}

@@ -1,0 +1,28 @@
+using Actors.Replication.StateTransfer;
+using Actors.Storage;
+
+namespace Actors.Replication;
+
+/// <summary>Keeps the buffers of a replica within its share of the node's memory. The group's settings may limit them further.</summary>
+internal abstract partial class Replica
+{
+    private const int LeastChunkBytes = 4 << 10;
+
+    private GroupMemory _memory = GroupMemory.Unlimited;
+
+    // One batch of changes gathers while the one before it is written.
+    private long FlushBytes => Math.Min(GroupSettings.StateFlushBytes, _memory.Changes / 2);
+
+    // Each receiver has some chunks on their way, as pieces and as bytes.
+    private int ChunkBytes => (int)Math.Min(
+        _settings.TransferChunkBytes,
+        Math.Max(LeastChunkBytes, _memory.Transfers / (2 * StateRange.ChunksPerFetch * _settings.InitialMembers.Count)));
+
+    private void Use(GroupMemory memory)
+    {
+        _memory = memory;
+        _log.CacheBytesLimit = Math.Min(_settings.LogCacheBytes, memory.LogCache);
+        _applier.Events.BytesLimit = memory.History;
+        _applier.Events.Trim();
+    }
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.Storage;
+using Actors.Tests.StorageTests;
+
+namespace Actors.Tests.HostingTests;
+
+/// <summary>Deleted data leaves the files of applications that embed a node.</summary>
+public sealed class DeletedDataTests
+{
+    private const string Secret = "street-and-birthday";
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly byte[] Key = Bytes($"customer-{Secret}");
+
+    [Fact]
+    public async Task A_purge_cleans_every_member_and_names_the_nodes_that_may_still_have_the_data()
+    {
+        await using var nodes = await new EmbeddedNodes(3).StartAsync();
+        var keys = nodes.Keys(1);
+        await keys.PutAsync(Bytes("other"), Bytes("kept"));
+        await keys.PutAsync(Key, Bytes(Secret));
+        var refused = await nodes.Keys(2).CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes("token"));
+        Assert.Equal(Outcome.Failed, (await keys.IncrementAsync(Key, token: Bytes("another"))).Outcome);
+        await keys.DeleteAsync(Key);
+        await nodes.StopAsync(3);
+
+        var failure = await Assert.ThrowsAsync<OperationFailedException>(() => nodes[1].PurgeAsync(Limit, default));
+        Assert.Equal("the purge is not complete: n3 does not answer (default)", failure.Message);
+        Assert.Equal([3], Holders(nodes));
+
+        RocksDbStore.Quarantine(nodes.FolderOf(3));
+        await nodes.StartAsync();
+        var purge = await nodes[2].PurgeAsync(Limit, default);
+        Assert.Equal("n1 n2 n3", string.Join(' ', purge.Nodes));
+        Assert.Equal(["n3 has quarantine-1 in its data folder"], purge.Remains);
+        Directory.Delete(Path.Combine(nodes.FolderOf(3), "quarantine-1"), recursive: true);
+        Assert.Empty(Holders(nodes));
+
+        var again = await keys.CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes("token"));
+        Assert.Equal((true, refused.Revision), (again.ConditionFailed, again.Revision));
+        Assert.Equal(Bytes("kept"), (await keys.GetAsync(Bytes("other"))).Value!.ToArray());
+        Assert.True((await nodes[1].CheckAsync(EmbeddedNodes.Group, Limit, default)).Agree);
+
+        Assert.Equal("", await nodes[1].RemoveAsync(EmbeddedNodes.Group, new NodeId("n3"), Limit));
+        Assert.Contains("n3 was removed and still has its data (default)", (await nodes[1].PurgeAsync(Limit, default)).Remains);
+    }
+
+    [Fact]
+    public async Task A_purge_also_cleans_the_group_of_a_shard_that_was_merged_away()
+    {
+        await using var nodes = await new EmbeddedNodes(1, options =>
+            options.AddKeyspace("orders", () => new KeyValueMachine(), settings => settings with { Shards = 2 })).StartAsync();
+        var keyspace = nodes[1].Keyspace("orders");
+        await Storing.UntilAsync(() => keyspace.Shards.Count == 2);
+        var keys = new KeyValueClient(keyspace.Keys);
+        var names = Enumerable.Range(0, 20).Select(i => Bytes($"{i}-{Secret}")).ToList();
+        Assert.All(await Task.WhenAll(names.Select(name => keys.PutAsync(name, Bytes(Secret)))), put => Assert.True(put.Changed));
+        await keyspace.MergeAsync(keyspace.Shards[0]);
+        Assert.All(await Task.WhenAll(names.Select(name => keys.DeleteAsync(name))), delete => Assert.True(delete.Changed));
+        Assert.NotEmpty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
+
+        await nodes[1].PurgeAsync(Limit, default);
+        Assert.Empty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
+    }
+
+    [Fact]
+    public async Task A_purge_shortens_the_replies_of_more_tokens_than_one_step_reads()
+    {
+        await using var nodes = await new EmbeddedNodes(1).StartAsync();
+        var keys = nodes.Keys(1);
+        await keys.PutAsync(Key, Bytes(Secret));
+        foreach (var tokens in Enumerable.Range(0, PurgeStep.Tokens + 100).Chunk(300))
+            await Task.WhenAll(tokens.Select(n => keys.CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes($"{n}"))));
+        await keys.DeleteAsync(Key);
+        await nodes[1].PurgeAsync(Limit, default);
+        Assert.Empty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
+    }
+
+    [Fact]
+    public async Task Four_fifths_of_the_folder_are_free_after_all_keys_were_deleted_although_the_node_was_restarted()
+    {
+        await using var nodes = await new EmbeddedNodes(1).StartAsync();
+        var names = Enumerable.Range(0, 800).Select(i => Bytes($"key{i}")).Chunk(20).ToList();
+        foreach (var some in names)
+            await Task.WhenAll(some.Select(name => nodes.Keys(1).PutAsync(name, new byte[60_000])));
+        var full = Storing.BytesIn(nodes.FolderOf(1));
+        foreach (var some in names)
+            await Task.WhenAll(some.Select(name => nodes.Keys(1).DeleteAsync(name)));
+        await nodes.StopAsync(1);
+        await nodes.StartAsync();
+
+        // The last segment of the log has its full length, but takes no space.
+        await Storing.UntilAsync(() => Storing.BytesIn(nodes.FolderOf(1)) - WriteAheadLog.SegmentBytes < full / 20);
+        Assert.InRange(Assert.Single(await nodes[1].StatusAsync(EmbeddedNodes.Group, Limit)).StateBytes, 0, 1 << 20);
+    }
+
+    private static List<int> Holders(EmbeddedNodes nodes) =>
+        [.. Enumerable.Range(1, 3).Where(node => TemporaryFolder.FilesWith(nodes.FolderOf(node), Secret).Count > 0)];
+
+    private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+}

@@ -4,6 +4,7 @@ using Actors.Benchmarks.Broadcast;
 using Actors.Benchmarks.Caches;
 using Actors.Benchmarks.Delivery;
 using Actors.Benchmarks.Failover;
+using Actors.Benchmarks.Growth;
 using Actors.Benchmarks.Journals;
 using Actors.Benchmarks.Latency;
 using Actors.Benchmarks.Load;
@@ -38,6 +39,7 @@ internal static class Program
             ChangeCommand(args),
             StartCommand(args),
             PersistenceCommand(args),
+            GrowthCommand(args),
             BytesCommand(args),
             LawsCommand(args),
             BroadcastCommand(args),
@@ -46,6 +48,7 @@ internal static class Program
             Hidden<DriveOrder, DriveResult>(Driver.Command, Driver.RunAsync),
             Hidden<FaultOrder, FaultResult>(FaultInjector.Command, FaultInjector.RunAsync),
             Hidden<JournalOrder, JournalResult>(JournalApplication.Command, JournalApplication.RunAsync),
+            Hidden<GrowthOrder, GrowthResult>(GrowthNode.Command, GrowthNode.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
             Hidden<LawOrder, LawResult>(LawProbe.Command, LawProbe.RunAsync),
             AkkaNodeCommand(),
@@ -207,6 +210,22 @@ internal static class Program
         return Run(new Command("persistence", "Persistent actors and remembered entities, beside Akka.Persistence.Sql") { against, seconds, warmup, entities }, args,
             (parsed, report, cancellation) => JournalRun.RunAsync(
                 parsed.GetRequiredValue(against), new JournalOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(entities)), report, cancellation));
+    }
+
+    private static Command GrowthCommand(string[] args)
+    {
+        var keys = Numbers("--keys", "The numbers of keys", "100000,1000000,10000000");
+        var ids = Numbers("--ids", "The numbers of persistence ids", "10000,100000");
+        var seconds = Number("--seconds", "Length of each measurement in seconds, and of the load before it that is not counted", 5);
+        var memory = Number("--memory", "The setting actors.memory in MiB", 256, least: 32);
+        var command = new Command("growth", "Processor time, start, memory and disk as the data grows") { keys, ids, seconds, memory };
+        return Run(command, args, (parsed, report, cancellation) =>
+        {
+            return GrowthRun.RunAsync([.. Orders(keys, isJournal: false), .. Orders(ids, isJournal: true)], report, cancellation);
+
+            IEnumerable<GrowthOrder> Orders(Option<IReadOnlyList<int>> counts, bool isJournal) => parsed.GetRequiredValue(counts)
+                .Select(count => new GrowthOrder(isJournal, count, parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(memory)));
+        });
     }
 
     private static Command StartCommand(string[] args)

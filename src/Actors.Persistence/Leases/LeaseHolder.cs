@@ -20,10 +20,13 @@ internal sealed record LeaseTimes(TimeSpan Length, TimeSpan RenewEvery, TimeSpan
 /// <summary>Takes, renews and releases one lease. No two holders believe at the same time that they have it.</summary>
 /// <remarks>
 /// The holder counts from before it sent a renewal. A challenger counts from after it saw that renewal, and takes the lease only if no other renewal has come. So the holder's time is over before the lease
-/// changes hands, whatever the wall clocks say.
+/// changes hands, whatever the wall clocks say. The challenger waits for the holder's time, because its own settings may be shorter.
 /// </remarks>
 internal sealed class LeaseHolder(IReplicatedGroup group, string name, string owner, UInt128 holder, LeaseTimes times, TimeProvider time)
 {
+    /// <summary>Until the group has stored the holder's time, only frequent renewals keep a challenger with a shorter time away.</summary>
+    private static readonly TimeSpan EarlyRenewal = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
     private Task<bool>? _taking;
     private (long Token, long From)? _held;     // from when the lease counts, as a timestamp
@@ -78,7 +81,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
             var present = reply.Payload.IsEmpty ? null : LeaseRecord.Read(reply.Payload);
             if (!_isWanted)
                 return false;
-            if (present is null || present.Holder == holder || (seen is { } last && last.Renewal == present.Renewal && time.GetElapsedTime(last.At) >= times.Silence))
+            if (present is null || present.Holder == holder || (seen is { } last && last.Renewal == present.Renewal && time.GetElapsedTime(last.At) >= SilenceOf(present)))
                 return await TakeAsync(present?.Renewal ?? 0).ConfigureAwait(false);
             if (seen is { } earlier && earlier.Renewal != present.Renewal)
                 return false;       // the owner lives
@@ -86,6 +89,11 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
             await Task.Delay(times.RenewEvery / 2, time).ConfigureAwait(false);
         }
     }
+
+    private TimeSpan SilenceOf(LeaseRecord present) => present.Silence > TimeSpan.Zero ? present.Silence : times.Silence;
+
+    private TimeSpan PauseAfter(LeaseRecord stored) =>
+        stored.Silence > TimeSpan.Zero || times.RenewEvery < EarlyRenewal ? times.RenewEvery : EarlyRenewal;
 
     private async Task<bool> TakeAsync(long renewal)
     {
@@ -97,18 +105,19 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
         lock (_lock)
             _held = (isWanted = _isWanted) ? (present.Token, from) : null;
         if (isWanted)
-            _ = RenewAsync(present.Token);
+            _ = RenewAsync(present);
         else
             await SubmitAsync(LeaseCommand.Release, present.Token, renewal: 0, times.Operation).ConfigureAwait(false);
         return isWanted;
     }
 
     /// <summary>Renews the lease until it is released or lost.</summary>
-    private async Task RenewAsync(long token)
+    private async Task RenewAsync(LeaseRecord stored)
     {
+        var token = stored.Token;
         while (true)
         {
-            await Task.Delay(times.RenewEvery, time).ConfigureAwait(false);
+            await Task.Delay(PauseAfter(stored), time).ConfigureAwait(false);
             if (Held is not { } held || held.Token != token)
                 return;
             var (from, left) = (time.GetTimestamp(), times.GiveUpAfter - time.GetElapsedTime(held.From));
@@ -125,6 +134,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
 
             if (!Renewed(token, present?.Token == token ? from : null, cause))
                 return;
+            stored = present!;
         }
     }
 
@@ -151,7 +161,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
 
     private async Task<LeaseRecord?> SubmitAsync(LeaseCommand kind, long token, long renewal, TimeSpan patience)
     {
-        var command = LeaseMachine.Command(kind, name, new LeaseRecord(owner, holder, token, renewal));
+        var command = LeaseMachine.Command(kind, name, new LeaseRecord(owner, holder, token, renewal, times.Silence));
         var reply = await Requests.UntilAnsweredAsync(group, left => group.SubmitAsync(command, timeout: left), time, patience, isHarmlessTwice: true).ConfigureAwait(false);
         return reply.Payload.IsEmpty ? null : LeaseRecord.Read(reply.Payload);
     }

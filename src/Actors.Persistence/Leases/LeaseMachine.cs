@@ -10,12 +10,14 @@ namespace Actors.Persistence;
 /// <param name="Holder">The object that holds the lease. An owner that was restarted is another holder.</param>
 /// <param name="Token">The fencing token: the index of the command that took the lease.</param>
 /// <param name="Renewal">The index of the last command that took or renewed the lease.</param>
-internal sealed record LeaseRecord(string Owner, UInt128 Holder, long Token, long Renewal)
+/// <param name="Silence">The holder's <see cref="LeaseTimes.Silence"/>. Zero when the record was written below level 2.</param>
+internal sealed record LeaseRecord(string Owner, UInt128 Holder, long Token, long Renewal, TimeSpan Silence = default)
 {
     public static LeaseRecord Read(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);
-        return new LeaseRecord(reader.Text(), reader.UInt128(), reader.Int64(), reader.Int64());
+        var record = new LeaseRecord(reader.Text(), reader.UInt128(), reader.Int64(), reader.Int64());
+        return reader.Remaining < sizeof(long) ? record : record with { Silence = new TimeSpan(reader.Int64()) };
     }
 
     public byte[] ToArray()
@@ -25,6 +27,8 @@ internal sealed record LeaseRecord(string Owner, UInt128 Holder, long Token, lon
         writer.UInt128(Holder);
         writer.Int64(Token);
         writer.Int64(Renewal);
+        if (Silence > TimeSpan.Zero)
+            writer.Int64(Silence.Ticks);        // a program that knows only level 1 ignores these bytes
         return writer.ToArray();
     }
 }
@@ -38,9 +42,14 @@ internal enum LeaseCommand : byte
     Release = 3,
 }
 
-/// <summary>All leases, as a state machine. It knows no time: holders and challengers measure it on their own clocks.</summary>
+/// <summary>All leases, as a state machine. It has no clock: holders and challengers measure time on their own ones.</summary>
 internal sealed class LeaseMachine : IStateMachine
 {
+    /// <summary>From this level on, a record has the time of its holder.</summary>
+    private const byte HolderTimes = 2;
+
+    public byte HighestLevel => HolderTimes;
+
     /// <summary>A command, for <see cref="Apply"/>.</summary>
     /// <param name="command">What to do.</param>
     /// <param name="name">The name of the lease.</param>
@@ -60,11 +69,13 @@ internal sealed class LeaseMachine : IStateMachine
         var reader = new ByteReader(command.ToArray());
         var (kind, name) = ((LeaseCommand)reader.Byte(), reader.Block().ToArray());
         var asked = LeaseRecord.Read(reader.Raw(reader.Remaining).ToArray());
+        if (context.State.Level < HolderTimes)
+            asked = asked with { Silence = TimeSpan.Zero };
         var present = context.State.Get(name) is { } held ? LeaseRecord.Read(held) : null;
         present = kind switch
         {
             LeaseCommand.Take when present is null || present.Holder == asked.Holder || present.Renewal == asked.Renewal => asked with { Token = context.Index, Renewal = context.Index },
-            LeaseCommand.Renew when present?.Token == asked.Token => present with { Renewal = context.Index },
+            LeaseCommand.Renew when present?.Token == asked.Token => present with { Renewal = context.Index, Silence = asked.Silence },
             LeaseCommand.Release when present?.Token == asked.Token => null,
             LeaseCommand.Take or LeaseCommand.Renew or LeaseCommand.Release => present,
             _ => throw new CommandRejectedException($"{kind} is not a command of this version"),

@@ -17,6 +17,7 @@ public sealed class SimGroup
 
     private readonly Simulation _simulation;
     private readonly GroupSettings _settings;
+    private readonly Func<SimNodeContext, GroupSettings, GroupSettings> _settingsAt;
     private readonly GroupInvariants _invariants;
     private readonly Func<IStateMachine> _machine;
     private readonly List<NodeId> _nodes;
@@ -54,6 +55,7 @@ public sealed class SimGroup
         simulation.Sometimes(Rested);
         simulation.Sometimes(Stirred);
         _machine = options.Machine;
+        _settingsAt = options.SettingsAt;
         options.Observer = message =>
         {
             if (message is NodeBeat)
@@ -212,7 +214,7 @@ public sealed class SimGroup
     {
         _invariants.OnStart(context.Node);
         IsForgotten |= _directory is null && !_settings.IsLossy && !Primary.IsNone && _nodes.TrueForAll(node => new LogOnDisk(_simulation.Node(node), new GroupKeys(_settings.Id)).Genesis is null);
-        var machine = _settings with
+        var machine = _settingsAt(context, _settings) with
         {
             StateMachine = () => _invariants.Watched(context.Id, new HesitantMachine(_machine(), () => Hesitation(context), duration => _invariants.OnQuery(context.Id, duration))),
         };
@@ -290,6 +292,9 @@ public sealed class SimGroupOptions
 
     /// <summary>Creates the key-value machine of a replica.</summary>
     internal Func<IStateMachine> Machine { get; init; } = () => new KeyValueMachine();
+
+    /// <summary>Changes the group's settings for one run of a node, as in a rolling change.</summary>
+    internal Func<SimNodeContext, GroupSettings, GroupSettings> SettingsAt { get; init; } = (_, settings) => settings;
 
     /// <summary>Simulation options with which every message between nodes passes the shipped wire codec. A broken invariant of a replica ends the run.</summary>
     public SimulationOptions Apply(SimulationOptions? options = null) => (options ?? new SimulationOptions()) with

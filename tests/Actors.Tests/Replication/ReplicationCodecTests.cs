@@ -155,6 +155,18 @@ public sealed class ReplicationCodecTests
         message => Assert.Equal(Epoch, ReplicationCodec.Decode(ReplicationCodec.Manifest(message), ReplicationCodec.Encode(message with { ModeSince = Epoch })).ModeSince));
 
     [Fact]
+    public void The_promise_of_a_link_comes_after_all_that_older_programs_read() =>
+        Gen.Select(Gen.UInt[1, 3_600_000_000], Gen.Int[0, 3], Gen.Int[1, 3]).Sample((microseconds, mode, level) =>
+        {
+            var old = new Appended(Group, Epoch, Self, 8, 5) { ModeSince = new Epoch(mode), LevelKnown = new(2, level) };
+            var promise = TimeSpan.FromMicroseconds(microseconds);
+            var bytes = ReplicationCodec.Encode(old with { Promise = promise });
+
+            Assert.Equal(old with { Promise = promise }, ReplicationCodec.Decode("a", bytes));
+            Assert.Equal(old, ReplicationCodec.Decode("a", bytes.AsMemory(0, bytes.Length - sizeof(int))));
+        });
+
+    [Fact]
     public void A_message_of_version_0_1_0_lacks_later_fields()
     {
         var bytes = ReplicationCodec.Encode(new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = new(2, 1) });

@@ -1,11 +1,9 @@
-using Actors.Timing;
-
 namespace Actors.Replication.Chain;
 
 /// <summary>The tail of a chain with a lease answers reads at once, because no other member can be the tail meanwhile.</summary>
 /// <remarks>
 /// The tail's machine asks the directory for the epochs of its chains. The answer shows that this replica was still the tail after the question was sent. The lease begins at that moment, and
-/// lasts for <see cref="GroupSettings.LeaseDuration"/>. A tail of a later view learns of its view after the directory gave that answer. From then on it commits and answers nothing for the
+/// lasts for <see cref="LeaseTime"/>. A tail of a later view learns of its view after the directory gave that answer. From then on it commits and answers nothing for the
 /// length of a lease, plus the possible drift of clocks. No clock of the directory is used. The new tail need not wait when the old tail is a member of the later view, because the old tail
 /// gives up its lease when it promises the new epoch.
 /// </remarks>
@@ -24,8 +22,8 @@ internal sealed partial class ChainReplica
     /// <summary>Commits and reads nothing for the length of a lease. The tail of an earlier view may not know of this view, and may still answer reads by its lease.</summary>
     private void BeSilentForALease()
     {
-        if (UsesLeases)
-            _silentUntil = Now + Lease.PromiseFor(_settings.LeaseDuration, _settings.MaxClockDrift);
+        if (LongestPromise > TimeSpan.Zero)
+            _silentUntil = Now + LongestPromise;
     }
 
     protected override bool HasLatest => _serving && IsTail && _commit >= Math.Max(_entered, _floor);
@@ -38,7 +36,7 @@ internal sealed partial class ChainReplica
         if (!_serving || !AnswersByLease)
             return;
         if (m.Epoch == _record!.Epoch)
-            _leaseUntil = m.AskedAt + _settings.LeaseDuration;
+            _leaseUntil = m.AskedAt + LeaseTime;
         else if (m.Epoch > _record.Epoch)
             Ask(new ReadRecord(_settings.Id));      // no other member has sent the later view yet
     }

@@ -27,6 +27,7 @@ internal sealed partial class ChainReplica
     // Each member knows the waiting clients, because it may become the tail, which answers them. After a failure some addresses are lost, and those clients ask again.
     protected override void Remember(Append m)
     {
+        _promisedBefore = Heard(m.Promise);
         for (var i = 0; i < m.Callers.Count; i++)
         {
             var (entry, caller) = (m.Entries[i], m.Callers[i]);
@@ -69,6 +70,7 @@ internal sealed partial class ChainReplica
         if (_down is null || m.From != _down.Id)
             return;
         Note(_down, m);
+        _promisedAfter = Heard(m.Promise);
         if (_serving && IsHead)
             _freshAt = Now;     // while the successor serves in this view, no other head orders entries; before that, one may
         if (!IsTail && m.Commit > _commit)

@@ -7,7 +7,8 @@ namespace Actors.Replication.Chain;
 /// <summary>One member of a chain. The head orders entries, each member saves and forwards them, and the tail commits them and answers the clients.</summary>
 /// <remarks>
 /// After van Renesse and Schneider, OSDI 2004. Views work as in every <see cref="DirectedReplica"/>. This file has the message tables and the neighbours.
-/// <c>ChainReplica.Links.cs</c> has the messages along the chain, <c>ChainReplica.Lease.cs</c> the tail's reads by lease, <c>ChainReplica.AnyLink.cs</c> the reads at other links,
+/// <c>ChainReplica.Links.cs</c> has the messages along the chain, <c>ChainReplica.Lease.cs</c> the tail's reads by lease, <c>ChainReplica.Promises.cs</c> the length of leases,
+/// <c>ChainReplica.AnyLink.cs</c> the reads at other links,
 /// and <c>ChainReplica.Transfer.cs</c> the state for a new tail.
 /// </remarks>
 internal sealed partial class ChainReplica : DirectedReplica
@@ -88,6 +89,7 @@ internal sealed partial class ChainReplica : DirectedReplica
     /// <summary>Sets the neighbours in the order of the view. A learner comes after the tail.</summary>
     protected override void Link(GroupRecord record, bool isOld)
     {
+        BeginPromises();
         if (ReadsAnywhere)
             LinkReaders(record);
         List<MemberId> line = [.. record.View.Members, .. record.View.Learners];
@@ -114,6 +116,7 @@ internal sealed partial class ChainReplica : DirectedReplica
     protected override void Beat()
     {
         GiveUpLostBatch();
+        ShortenPromise();
         AskTail();
         if (_serving && IsHead)
             KeepTerms(_record!.View, []);

@@ -63,6 +63,9 @@ internal abstract partial class DirectedReplica : Replica
 
     protected override long Floor => _entered;
 
+    /// <summary>How long this replica has been in its view. Zero if an earlier run may have been active in that view.</summary>
+    protected TimeSpan TimeInNewView => Epoch > _found ? Now - _enteredAt : TimeSpan.Zero;
+
     protected override bool IsSettled => _serving && SilentNeighbour.IsNone;
 
     protected override void PreStart()

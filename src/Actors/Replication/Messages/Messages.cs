@@ -75,6 +75,9 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
 
     /// <summary>The highest levels that are known to the sender and to every replica that takes entries through it.</summary>
     public KnownLevels LevelKnown { get; init; } = KnownLevels.First;
+
+    /// <summary>In a chain, how long the sender and all later members wait for the lease of a removed link. Zero from an older program.</summary>
+    internal TimeSpan Promise { get; init; }
 }
 
 /// <summary>Backup → primary: the entry at <see cref="Append.Previous"/> is missing here or is a different one. The logs may agree at or before <paramref name="Last"/>.</summary>

@@ -122,7 +122,7 @@ internal static partial class ReplicationCodec
 
         if (message.Losses is { } losses)
             Fields.WriteLosses(w, losses);
-        if (message is Appended { Losses: not null, LevelKnown.Machine: var level } && (level > GroupLevel.First || message.ModeSince > Epoch.Zero))
+        if (message is Appended { Losses: not null, LevelKnown.Machine: var level } && (level > GroupLevel.First || message.ModeSince > Epoch.Zero || HasPromise(message)))
             w.Byte((byte)level);
     }
 

@@ -72,6 +72,8 @@ internal static partial class ReplicationCodec
             WriteWithoutEpoch(w, message);
         if (message.ModeSince > Epoch.Zero)
             w.Int64(message.ModeSince.Value);
+        if (HasPromise(message))
+            w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -80,8 +82,12 @@ internal static partial class ReplicationCodec
         var r = new ByteReader(bytes);
         var group = Fields.ReadGroup(ref r);
         var message = HasEpoch(manifest) ? ReadWithEpoch(manifest, group, ref r) : ReadWithoutEpoch(manifest, group, ref r);
-        return r.Remaining >= sizeof(long) && message.NamesItsMode ? message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) } : message;
+        if (r.Remaining >= sizeof(long) && message.NamesItsMode)
+            message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
+        return r.Remaining >= sizeof(int) && message is Appended appended ? appended with { Promise = TimeSpan.FromMicroseconds((uint)r.Int32()) } : message;
     }
+
+    private static bool HasPromise(ReplicationMessage message) => message is Appended { Losses: not null, Promise.Ticks: > 0 };
 
     private static LogPosition CheckedPosition(ref ByteReader r)
     {

@@ -78,8 +78,11 @@ internal abstract partial class Replica
     protected void Acknowledge()
     {
         if (_upstream.Answering > 0 && PromiseIsDurable)
-            Send(Source, new Appended(_settings.Id, Epoch, Id, _upstream.Answering, Math.Min(_upstream.Matched, _log.Durable)) { Commit = _commit, LevelKnown = LevelKnown });
+            Send(Source, new Appended(_settings.Id, Epoch, Id, _upstream.Answering, Math.Min(_upstream.Matched, _log.Durable)) { Commit = _commit, LevelKnown = LevelKnown, Promise = PromiseToSource });
     }
+
+    /// <summary>See <see cref="Appended.Promise"/>.</summary>
+    protected virtual TimeSpan PromiseToSource => TimeSpan.Zero;
 
     protected void OnEntry(LogEntry entry)
     {

@@ -56,8 +56,13 @@ internal sealed class ReplicaRecords(GroupKeys keys)
     /// <summary>Promises not to vote for <paramref name="time"/>. After a restart the replica waits for the longest time that it ever promised.</summary>
     public void VoteForNobody(TimeSpan time)
     {
-        if (time <= Promise.NoVoteFor)
-            return;
+        if (time > Promise.NoVoteFor)
+            PromiseOnly(time);
+    }
+
+    /// <summary>Replaces the time of the promise. It may be shorter only when no lease relies on the present one.</summary>
+    public void PromiseOnly(TimeSpan time)
+    {
         Promise = Promise with { NoVoteFor = time };
         _promiseChanged = true;
     }

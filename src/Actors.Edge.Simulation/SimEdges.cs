@@ -45,6 +45,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
 
     public SimHost this[string name] => _hosts[name];
 
+    /// <summary>Changes the settings of single nodes.</summary>
+    public Func<NetworkSettings, NetworkSettings> SettingsAt { get; init; } = same => same;
+
     /// <summary>Settings with the edges e1, e2 and so on, in these regions.</summary>
     public static NetworkSettings In(params IEnumerable<string> regions) =>
         new("simulation", "", "", [.. regions.Select((region, i) => new EdgeAddress($"e{i + 1}", region, new($"e{i + 1}", 80), new($"e{i + 1}", 81)))]);
@@ -98,7 +101,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     {
         var process = new SimProcess(context);
         return new SimHost(process, new NetworkNode(
-            settings with { Node = context.Id.Value, Region = region }, new SimGroupClient(Group, client), new SimLinks(process, this), new NetworkTime(context.Clock, process.Time), process, default), null);
+            SettingsAt(settings with { Node = context.Id.Value, Region = region }), new SimGroupClient(Group, client), new SimLinks(process, this), new NetworkTime(context.Clock, process.Time), process, default), null);
     }
 
     private void Run(SimHost host, Action start)

@@ -90,6 +90,21 @@ public sealed class InvalidationTests
     }
 
     [Fact]
+    public void The_promised_time_holds_for_an_edge_with_a_longer_lease_than_the_other_nodes()
+    {
+        using var network = new TestNetwork("when-cut-off = ask", node => node.Node == "e2" ? node with { Lease = TimeSpan.FromSeconds(60) } : node);
+        network.Warm();
+        network.Cut("e2");
+        network.Content = "new";
+
+        var wait = network.Invalidate("/a").Missing.Single().HoldsFrom!.Value - network["c1"].Node.Time.GetUtcNow();
+        network.Simulation.RunFor(wait);
+
+        Assert.Equal("new", network.Get("e2"));
+        Assert.InRange(wait.TotalSeconds, 55, 63);
+    }
+
+    [Fact]
     public void No_time_is_promised_for_an_edge_that_was_cut_off_before_the_distribution_asked()
     {
         using var network = new TestNetwork();

@@ -28,9 +28,9 @@ internal sealed class TestNetwork : IDisposable
 
     private readonly SimEdges _edges;
 
-    public TestNetwork(string settings = "")
+    public TestNetwork(string settings = "", Func<NetworkSettings, NetworkSettings>? settingsAt = null)
     {
-        _edges = new SimEdges(Simulation, Settings, AnswerAsync);
+        _edges = new SimEdges(Simulation, Settings, AnswerAsync) { SettingsAt = settingsAt ?? (same => same) };
         _edges.Start(members: 1, () => new ControlMachine());
         Wait(3);
         Change(control => control.CreateAsync(SettingsDocument.Parse($"hosts = [{Host}], origin = \"http://first\"\n{settings}")));

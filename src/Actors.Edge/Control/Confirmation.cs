@@ -17,7 +17,7 @@ internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyLi
     /// <param name="invalidated">The distribution of an invalidation, as it was at the commit or later.</param>
     public static async Task<Confirmation> CollectAsync(Change change, Func<Task<DistributionRecord?>> invalidated, EdgeWatch edges, NetworkSettings network, TimeProvider time)
     {
-        var (began, bound) = (time.GetTimestamp(), time.GetUtcNow() + network.Bound);
+        var (began, now) = (time.GetTimestamp(), time.GetUtcNow());
         var answers = await Task.WhenAll(edges.All.Select(async edge =>
             (Edge: edge, Report: await edges.AskAsync(edge, change.Revision), Took: time.GetElapsedTime(began))));
         var confirmed = answers.Where(answer => answer.Report?.Revision >= change.Revision && answer.Report.History <= change.Revision).ToList();
@@ -25,10 +25,14 @@ internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyLi
         var id = change.Distribution?.Id ?? "";
         return new Confirmation(
             [.. confirmed.Select(answer => answer.Edge.Name)],
-            [.. answers.Except(confirmed).Select(answer => new MissingEdge(answer.Edge.Name, Asks(answer.Edge.Report, distribution) ? bound : null, answer.Report is not null))],
+            [.. answers.Except(confirmed).Select(answer => new MissingEdge(answer.Edge.Name, Asks(answer.Edge.Report, distribution) ? now + BoundOf(answer.Edge.Report, network) : null, answer.Report is not null))],
             confirmed.Select(answer => Math.Round(answer.Took.TotalMilliseconds, 1)).DefaultIfEmpty().Max(),
             confirmed.Where(answer => answer.Report!.Refusals.ContainsKey(id)).ToDictionary(answer => answer.Edge.Name, answer => answer.Report!.Refusals[id]));
     }
+
+    /// <summary>The edge's own <c>edge-lease</c> counts, which may differ from this node's. An edge that has never answered may have the longest one.</summary>
+    private static TimeSpan BoundOf(EdgeReport? last, NetworkSettings network) =>
+        last is null ? (network with { Lease = SettingsDocument.LongestTime }).Bound : last.Bound ?? network.Bound;
 
     /// <summary>An edge that was cut off before the distribution got <c>when-cut-off = ask</c> still serves its copies.</summary>
     private static bool Asks(EdgeReport? last, DistributionRecord? distribution) =>

@@ -20,4 +20,8 @@ internal readonly record struct Traffic(long Requests, long Hits, long BytesToVi
 internal sealed record EdgeReport(
     string Name, long History, long Revision, DateTimeOffset ConfirmedAt, bool HasControl, bool HasLease, DateTimeOffset Clock, int Load, Traffic Traffic,
     IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyDictionary<string, double> OriginLatencies,
-    IReadOnlyDictionary<string, string> Refusals, IReadOnlyDictionary<string, Trial> Trials, long LastWithdrawal);
+    IReadOnlyDictionary<string, string> Refusals, IReadOnlyDictionary<string, Trial> Trials, long LastWithdrawal)
+{
+    /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>. Null from an older program.</summary>
+    public TimeSpan? Bound { get; init; }
+}

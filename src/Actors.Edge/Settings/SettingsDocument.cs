@@ -9,6 +9,8 @@ namespace Actors.Edge.Settings;
 /// <summary>The settings of a distribution as their author wrote them. They come as HOCON or JSON, and are kept as JSON.</summary>
 internal static class SettingsDocument
 {
+    public static readonly TimeSpan LongestTime = TimeSpan.FromMinutes(2);
+
     public const int MaxBytes = 16 << 10;
 
     /// <summary>The text may come from the network, so it can read neither files nor environment variables.</summary>
@@ -79,7 +81,7 @@ internal static class SettingsDocument
 
     /// <summary>A duration for a timer.</summary>
     public static TimeSpan Time(this SettingsBlock block, string key, TimeSpan otherwise, TimeSpan least) =>
-        block.Duration(key, otherwise) is var time && time >= least && time <= TimeSpan.FromMinutes(2) ? time : throw block.Fault(key, $"must be from {least.TotalSeconds} s to 120 s");
+        block.Duration(key, otherwise) is var time && time >= least && time <= LongestTime ? time : throw block.Fault(key, $"must be from {least.TotalSeconds} s to 120 s");
 
     private static JsonNode? ToJson(HoconValue value) =>
         value.IsString() ? value.GetString()

@@ -10,8 +10,10 @@ namespace Actors.Wire;
 /// <remarks>
 /// Akka.Remote treats a failed handshake as its own misconfiguration and runs <see cref="CoordinatedShutdown"/>. So any program at the address of a stopped
 /// node could end all systems that connect to it. A node that is killed during a handshake would do the same. Akka has no setting against this, and a shutdown
-/// that has begun cannot be taken back: a later <see cref="ActorSystem.Terminate"/> would wait for it. But Akka writes to the log before it runs the first
-/// task. This class replaces that log. For this one reason of a shutdown, it resets the shutdown's start and throws an exception, which closes the connection.
+/// that has begun cannot be taken back: a later <see cref="ActorSystem.Terminate"/> would wait for it. So <see cref="FailedHandshakes"/> keeps it from beginning.
+/// That relies on the text of a log line, so this class is a second defence. Akka writes to the shutdown's log before it runs the first task, and this class
+/// replaces that log. For this one reason of a shutdown, it resets the shutdown's start and throws an exception, which closes the connection. A call of
+/// <see cref="ActorSystem.Terminate"/> between the start and the reset would be lost.
 /// Akka then tries again after <c>akka.remote.retry-gate-closed-for</c>.
 /// </remarks>
 internal sealed class RefusedPeers : ILoggingAdapter
@@ -48,12 +50,14 @@ internal sealed class RefusedPeers : ILoggingAdapter
             lock (shutdown)
             {
                 ref var log = ref LogOf(shutdown);
-                if (log is not RefusedPeers)
-                    log = new RefusedPeers(shutdown, log);
+                if (log is RefusedPeers)
+                    return;
+                log = new RefusedPeers(shutdown, log);
                 _ = StartOf(shutdown);
+                FailedHandshakes.Intercept(system);
             }
         }
-        catch (MissingFieldException e)
+        catch (MissingMemberException e)
         {
             system.Log.Warning("this version of Akka ends the actor system when a TLS handshake with another node fails: {0}", e.Message);
         }

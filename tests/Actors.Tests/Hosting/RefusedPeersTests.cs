@@ -7,6 +7,7 @@ using Actors.Hosting;
 using Actors.Node;
 using Actors.Replication;
 using Actors.Tests.StorageTests;
+using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -52,6 +53,25 @@ public sealed class RefusedPeersTests : IDisposable
         using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString(settings).WithFallback(Remoting)).And(_identity.ToSetup()));
         var group = ReplicationClient.Connect(system, new Dictionary<string, string> { ["n1"] = $"127.0.0.1:{listener.Port}" }, "default", new ClientSettings { RequestTimeout = 2 * Limit });
         _ = group.QueryAsync(new byte[1]);      // asks again and again
+
+        await listener.TriedAgain.WaitAsync(Limit);
+
+        await StillServesAsync(system);
+        await system.Terminate().WaitAsync(Limit);
+    }
+
+    /// <summary>A shutdown that begins and is taken back would swallow a call of <c>Terminate</c> at that moment.</summary>
+    [Theory]
+    [InlineData("WARNING")]
+    [InlineData("OFF")]
+    public async Task A_refused_handshake_begins_no_shutdown_at_all(string level)
+    {
+        await using var listener = new RefusingListener(_folder.Root, Peer.SpeaksNoTls);
+        var config = ConfigurationFactory.ParseString($"akka.loglevel = {level}").WithFallback(Remoting);
+        using var system = ActorSystem.Create("demo", BootstrapSetup.Create().WithConfig(config).And(_identity.ToSetup()));
+        FailedHandshakes.Intercept(system);     // without the second defence, which takes a shutdown back
+        var peer = system.ActorSelection($"akka.ssl.tcp://demo@127.0.0.1:{listener.Port}/user/orders");
+        system.Scheduler.Advanced.ScheduleRepeatedly(TimeSpan.Zero, TimeSpan.FromMilliseconds(100), () => peer.Tell("three apples"));
 
         await listener.TriedAgain.WaitAsync(Limit);
 
@@ -128,7 +148,7 @@ public sealed class RefusedPeersTests : IDisposable
 
         public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-        /// <summary>Completes when the client connects after the last refusal. While the client handles a refusal, its system has a reason for a shutdown for a moment.</summary>
+        /// <summary>Completes when the client connects after the last refusal.</summary>
         public Task TriedAgain => _last.Task;
 
         public async ValueTask DisposeAsync()

@@ -33,6 +33,9 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.Contains(package.Entries, entry => entry.FullName == Value("icon"));
         Assert.True(File.Exists(Path.ChangeExtension(packages.FileOf(name), "snupkg")), "the symbols are missing");
         Assert.Contains(package.Entries, entry => entry.FullName == content);
+        Assert.All(
+            metadata.Descendants().Where(e => e.Name.LocalName == "dependency" && (string)e.Attribute("id")! is "Akka" or "Akka.Remote"),
+            dependency => Assert.EndsWith(", 1.6.0-0)", (string)dependency.Attribute("version")!, StringComparison.Ordinal));
 
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
     }

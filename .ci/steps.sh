@@ -47,6 +47,13 @@ tests() {
     END { if (!ran) print "no test has passed"; if (skipped) print "tests were skipped"; exit !ran || skipped }'
 }
 
+# museum ARGUMENT...: each known mistake counts as a test.
+museum() {
+  dotnet run -c Release --project tests/Actors.Museum -- "$@" 2>&1 | awk '
+    { print; fflush() }
+    /^[0-9]+ mistakes caught, [0-9]+ not caught/ { print "Failed: " $4 ", Passed: " $1 ", Total: " $1 + $4 }'
+}
+
 # What the tests need besides the .NET SDK: a file of real words, network namespaces, a proxy, a browser, a DNS client,
 # the tools in the manual, another signer of URLs, promtool for the alarms, and npm for the checks of JavaScript.
 install_tools() {

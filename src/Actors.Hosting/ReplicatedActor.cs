@@ -14,7 +14,7 @@ namespace Actors.Hosting;
 /// <param name="codec">The codec of the state machine; null for JSON.</param>
 public abstract class ReplicatedActor<TCommand, TReply, TEffect>(IReplicatedGroup group, IValueCodec? codec = null) : UntypedActor
 {
-    private readonly IValueCodec _codec = codec ?? JsonCodec.Default;
+    private readonly IValueCodec _codec = LosslessJson.For(codec);
     private EffectRunner? _effects;
 
     /// <summary>The client of the group, for queries.</summary>

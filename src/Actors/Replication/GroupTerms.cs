@@ -10,7 +10,7 @@ namespace Actors.Replication;
 /// <item>1: version 0.1.0.</item>
 /// <item>2: the group has <see cref="GroupTerms"/>; idempotency tokens are bounded by bytes; a restore chooses the revisions that follow it; the directory takes views from the members after an accepted loss.</item>
 /// <item>3: the group can change its <see cref="GroupMode"/>.</item>
-/// <item>4: the group can purge deleted data, and its nodes take format 6 for their data folders.</item>
+/// <item>4: the group can purge deleted data, and its nodes take format 6 for their data folders; typed state machines lose no data in JSON.</item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -18,6 +18,7 @@ internal static class GroupLevel
     public const int First = 1;
     public const int Modes = 3;
     public const int Purges = 4;
+    public const int LosslessJson = 4;
 
     public const int Newest = Purges;
 

@@ -78,6 +78,9 @@ public interface IStateReader
     /// <summary>The level of the state machine in this group. It begins at 1, and rises at one log entry when every node has a higher <see cref="IStateMachine.HighestLevel"/>.</summary>
     int Level => 1;
 
+    /// <summary>See <see cref="GroupLevel"/>.</summary>
+    internal int LibraryLevel => GroupLevel.First;
+
     /// <summary>The value under <paramref name="key"/>, or null. The array belongs to the space: do not change it.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 

@@ -142,6 +142,8 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
     {
         public int Level => state.Level;
 
+        public int LibraryLevel => state.LibraryLevel;
+
         public byte[]? Get(ReadOnlySpan<byte> key) => state.Get(Full(key));
 
         public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[]? to)

@@ -10,7 +10,7 @@ internal sealed class MachineCall(IValueCodec codec)
     private IStateReader? _state;
     private ApplyContext? _context;
 
-    public IValueCodec Codec => codec;
+    public IValueCodec Codec => State.LibraryLevel >= GroupLevel.LosslessJson ? LosslessJson.For(codec) : codec;
 
     public IStateReader State => _state ?? throw new InvalidOperationException("the state can be used only in Apply");
 

@@ -9,7 +9,7 @@ namespace Actors.Typed;
 /// <param name="codec">The codec of the state machine; null for <see cref="JsonCodec.Default"/>.</param>
 public sealed class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? codec = null)
 {
-    private readonly IValueCodec _codec = codec ?? JsonCodec.Default;
+    private readonly IValueCodec _codec = LosslessJson.For(codec);
 
     /// <summary>Submits a command, and returns the reply when the command is committed and applied.</summary>
     /// <param name="command">The command.</param>
@@ -27,7 +27,17 @@ public sealed class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueC
     public async Task<TReply> QueryAsync(TCommand query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
         => Decode(await group.QueryAsync(Encode(query), mode, timeout).ConfigureAwait(false), "the query failed");
 
-    private byte[] Encode(TCommand command) => [(byte)TypedRequest.Command, .. _codec.Encode(command)];
+    private byte[] Encode(TCommand command)
+    {
+        try
+        {
+            return [(byte)TypedRequest.Command, .. _codec.Encode(command)];
+        }
+        catch (CommandRejectedException e)
+        {
+            throw new OperationFailedException(Outcome.Failed, $"group '{group.Id}': the command was not applied: {e.Message}");
+        }
+    }
 
     private TReply Decode(GroupReply reply, string verdict)
     {

@@ -147,6 +147,7 @@ public sealed class LossStoryTests
         story.Node(N3).Crash();
         Write(story, N1, "lost", 5);
         story.Simulation.RunFor(TimeSpan.FromSeconds(1));       // the store then knows that all of them are committed
+        story.Node(N1).Disk.Sync();     // or the crash may lose that
         var last = story.Status(N1).LastIndex;
         story.Node(N1).Crash();
         story.Node(N2).Restart();

@@ -118,8 +118,7 @@ internal sealed partial class ChainReplica : DirectedReplica
         GiveUpLostBatch();
         ShortenPromise();
         AskTail();
-        if (_serving && IsHead)
-            KeepTerms(_record!.View, []);
+        KeepTerms();
         Forward(greet: true);
         AdvanceCommit();        // commits entries that waited while the tail had to be silent
         if (UsesLeases)

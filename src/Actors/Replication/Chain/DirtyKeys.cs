@@ -13,6 +13,8 @@ internal sealed class DirtyKeys(Applier applier) : IStateReader
 
     public int Level => applier.State.Level;
 
+    public int LibraryLevel => applier.Level;
+
     /// <summary>Forgets all marks, because another view may have other entries. The next update examines the log again.</summary>
     public void Clear()
     {

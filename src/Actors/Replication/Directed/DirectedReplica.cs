@@ -91,6 +91,13 @@ internal abstract partial class DirectedReplica : Replica
         }
     }
 
+    // A chain has no followers here: its head learns their levels from its successor.
+    protected override void KeepTerms()
+    {
+        if (_serving && IsHead)
+            KeepTerms(_record!.View, _followers.All);
+    }
+
     // ---- Parts of the derived classes ----
 
     /// <summary>True when this run of the member may go on in a view in which an earlier run may have been active.</summary>

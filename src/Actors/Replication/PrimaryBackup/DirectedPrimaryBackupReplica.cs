@@ -86,8 +86,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
     {
         ShipToAll(greet: true);
         AdvanceReads();
-        if (_serving && IsHead)
-            KeepTerms(_record!.View, _followers.All);
+        KeepTerms();
         MeasureLag(_followers.All);
     }
 

@@ -136,8 +136,7 @@ internal sealed partial class PrimaryBackupReplica
             return;
         }
 
-        if (_views.MembersSettled)
-            KeepTerms(_views.Newest, _followers.All);
+        KeepTerms();
         if (GoIdleIfQuiet())
             return;
         ShipToAll(greet: true);
@@ -162,6 +161,12 @@ internal sealed partial class PrimaryBackupReplica
             HandOver(default);
         if (!IsClosed)
             KickIfSlow();
+    }
+
+    protected override void KeepTerms()
+    {
+        if (_views.MembersSettled)
+            KeepTerms(_views.Newest, _followers.All);
     }
 
     private bool HeardWithin(MemberId member, TimeSpan time) => FollowerOf(member) is { } follower && SilenceSince(follower.HeardAt) < time;

@@ -31,6 +31,8 @@ internal abstract partial class Replica
             return;
         }
 
+        if (_applier.Level == GroupLevel.First)
+            KeepTerms();        // so that the first commands of a new group do not get the behaviour of old programs
         var (answers, reads) = (new List<Reply>(), new List<Request>());
         for (var i = 0; i < m.Items.Count; i++)
         {

@@ -11,7 +11,9 @@ internal abstract partial class Replica
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
     protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel);
 
-    /// <summary>Called by the leader at each heartbeat: appends new terms when they are due.</summary>
+    /// <summary>Appends new terms if this replica leads and they are due. Called at each heartbeat, and before the first commands.</summary>
+    protected abstract void KeepTerms();
+
     protected void KeepTerms(View view, IEnumerable<Progress> followers)
     {
         if (_applier.Terms == _wanted || _termsAt > _applier.Position.Index || IsClosed)

@@ -241,7 +241,7 @@ internal sealed class Applier
         InvariantViolation.Require(
             terms.MachineLevel <= _machine.HighestLevel,
             $"the state machine is at level {terms.MachineLevel}, and this program knows levels up to {_machine.HighestLevel}: run the version that the other nodes run");
-        _space.Level = terms.MachineLevel;
+        (_space.Level, _space.LibraryLevel) = (terms.MachineLevel, terms.Level);
         return Terms = terms;
     }
 

@@ -39,6 +39,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     public int Level { get; set; } = GroupLevel.First;
 
+    public int LibraryLevel { get; set; } = GroupLevel.First;
+
     public byte[]? Get(ReadOnlySpan<byte> key) => GetFull([MachineSpace, .. key]);
 
     public void Put(byte[] key, byte[] value) => Set([MachineSpace, .. key], value);

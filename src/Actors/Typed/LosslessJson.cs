@@ -1,0 +1,88 @@
+using System.Collections;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Actors.Replication;
+
+namespace Actors.Typed;
+
+/// <summary>Writes the same bytes as a <see cref="JsonCodec"/>, and either reads all of them back or refuses the value.</summary>
+/// <remarks>System.Text.Json writes a property without a public setter, but skips it when it reads.</remarks>
+internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
+{
+    private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private readonly JsonSerializerOptions _reading = new(options)
+    {
+        TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(AddSetters),
+    };
+
+    /// <summary>The codec to use in place of <paramref name="codec"/>, which is null for the default.</summary>
+    public static IValueCodec For(IValueCodec? codec) => (codec ??= JsonCodec.Default) is JsonCodec json ? json.Lossless : codec;
+
+    /// <exception cref="CommandRejectedException">A property would have another value when it is read.</exception>
+    public byte[] Encode<T>(T value)
+    {
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
+        if (bytes is not [(byte)'{' or (byte)'[', ..] || WrittenAgain<T>(bytes) is not { } again || bytes.AsSpan().SequenceEqual(again))
+            return bytes;
+        return Difference(JsonElement.Parse(bytes), JsonElement.Parse(again)) is { } path
+            ? throw new CommandRejectedException(
+                $"{value!.GetType().Name}{path} would lose its data in JSON: give it a setter or a parameter of the constructor, "
+                + "or mark its field with [JsonInclude]")
+            : bytes;
+    }
+
+    public T Decode<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize<T>(bytes, _reading)!;
+
+    /// <summary>Null for a type that cannot be read at all. That is no silent loss, and its reader may use another type.</summary>
+    private byte[]? WrittenAgain<T>(byte[] bytes)
+    {
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(Decode<T>(bytes), options);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The path of the first property that differs. Null when only the order of properties does.</summary>
+    private static string? Difference(JsonElement written, JsonElement read)
+    {
+        if (JsonElement.DeepEquals(written, read))
+            return null;
+        var inner = (written.ValueKind, read.ValueKind) switch
+        {
+            (JsonValueKind.Object, JsonValueKind.Object) => written.EnumerateObject().Select(property =>
+                (Step: $".{property.Name}", Path: read.TryGetProperty(property.Name, out var other) ? Difference(property.Value, other) : "")),
+            (JsonValueKind.Array, JsonValueKind.Array) => written.EnumerateArray().Zip(read.EnumerateArray(), Difference)
+                .Select((path, index) => (Step: $"[{index}]", Path: path)),
+            _ => [],
+        };
+        var (step, rest) = inner.FirstOrDefault(part => part.Path is not null);
+        return step + rest;
+    }
+
+    private static void AddSetters(JsonTypeInfo type)
+    {
+        foreach (var property in type.Properties.Where(property => property is { Get: not null, Set: null } && CanBeRead(property)))
+            property.Set = SetterOf(property.AttributeProvider);
+    }
+
+    // Values with a property of an abstract type could be read as long as that property was skipped, and must stay readable.
+    private static bool CanBeRead(JsonPropertyInfo property) =>
+        !property.PropertyType.IsAbstract
+        || property.PropertyType.IsAssignableTo(typeof(IEnumerable))
+        || property.PropertyType.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false);
+
+    private static Action<object, object?>? SetterOf(ICustomAttributeProvider? member) => member switch
+    {
+        FieldInfo field => field.SetValue,
+        PropertyInfo { SetMethod: not null } property => property.SetValue,
+        PropertyInfo property when property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Own) is { } field => field.SetValue,
+        _ => null,
+    };
+}

@@ -35,7 +35,7 @@ internal sealed class ReplicationExtension : IExtension
             throw new ConfigurationException($"actor system '{system.Name}' has no replication: call WithReplication(...) in AddAkka(...)");
         setup.Value.Port?.Dispose();
         var store = setup.Value.Store;
-        CloseAtTheEnd(system, store);
+        StoreCloser.Start(system, store);
         IsNew = !store.Scan(Table.Meta, [], null).Any();
 
         Settings = setup.Value.Settings;
@@ -146,17 +146,6 @@ internal sealed class ReplicationExtension : IExtension
         var end = new CancellationTokenSource();
         system.RegisterOnTermination(end.Cancel);
         return end.Token;
-    }
-
-    /// <summary>Closes the store after all actors have stopped. The shutdown waits for that, so a stopped host has released its data folder.</summary>
-    /// <remarks>Akka itself waits only for the callback that was registered last.</remarks>
-    private static void CloseAtTheEnd(ActorSystem system, IStore store)
-    {
-        var closed = new TaskCompletionSource<Done>(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.RegisterOnTermination(() => closed.SetResult(Done.Instance));
-        system.RegisterOnTermination(store.Dispose);        // callbacks run in reverse order, also after one has failed
-        if (system.Settings.CoordinatedShutdownTerminateActorSystem)
-            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "close-replication-store", () => closed.Task);
     }
 
     /// <summary>Starts a keyspace on this node. Returns what hands its ranges over.</summary>

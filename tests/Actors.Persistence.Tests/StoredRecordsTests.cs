@@ -51,7 +51,10 @@ public sealed class StoredRecordsTests
         var group = new AppliedGroup(new LeaseMachine());
         foreach (var command in Enum.GetValues<LeaseCommand>())
             await group.SubmitAsync(LeaseMachine.Command(command, "lease", new LeaseRecord("owner", 7, 8, 9)));
-        return Records("leases", group);
+        var timed = new AppliedGroup(new LeaseMachine());
+        timed.RaiseLevel(2);
+        await timed.SubmitAsync(LeaseMachine.Command(LeaseCommand.Take, "lease", new LeaseRecord("owner", 7, 8, 9, new TimeSpan(10))));
+        return [.. Records("leases", group), .. Records("leases at level 2", timed)];
     }
 
     private static async Task<IEnumerable<string>> PayloadsAsync()

@@ -9,7 +9,6 @@ namespace Actors.Hosting;
 internal static class Listening
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
-    private static readonly string[] HostNames = ["hostname", "bind-hostname"];
 
     /// <summary>Refuses an address that other machines can reach, unless <paramref name="isAllowed"/>.</summary>
     /// <param name="setting">The name of the setting in HOCON.</param>
@@ -30,18 +29,21 @@ internal static class Listening
     /// <exception cref="ConfigurationException">The host is not a loopback address.</exception>
     public static void RequireHostName(Config config, bool isAllowed)
     {
-        foreach (var name in HostNames)
-        {
-            if (!config.IsEmpty && config.GetString($"{Tcp}.{name}") is { Length: > 0 } host)
-                RequireAllowed($"{Tcp}.{name}", host, host, isAllowed);
-        }
-
+        if (!config.IsEmpty && config.GetString($"{Tcp}.hostname") is { Length: > 0 } host)
+            RequireAllowed($"{Tcp}.hostname", host, host, isAllowed);
         if (!config.IsEmpty && config.GetString($"{Tcp}.hostname") is "" && config.GetString($"{Tcp}.public-hostname") is { Length: > 0 })
             RequireAllowed($"{Tcp}.hostname", "\"\" (all addresses)", "0.0.0.0", isAllowed);
     }
 
     /// <summary>True when Akka.Remote uses TLS.</summary>
     public static bool HasTls(Config config) => !config.IsEmpty && config.GetBoolean($"{Tcp}.enable-ssl");
+
+    /// <summary>Akka.Remote's addresses for a whole node behind a port mapping, as defaults for its own settings. Null when they name no public address.</summary>
+    public static Config? MappedDefaults(Config config, NodeAddress node) =>
+        config.HasPath($"{Tcp}.public-hostname") || config.HasPath($"{Tcp}.public-port")
+            ? ConfigurationFactory.ParseString(
+                $$"""{{Tcp}} { hostname = "{{node.Host}}", port = {{node.Port}}, public-hostname = "{{node.Host}}", public-port = {{node.Port}} }""")
+            : null;
 
     /// <summary>True when Akka.Remote will listen on the very address in <c>actors.nodes</c>. Behind a port mapping, the node's address belongs to another machine.</summary>
     public static bool BindsOwnAddress(NodeSettings settings, Config config)

@@ -27,6 +27,8 @@ internal sealed record NodeSettings(
 
     public TimeSpan ReplaceAfter { get; init; }
 
+    public DirectConnectionSettings Direct { get; init; } = new();
+
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
 
     /// <summary>How long messages to a node are held back; null for not at all.</summary>

@@ -134,12 +134,13 @@ public static class ReplicationHosting
         var node = options.Validated();
         if (node.NodesFromCluster is [var unknown, ..])
             throw new ConfigurationException($"actors.nodes.{unknown} = {ReplicationOptions.FromCluster} is for an application with its own Akka cluster: a whole node needs an address, such as \"127.0.0.1:4051\"");
+        var mapped = Listening.MappedDefaults(config, node.Address);
         services.AddAkka(node.Cluster, (akka, provider) => akka
             .AddHocon(config, HoconAddMode.Append)
-            .AddHocon(NodeDefaults, HoconAddMode.Append)
+            .AddHocon(mapped?.WithFallback(NodeDefaults) ?? NodeDefaults, HoconAddMode.Append)
             .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
             .WithReplication(options)
-            .WithRemoting(node.Address.Host, node.Address.Port)
+            .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
             .WithClustering(options.Roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(options.Roles)] })
             .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
         services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));

@@ -68,6 +68,9 @@ public sealed class ReplicationOptions
     /// <summary>The settings of this node's clients.</summary>
     public ClientSettings Client { get; set; } = new();
 
+    /// <summary>The port for the connections that carry the messages between nodes, or that there are none.</summary>
+    public DirectConnectionSettings Direct { get; set; } = new();
+
     /// <summary>The address where the node program serves HTTP. Null for none. An application that embeds replication does not need it.</summary>
     public NodeAddress? Http { get; set; }
 
@@ -155,6 +158,8 @@ public sealed class ReplicationOptions
     /// <summary>Warnings about folders from reading the HOCON, for <see cref="Warning"/>.</summary>
     internal IReadOnlyList<string> Notes { get; init; } = [];
 
+    internal HttpAccess HttpAccess { get; set; } = HttpAccess.Default;
+
     /// <summary>The nodes that are edges of a delivery network.</summary>
     internal IReadOnlyList<string> Edges { get; init; } = [];
 
@@ -164,7 +169,7 @@ public sealed class ReplicationOptions
     {
         try
         {
-            return Settings() with { Memory = new(Memory), HasOwnTls = HasOwnTls, GroupKeys = GroupKeys.ToImmutableDictionary() };
+            return Settings() with { Memory = new(Memory), HasOwnTls = HasOwnTls, Direct = Direct.Validated(), GroupKeys = GroupKeys.ToImmutableDictionary() };
         }
         catch (ArgumentException e)
         {
@@ -288,9 +293,8 @@ public sealed class ReplicationOptions
         var settings = with(new BroadcastSettings { Id = new GroupId(name), Members = [.. Nodes.Keys.Select(n => new NodeId(n))] });
         foreach (var member in settings.Members)
             RequireKnown($"actors.broadcast.{name}.members", member.Value);
-        if (settings.Members.Concat(settings.MayJoin ?? []).All(member => member.Value != Node))
-            throw new ConfigurationException($"actors.broadcast.{name}.members does not contain this node, '{Node}': add it, or write views = agreed, so that it can join later");
-        return settings.Validated();
+        // A node outside a Byzantine group has no keys for it, and the members check the settings.
+        return settings.Spec.IsByzantine && !settings.Includes(new NodeId(Node)) ? settings : settings.Validated();
     }
 
     /// <summary>True when groups can be created while the cluster runs.</summary>

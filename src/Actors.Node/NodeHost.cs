@@ -90,6 +90,7 @@ internal static class NodeHost
     {
         Zones = options.Zones.ToDictionary(),
         TlsFolder = options.TlsFolder,
+        Access = options.HttpAccess,
         IsSupervised = supervised,
     };
 }

@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Actors.Membership;
 
 namespace Actors.Node;
@@ -14,6 +15,8 @@ internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> 
 
     /// <summary>The folder with the certificates and the token. Empty without TLS.</summary>
     public string TlsFolder { get; init; } = "";
+
+    public HttpAccess Access { get; init; } = HttpAccess.Default;
 
     /// <summary>True when <c>actors up</c> runs this node.</summary>
     public bool IsSupervised { get; init; }

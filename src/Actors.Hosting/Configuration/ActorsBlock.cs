@@ -15,7 +15,7 @@ internal static class ActorsBlock
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
         // Akka reads the dispatchers. WithReliableLinks reads the block links, and the delivery network the block edges.
-        var actors = SettingsBlock.Of(config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "tls", "insecure", "http", "telemetry", "client", "groups", "keyspaces", "regions", "region-delay", "tags", "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
+        var actors = SettingsBlock.Of(config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "regions", "region-delay", "tags", "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
         var notes = new List<string>();
         var options = new ReplicationOptions
         {
@@ -28,8 +28,11 @@ internal static class ActorsBlock
             Insecure = actors.Switch("insecure", false),
             Client = Client(actors.Block("client", "request-timeout", "window", "max-queued", "min-retransmit")),
             DirectoryMembers = actors.Has("directory") ? actors.Block("directory", "members").List("members") : [],
-            Http = actors.Has("http") ? Http(actors.Block("http", "host", "port")) : null,
+            Direct = DirectBlock.Read(config),
         };
+        var http = actors.Block("http", "host", "port", "hosts", "origins");
+        if (actors.Has("http"))
+            (options.Http, options.HttpAccess) = (Http(http), HttpAccess.Read(http));
         options.Memory = actors.Bytes("memory", options.Memory);
         options.RegionDelay = actors.Duration("region-delay", options.RegionDelay);
         options.ReplaceAfter = actors.Block("balance", "replace-after").Duration("replace-after", options.ReplaceAfter);

@@ -44,7 +44,7 @@ internal sealed class ConnectionKeeper : UntypedActor, IWithTimers
             case Detour m: _connections.Senders.Of(m.Route).Deliver(m.Path, _connections.Senders.Actor(m.Actor), m.Message); break;
             case Open m: OnOpen(m.Route); break;
             case ActorIdentity m: OnIdentity(m); break;
-            case PortQuestion m: Sender.Tell(new PortAnswer(m.Route, _connections.Process, _connections.Listener?.Port ?? 0), Self); break;
+            case PortQuestion m: Sender.Tell(new PortAnswer(m.Route, _connections.Process, _connections.PublicPort), Self); break;
             case PortAnswer m: OnPort(m); break;
             case Opened m: OnOpened(m); break;
             case Refused m: OnRefused(m); break;

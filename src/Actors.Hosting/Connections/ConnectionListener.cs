@@ -8,11 +8,15 @@ using Akka.Event;
 
 namespace Actors.Hosting.Connections;
 
-/// <summary>Accepts the direct connections of other processes, and reads each on a thread of its own.</summary>
+/// <summary>Accepts the direct connections of other processes, and reads each on a thread of its own once it has greeted.</summary>
 /// <remarks>A thread that waits for a connection is woken by the kernel alone. Other ways to read wake two threads for each batch of messages.</remarks>
 internal sealed class ConnectionListener : IDisposable
 {
+    /// <summary>A peer pings each second. A connection that is silent for so long is dead, and must give its thread back.</summary>
+    public static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(10);
+
     private const int MaxConnections = 500;
+    private const int MaxGreetings = 64;
     private const int BufferBytes = 64 << 10;
     private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -22,18 +26,21 @@ internal sealed class ConnectionListener : IDisposable
     private readonly ConnectionTls? _tls;
     private readonly Senders _senders;
     private readonly int _maxMessageBytes;
+    private readonly TimeSpan _longestSilence;
     private readonly ILoggingAdapter _log;
+    private readonly List<Socket> _greeting = [];   // oldest first
     private readonly HashSet<Socket> _open = [];    // also the lock
     private bool _isDisposed;
 
-    /// <exception cref="SocketException">This machine does not have the address.</exception>
-    public ConnectionListener(IPAddress at, UInt128 process, ConnectionTls? tls, Senders senders, int maxMessageBytes, ILoggingAdapter log)
+    /// <exception cref="SocketException">This machine does not have the address, or the port is in use.</exception>
+    public ConnectionListener(
+        IPEndPoint at, UInt128 process, ConnectionTls? tls, Senders senders, int maxMessageBytes, TimeSpan longestSilence, ILoggingAdapter log)
     {
-        (_process, _tls, _senders, _maxMessageBytes, _log) = (process, tls, senders, maxMessageBytes, log);
+        (_process, _tls, _senders, _maxMessageBytes, _longestSilence, _log) = (process, tls, senders, maxMessageBytes, longestSilence, log);
         _socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            _socket.Bind(new IPEndPoint(at, 0));
+            _socket.Bind(at);
             _socket.Listen();
         }
         catch
@@ -52,7 +59,7 @@ internal sealed class ConnectionListener : IDisposable
         lock (_open)
         {
             _isDisposed = true;
-            foreach (var socket in _open)
+            foreach (var socket in _open.Concat(_greeting))
                 socket.Dispose();
         }
 
@@ -67,11 +74,7 @@ internal sealed class ConnectionListener : IDisposable
         {
             try
             {
-                var socket = _socket.Accept();
-                if (Add(socket))
-                    Start(() => Serve(socket));
-                else
-                    socket.Dispose();
+                _ = GreetAsync(_socket.Accept());
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
@@ -86,46 +89,89 @@ internal sealed class ConnectionListener : IDisposable
         }
     }
 
-    private bool Add(Socket socket)
+    /// <summary>Gives the connection a thread if it has the greeting of a peer, and closes it otherwise.</summary>
+    private async Task GreetAsync(Socket socket)
     {
-        lock (_open)
-            return !_isDisposed && _open.Count < MaxConnections && _open.Add(socket);
-    }
-
-    private void Serve(Socket socket)
-    {
-        var from = "";
+        var isServed = false;
         try
         {
-            from = socket.RemoteEndPoint?.ToString() ?? "";     // throws when the listener has just closed the socket
+            BeginGreeting(socket);
+            await Task.Yield();     // TLS must not delay the next connection
+            var from = socket.RemoteEndPoint?.ToString() ?? "";
             socket.NoDelay = true;
-            Stream stream = new NetworkStream(socket);
-            Greeting? greeting;
-            using (new Timer(_ => socket.Dispose(), null, GreetingLimit, Timeout.InfiniteTimeSpan))
+            socket.ReceiveTimeout = socket.SendTimeout = (int)_longestSilence.TotalMilliseconds;
+            using var limit = new CancellationTokenSource(GreetingLimit);
+            Stream stream = new BlockingStream(socket);
+            if (_tls is not null)
+                stream = await _tls.AcceptAsync(stream, from, limit.Token).ConfigureAwait(false);
+            if (await Greeting.ReadAsync(stream, limit.Token).ConfigureAwait(false) is { } greeting && greeting.Process == _process && Admit(socket))
             {
-                if (_tls is not null)
-                    stream = _tls.Accept(stream, from);
-                greeting = Greeting.Read(stream);
+                Start(() => Serve(socket, stream, from, greeting));
+                isServed = true;
             }
+        }
+        catch (Exception e) when (e is AuthenticationException or OperationCanceledException || OutgoingConnection.IsEnd(e))
+        {
+            // the other side reports what this means for it
+        }
+        catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
+        {
+            _log.Warning("a direct connection is refused, because this process can start no further thread: raise its limit of tasks");
+        }
+        finally
+        {
+            if (!isServed)
+                Close(socket);
+        }
+    }
 
-            if (greeting is not { } known || known.Process != _process)
-                return;
+    // A peer greets at once. So the oldest connection gives way, and idle ones cannot keep the peers out.
+    private void BeginGreeting(Socket socket)
+    {
+        lock (_open)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (_greeting.Count == MaxGreetings)
+                Close(_greeting[0]);
+            _greeting.Add(socket);
+        }
+    }
+
+    private bool Admit(Socket socket)
+    {
+        lock (_open)
+            return _greeting.Remove(socket) && !_isDisposed && _open.Count < MaxConnections && _open.Add(socket);
+    }
+
+    private void Close(Socket socket)
+    {
+        lock (_open)
+        {
+            _greeting.Remove(socket);
+            _open.Remove(socket);
+        }
+
+        socket.Dispose();
+    }
+
+    private void Serve(Socket socket, Stream stream, string from, Greeting greeting)
+    {
+        try
+        {
             stream.WriteByte(1);
-            Read(stream, _senders.Of(known.Route), known.Path);
+            Read(stream, _senders.Of(greeting.Route), greeting.Path);
         }
         catch (MalformedException e)
         {
             _log.Warning("closed the direct connection from {0}: {1}", from, e.Message);
         }
-        catch (Exception e) when (e is AuthenticationException || OutgoingConnection.IsEnd(e))
+        catch (Exception e) when (OutgoingConnection.IsEnd(e))
         {
-            // the other side reports what this means for it
+            // the other side has gone, or reports what this means for it
         }
         finally
         {
-            lock (_open)
-                _open.Remove(socket);
-            socket.Dispose();
+            Close(socket);
         }
     }
 

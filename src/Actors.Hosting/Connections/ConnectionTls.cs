@@ -20,15 +20,15 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
         return secured;
     }
 
-    public Stream Accept(Stream stream, string from)
+    public async Task<Stream> AcceptAsync(Stream stream, string from, CancellationToken cancellation)
     {
         var secured = new SslStream(stream);
-        secured.AuthenticateAsServer(new SslServerAuthenticationOptions
+        await secured.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
         {
             ServerCertificate = certificate,
             ClientCertificateRequired = true,
             RemoteCertificateValidationCallback = (_, other, chain, errors) => Accepts(other, chain, from, errors),
-        });
+        }, cancellation).ConfigureAwait(false);
         return secured;
     }
 

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Actors.Hosting.Configuration;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -28,6 +30,7 @@ internal sealed class DirectConnections : IExtension
 
     private readonly ConcurrentDictionary<Address, Route> _routes = [];
     private readonly ConnectionTls? _tls;
+    private readonly DirectConnectionSettings _settings;
     private readonly int _maxMessageBytes;
     private readonly ILoggingAdapter _log;
 
@@ -36,13 +39,16 @@ internal sealed class DirectConnections : IExtension
         _log = Logging.GetLogger(system, this);
         var config = system.Settings.Config.GetConfig(Tcp);
         _maxMessageBytes = (int)(config.GetByteSize("maximum-frame-size") ?? 128_000);
+        _settings = system.Settings.Setup.Get<ReplicationSetup>() is { HasValue: true } node
+            ? node.Value.Settings.Direct
+            : DirectBlock.Read(system.Settings.Config).Validated();
         Senders = new Senders(system);
         var isSecured = config.GetBoolean("enable-ssl");
         if (isSecured && system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } validator } ssl })
             _tls = new ConnectionTls(ssl.Certificate, validator, _log);
-        AreAllowed = !isSecured || _tls is not null;
+        AreAllowed = _settings.Enabled && (!isSecured || _tls is not null);
         if (AreAllowed)
-            Listen(system, config);
+            Listen(config);
         // Akka creates its serializers again when an extension such as Akka.Persistence adds defaults. It then knows only those in the configuration.
         system.Settings.InjectTopLevelFallback(Serializer);
         Keeper = system.SystemActorOf(ConnectionKeeper.Props(this), ConnectionKeeper.Name);
@@ -51,11 +57,14 @@ internal sealed class DirectConnections : IExtension
     /// <summary>Distinguishes this process from others that use its address before or after it.</summary>
     public UInt128 Process { get; } = BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16));
 
-    /// <summary>False when Akka.Remote uses TLS with settings that only it can read.</summary>
+    /// <summary>False when they are switched off, or when Akka.Remote uses TLS with settings that only it can read.</summary>
     public bool AreAllowed { get; }
 
     /// <summary>Where this process accepts direct connections. Null when it accepts none.</summary>
     public ConnectionListener? Listener { get; private set; }
+
+    /// <summary>The port to which other processes connect. 0 when this process accepts no direct connections.</summary>
+    public int PublicPort => Listener is null ? 0 : _settings.PublicPort ?? Listener.Port;
 
     public Senders Senders { get; }
 
@@ -79,12 +88,18 @@ internal sealed class DirectConnections : IExtension
     public Task<OutgoingConnection> OpenAsync(Route route, PortAnswer to, long path) =>
         OutgoingConnection.OpenAsync(route.Address.Host, to.Port, _tls, new Greeting(to.Process, route.Id, path), _maxMessageBytes, _log);
 
-    private void Listen(ExtendedActorSystem system, Config config)
+    // On the address that Akka.Remote binds. Its public address may belong to another machine.
+    private void Listen(Config config)
     {
-        var host = config.GetString("bind-hostname") is { Length: > 0 } bound ? bound : system.Provider.DefaultAddress.Host;
+        var host = config.GetString("hostname") is { Length: > 0 } bound ? bound : IPAddress.Any.ToString();
         try
         {
-            Listener = new ConnectionListener(new NodeAddress(host, 1).EndPoint.Address, Process, _tls, Senders, _maxMessageBytes, _log);
+            var at = new NodeAddress(host, _settings.Port ?? 0).EndPoint;
+            Listener = new ConnectionListener(at, Process, _tls, Senders, _maxMessageBytes, ConnectionListener.LongestSilence, _log);
+        }
+        catch (SocketException e) when (_settings.Port is { } port)
+        {
+            throw new ConfigurationException($"actors.direct.port = {port}: cannot listen on {new NodeAddress(host, port)}: {e.Message}", e);
         }
         catch (SocketException e)
         {

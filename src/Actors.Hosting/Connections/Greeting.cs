@@ -25,16 +25,16 @@ internal readonly record struct Greeting(UInt128 Process, UInt128 Route, long Pa
 
     /// <summary>Reads a greeting. Null when the other side speaks another protocol.</summary>
     /// <exception cref="IOException">The connection ended too early.</exception>
-    public static Greeting? Read(Stream stream)
+    public static async Task<Greeting?> ReadAsync(Stream stream, CancellationToken cancellation)
     {
-        Span<byte> bytes = stackalloc byte[Bytes];
-        stream.ReadExactly(bytes[..Title.Length]);
-        if (!bytes[..Title.Length].SequenceEqual(Title))
+        var bytes = new byte[Bytes];
+        await stream.ReadExactlyAsync(bytes.AsMemory(0, Title.Length), cancellation).ConfigureAwait(false);
+        if (!bytes.AsSpan().StartsWith(Title))
             return null;
-        stream.ReadExactly(bytes[Title.Length..]);
+        await stream.ReadExactlyAsync(bytes.AsMemory(Title.Length), cancellation).ConfigureAwait(false);
         return new Greeting(
-            BinaryPrimitives.ReadUInt128LittleEndian(bytes[16..]),
-            BinaryPrimitives.ReadUInt128LittleEndian(bytes[32..]),
-            BinaryPrimitives.ReadInt64LittleEndian(bytes[48..]));
+            BinaryPrimitives.ReadUInt128LittleEndian(bytes.AsSpan(16)),
+            BinaryPrimitives.ReadUInt128LittleEndian(bytes.AsSpan(32)),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(48)));
     }
 }

@@ -87,7 +87,7 @@ internal static class EdgeServer
         {
             try
             {
-                await pages.RefuseAsync(context, next);
+                await pages.RefuseHostsAsync(context, _ => pages.RefusePagesAsync(context, next));
             }
             catch (ProblemException e)
             {

@@ -30,6 +30,8 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
 
     public async Task GetAsync(HttpContext context, IBroadcastGroup group)
     {
+        if (group is OutsideGroup outside)
+            throw new ProblemException(new Problem(409, "not-a-member", outside.Refusal));
         var after = EventStream.ResumeAfter(context.Request, new Query(context, "after"));
         var position = after;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);

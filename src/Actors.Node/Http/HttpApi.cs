@@ -6,7 +6,6 @@ using Actors.Hosting;
 using Actors.Membership;
 using Actors.Node.Network;
 using Actors.Node.Page;
-using Actors.Node.Trials;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
@@ -76,12 +75,16 @@ internal static class HttpApi
         app.Use(RequestTarget.TakeKey);
         app.Use((context, next) => AnswerProblemsAsync(context, next, app.Logger));
         NetworkEndpoints.RefuseEdges(app);
-        app.Use(new NeighbourPages(app.Services.GetRequiredService<NodeInfo>()).AllowAsync);
+        var node = app.Services.GetRequiredService<NodeInfo>();
+        var pages = new ForeignPages(node);
+        app.Use(pages.AllowAsync);
         app.UseStatusCodePages(status => NoRoute(status.HttpContext).WriteAsync(status.HttpContext));
         Func<HttpContext, RequestDelegate, Task> guard = token is { Length: > 0 }
             ? new BearerToken(token).RequireAsync      // a page of another site does not have the token; this node's own page asks the user for it
-            : new ForeignPages(app.Services.GetRequiredService<NodeInfo>()).RefuseAsync;
+            : pages.RefusePagesAsync;
         // Health checks reveal little, and load balancers request them without a token and with any host name.
+        if (token is not { Length: > 0 } || node.Access.Hosts.Count > 0)
+            app.UseWhen(context => !context.Request.Path.StartsWithSegments("/healthz"), others => others.Use(pages.RefuseHostsAsync));
         app.UseWhen(context => !context.Request.Path.StartsWithSegments("/healthz") && !(token is { Length: > 0 } && PageFiles.IsOwn(context.Request.Path)), others => others.Use(guard));
         app.UseRouting();
         MapRoutes(app);

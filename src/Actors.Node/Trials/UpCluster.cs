@@ -79,7 +79,7 @@ internal sealed partial class UpCluster(NodeInfo self, FaultSwitch faults, NodeL
     {
         if (Find(self) is not var (run, file))
             throw new ProblemException(new Problem(409, "refused", "this node was not started by 'actors up', so it cannot be tried out here"));
-        if (context.Request.Headers.Origin.ToString() is { Length: > 0 } origin && !NeighbourPages.IsNode(run, origin) && origin != $"{context.Request.Scheme}://{context.Request.Host}")
+        if (context.Request.Headers.Origin.ToString() is { Length: > 0 } origin && !run.HasNodeAt(origin) && origin != $"{context.Request.Scheme}://{context.Request.Host}")
             throw new ProblemException(new Problem(403, "foreign-origin", "only the pages of the nodes themselves may do that") { Parameter = "Origin" });
         return (run, file);
     }

@@ -63,6 +63,9 @@ internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNo
     /// <summary>A node or the origin. Null when no process has the name.</summary>
     public RunNode? Named(string name) => Nodes.Append(Origin).FirstOrDefault(process => process?.Name == name);
 
+    /// <summary>True when a node serves its page at <paramref name="origin"/>.</summary>
+    public bool HasNodeAt(string origin) => Nodes.Any(node => node.Http == origin);
+
     /// <summary>Replaces the file in one step, so that a reader sees either the old or the new content.</summary>
     public void Write(string file)
     {

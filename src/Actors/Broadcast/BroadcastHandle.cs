@@ -19,10 +19,15 @@ internal sealed class BroadcastHandle : IBroadcast
     /// <summary>Starts the node's actor in <paramref name="system"/>. Returns the handle and the actor's ref.</summary>
     public static (BroadcastHandle Handle, IActorRef Node) Start(ActorSystem system, BroadcastEnvironment environment, IReadOnlyList<BroadcastSettings> groups)
     {
-        var node = system.ActorOf(BroadcastNode.Props(environment, groups), BroadcastNode.Name);
+        var node = system.ActorOf(BroadcastNode.Props(environment, [.. groups.Where(group => group.Includes(environment.Node))]), BroadcastNode.Name);
         var handle = new BroadcastHandle(environment.Node);
         foreach (var group in groups)
-            handle._groups.Add(group.Id, new BroadcastGroup(group, message => node.Tell(new ForParticipant(group.Id, message), ActorRefs.NoSender)));
+        {
+            handle._groups[group.Id] = group.Includes(environment.Node)
+                ? new BroadcastGroup(group, message => node.Tell(new ForParticipant(group.Id, message), ActorRefs.NoSender))
+                : new OutsideGroup(group, environment.Node);
+        }
+
         return (handle, node);
     }
 

@@ -79,6 +79,9 @@ public sealed record BroadcastSettings
     /// <summary>This node's private key and the public keys of all members. <see cref="FaultModel.Byzantine"/> needs them, and other fault models refuse them.</summary>
     public IMemberKeys? Keys { get; init; }
 
+    /// <summary>True when <paramref name="node"/> is a member or may become one.</summary>
+    internal bool Includes(NodeId node) => Members.Contains(node) || (MayJoin?.Contains(node) ?? false);
+
     /// <summary>Checks every value and combination.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting as in HOCON, and the allowed range.</exception>
     public BroadcastSettings Validated()

@@ -111,7 +111,6 @@ public sealed class BroadcastHostingTests : IDisposable
     [InlineData("dissemination = plumtree, views = agreed", "actors: broadcast group 'news': views = agreed is refused with plumtree")]
     [InlineData("reliability = uniform, members = [n1, n2]", "actors: broadcast group 'news': members: a majority of 2 members is both of them")]
     [InlineData("members = [n1, n4]", "actors.broadcast.news.members = 'n4' is not one of actors.nodes; did you mean n1?")]
-    [InlineData("members = [n2, n3]", "actors.broadcast.news.members does not contain this node, 'n1'")]
     [InlineData("reliability = uniform, ordering = total, views = agreed", "actors: broadcast group 'news': views = agreed is not available with a total order yet")]
     [InlineData("reliability = best-effort, views = agreed", "actors: broadcast group 'news': views = agreed needs at least reliable")]
     [InlineData("views = agred", "actors.broadcast.news.views = agred is not known; did you mean agreed?")]
@@ -125,6 +124,35 @@ public sealed class BroadcastHostingTests : IDisposable
 
         Assert.StartsWith(line, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("reliability = uniform, ordering = total, ordered-by = log, faults = crash-recovery")]
+    [InlineData("faults = byzantine, keys = only-members-have-keys")]
+    public async Task A_node_outside_a_fixed_group_starts_with_the_file_of_the_members(string settings)
+    {
+        var ports = Ports.Free(5);
+        var config = ConfigurationFactory.ParseString($$"""
+            actors {
+              cluster = demo, node = n1, data-directory = "{{_folder.Root}}"
+              nodes { {{string.Join(", ", ports.Select((port, i) => $"n{i + 1} = \"127.0.0.1:{port}\""))}} }
+              broadcast.news { members = [n2, n3, n4, n5]
+                {{settings}} }
+            }
+            """);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddReplicatedNode(config);
+        using var host = builder.Build();
+        await host.StartAsync();
+
+        var news = host.Services.GetRequiredService<IBroadcast>().Group(new GroupId("news"));
+
+        Assert.Equal(BroadcastResult.NotAMember, (await news.BroadcastAsync("hello"u8.ToArray())).Result);
+        Assert.Equal(["n2", "n3", "n4", "n5"], (await news.MembersAsync()).Members.Select(member => member.Node.Value));
+        Assert.Contains("fixed members", await news.JoinAsync(new NodeId("n1")), StringComparison.Ordinal);
+        Assert.False(await news.ListenAsync().GetAsyncEnumerator().MoveNextAsync());
+        await host.StopAsync();
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
 using Actors.Hosting.Connections;
@@ -162,9 +164,9 @@ public sealed class DirectConnectionsTests : RealTimeTest
     [Fact]
     public async Task A_connection_that_answers_no_ping_is_closed()
     {
-        using var listener = new TcpListener(System.Net.IPAddress.Loopback, 0);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var opening = OutgoingConnection.OpenAsync("127.0.0.1", ((System.Net.IPEndPoint)listener.LocalEndpoint).Port, null, new Greeting(1, 2, 3), 1000, Log);
+        var opening = OutgoingConnection.OpenAsync("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, null, new Greeting(1, 2, 3), 1000, Log);
         using var silent = await listener.AcceptTcpClientAsync();
         await silent.GetStream().WriteAsync(new byte[1]);
         using var connection = await opening;
@@ -174,6 +176,58 @@ public sealed class DirectConnectionsTests : RealTimeTest
         Assert.False(connection.IsAlive(TimeSpan.FromSeconds(4.1)));
     }
 
+    [Fact]
+    public async Task Idle_connections_take_no_threads_and_do_not_keep_a_peer_out()
+    {
+        var other = StartOther();
+        var before = Process.GetCurrentProcess().Threads.Count;
+        var idle = Enumerable.Range(0, 600).Select(_ => new TcpClient("127.0.0.1", DirectConnections.Of(other).Listener!.Port)).ToList();
+
+        await ConnectAsync(ReplicaOn(other));
+
+        Assert.InRange(Process.GetCurrentProcess().Threads.Count - before, int.MinValue, 200);      // other tests start threads too
+        idle.ForEach(connection => connection.Dispose());
+    }
+
+    [Fact]
+    public async Task A_connection_on_which_no_ping_comes_is_closed()
+    {
+        using var listener = new ConnectionListener(
+            new IPEndPoint(IPAddress.Loopback, 0), process: 1, tls: null, Here.Senders, 1000, TimeSpan.FromMilliseconds(100), Log);
+        using var dead = new TcpClient("127.0.0.1", listener.Port);
+        var stream = dead.GetStream();
+
+        await stream.WriteAsync(new Greeting(1, 2, 3).ToBytes());
+
+        Assert.Equal(1, await stream.ReadAsync(new byte[1]));
+        await Assert.ThrowsAnyAsync<IOException>(() => stream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
+    public async Task With_direct_connections_switched_off_no_port_is_open_and_messages_arrive()
+    {
+        var other = StartOther(settings: "actors.direct.enabled = off");
+        var replica = ReplicaOn(other);
+
+        await AwaitAssertAsync(async () =>
+        {
+            Send(replica, 1);
+            Assert.Equal(1, await ReceiveAsync(SendAgainAfter));
+        });
+
+        Assert.Null(DirectConnections.Of(other).Listener);
+    }
+
+    [Fact]
+    public void A_port_that_is_in_use_is_named()
+    {
+        var taken = Here.Listener!.Port;
+
+        var error = Assert.Throws<ConfigurationException>(() => StartOther(settings: $"actors.direct.port = {taken}"));
+
+        Assert.StartsWith($"actors.direct.port = {taken}: cannot listen on 127.0.0.1:{taken}", error.Message, StringComparison.Ordinal);
+    }
+
     protected override void AfterAll()
     {
         foreach (var other in _others)
@@ -181,9 +235,9 @@ public sealed class DirectConnectionsTests : RealTimeTest
         base.AfterAll();
     }
 
-    private ActorSystem StartOther(int port = 0, bool hasConnections = true)
+    private ActorSystem StartOther(int port = 0, bool hasConnections = true, string settings = "")
     {
-        var other = ActorSystem.Create("direct", Remoting(port));
+        var other = ActorSystem.Create("direct", ConfigurationFactory.ParseString(settings).WithFallback(Remoting(port)));
         _others.Add(other);
         if (hasConnections)
             DirectConnections.Of(other);

@@ -46,6 +46,46 @@ public sealed class ReplicatedNodeTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("on")]
+    [InlineData("off")]
+    public async Task A_system_that_has_ended_has_released_its_data_folder(string isCoordinated)
+    {
+        using var host = await StartedAsync(Config(Ports.Free(1), $"akka.coordinated-shutdown.run-by-actor-system-terminate = {isCoordinated}"));
+        await ReadyAsync(host);
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var opened = new TaskCompletionSource();
+        system.RegisterOnTermination(() => opened.Task.Wait(TimeSpan.FromSeconds(30)));
+        system.RegisterOnTermination(() => { });        // Akka waits only for this callback
+
+        _ = system.Terminate();
+        await system.WhenTerminated;
+
+        RocksDbStore.Open(DataOf(1), new StoreIdentity("demo", new NodeId("n1")), Random.Shared).Dispose();
+        opened.SetResult();
+    }
+
+    [Fact]
+    public async Task A_node_behind_a_port_mapping_listens_on_its_own_ports_and_gets_messages_through_the_public_ones()
+    {
+        var ports = Ports.Free(5);
+        var (remote, direct, publicRemote, publicDirect) = (ports[0], ports[1], ports[2], ports[3]);
+        using var remoteMapping = new PortMapping(new IPEndPoint(IPAddress.Parse("127.0.0.2"), publicRemote), remote);
+        using var directMapping = new PortMapping(new IPEndPoint(IPAddress.Parse("127.0.0.2"), publicDirect), direct);
+        var common = $"actors.nodes.n1 = \"127.0.0.2:{publicRemote}\"";
+        using var mapped = await StartedAsync(Config([publicRemote, ports[4]], $$"""
+            {{common}}
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{remote}}, public-port = {{publicRemote}} }
+            actors.direct { port = {{direct}}, public-port = {{publicDirect}} }
+            """));
+        using var other = await StartedAsync(Config([publicRemote, ports[4]], common, node: 2));
+
+        await ReadyAsync(other);
+        Assert.Equal(Outcome.Ok, (await KeyValue(other).PutAsync(Key, Value)).Outcome);
+        await UntilAsync(() => Task.FromResult(directMapping.HasAnswered));
+        await Task.WhenAll(mapped.StopAsync(), other.StopAsync());
+    }
+
     [Fact]
     public async Task The_directory_stays_on_its_node_when_the_names_of_new_nodes_come_first()
     {

@@ -4,10 +4,12 @@ using System.Text;
 using System.Text.Json;
 using Actors.Broadcast;
 using Actors.Hosting;
+using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Node;
 using Actors.Node.Http;
 using Actors.Replication;
+using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -41,13 +43,16 @@ public sealed class NodeServer : IAsyncDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
-    public static async Task<NodeServer> StartAsync(string? token = null)
+    public static async Task<NodeServer> StartAsync(string? token = null, string http = "")
     {
         var replication = new FakeReplication();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IReplication>(replication);
         builder.Services.AddSingleton<IBroadcast>(new NoBroadcast());
-        var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", [new NodeId("n1"), new NodeId("n2")], Path.GetTempPath());
+        var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", [new NodeId("n1"), new NodeId("n2")], Path.GetTempPath())
+        {
+            Access = HttpAccess.Read(SettingsBlock.Of(ConfigurationFactory.ParseString($"actors.http {{ {http} }}"), "actors.http", "hosts", "origins")),
+        };
         var catalog = new FakeCatalog();
         builder.Services.AddSingleton<IGroupCatalog>(catalog);
         builder.AddHttpApi(node, new IPEndPoint(IPAddress.Loopback, 0));

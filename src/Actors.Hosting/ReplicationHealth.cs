@@ -19,12 +19,28 @@ internal static class ReplicationHealth
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var replication = ReplicationExtension.Of(system).Replication;
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
-        var troubles = replication.Groups.Concat(replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards))
-            .Select(group => OfGroup(group, replication.Node, [.. statuses[group]]))
+        var shards = replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards);
+        var troubles = replication.Groups.Select(group => OfAddedGroup(group, statuses) ?? Of(group))
+            .Concat(shards.Select(Of))
             .Concat(replication.Keyspaces.Select(name => (replication.Keyspace(name) as Keyspace)?.Trouble).OfType<string>().Select(trouble => HealthCheckResult.Unhealthy(trouble)))
             .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
         return troubles.Count == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(troubles.Min(result => result.Status), string.Join("; ", troubles.Select(result => result.Description)));
+
+        HealthCheckResult Of(GroupId group) => OfGroup(group, replication.Node, [.. statuses[group]]);
+    }
+
+    /// <summary>Degraded when a group is not founded because a node that serves other groups does not know it yet; else null.</summary>
+    /// <remarks>A rolling restart that adds a group must get past its first node.</remarks>
+    public static HealthCheckResult? OfAddedGroup(GroupId group, ILookup<GroupId, ReplicaStatus> answers)
+    {
+        if (!answers[group].Any() || !answers[group].All(status => status is { Role: ReplicaRole.Joining, LastIndex: 0, Members: [] }))
+            return null;
+        var serving = answers.SelectMany(statuses => statuses).Where(status => !status.Primary.IsNone).Select(status => status.Node);
+        var missing = serving.Except(answers[group].Select(status => status.Node)).Order().ToList();
+        return missing.Count == 0
+            ? null
+            : HealthCheckResult.Degraded($"{group}: not founded until it starts on {string.Join(", ", missing)}");
     }
 
     /// <summary>The health of one group on <paramref name="node"/>. A group without a primary is only degraded while enough members answer to elect one.</summary>

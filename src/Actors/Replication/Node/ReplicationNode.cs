@@ -35,6 +35,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     private readonly Dictionary<string, Exception> _failures = [];      // by the name of the child, until its end is noticed
     private readonly Dictionary<GroupId, Incarnation> _incarnations = [];   // for each lossy group, the incarnation of its data in memory
     private readonly Dictionary<GroupId, List<object>> _kept = [];      // see ForNextRun
+    private readonly Dictionary<GroupId, GroupReply> _hopeless = [];    // the answer where no other node can replace a failed replica
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly long _started;
     private long _replicaRun;      // see ReplicationEnvironment.Run
@@ -127,6 +128,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ReplicationMessage m: OnMessageWithoutReplica(m); break;
             case ServeRequests m: _servers[m.Name] = m.Server; break;
             case StartGroup m: OnStartGroup(m.Settings); break;
+            case ForClient { Message: Submit call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
+            case ForClient { Message: Query call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
             case ForClient m: _clients[m.Group].Tell(m.Message); break;
             case ForNextRun m: (_kept.GetValueOrDefault(m.Group) ?? (_kept[m.Group] = [])).AddRange(m.Messages); break;
             case ForReplica m when _kept.TryGetValue(m.Group, out var kept): kept.Add(m.Message); break;
@@ -312,6 +315,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         _logger.Error("[{0}] replica out of service: {1}", group, fault);
         _roles[group] = ReplicaRole.OutOfService;
+        if (_environment.Nodes is [var only])
+            _hopeless[group] = new GroupReply(Outcome.Unavailable, default, 0, default, $"{only} is out of service: {fault}");
         _replicas[group] = Context.ActorOf(RetiredReplica.Props(_environment, group, fault), ReplicaName(group));
         StopWhenNothingIsLed();
     }

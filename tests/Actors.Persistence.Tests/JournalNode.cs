@@ -26,6 +26,9 @@ public abstract class JournalNode : IAsyncLifetime
 
     protected ActorSystem Sys => _host!.Services.GetRequiredService<ActorSystem>();
 
+    /// <summary>The folder that has the data folders.</summary>
+    protected string Folder => _folder;
+
     protected static TimeSpan Limit { get; } = TimeSpan.FromSeconds(60);
 
     protected IReplication Replication => Sys.GetReplication();

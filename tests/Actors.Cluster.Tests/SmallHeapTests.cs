@@ -1,0 +1,62 @@
+using System.Globalization;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>A node in a container with little memory.</summary>
+public sealed class SmallHeapTests : IDisposable
+{
+    private const int HeapBytes = 96 << 20;
+    private const int Writes = 2 * HeapBytes / ValueBytes;
+    private const int ValueBytes = 60_000;
+
+    private readonly Scratch _scratch = new();
+    private readonly int _port = Ports.FreeInARow(2);
+
+    public void Dispose() => _scratch.Dispose();
+
+    [Fact]
+    public async Task With_default_settings_a_key_can_be_overwritten_with_twice_the_bytes_of_the_heap()
+    {
+        using var node = Started("");
+        Assert.Equal(Writes, await WriteAsync(node, _ => "one"));
+    }
+
+    [Fact]
+    public async Task A_node_with_a_full_heap_ends_with_a_line_that_names_the_setting()
+    {
+        using var node = Started("actors.groups.default { durability = memory, commit = one, reads = stale }");
+        Assert.InRange(await WriteAsync(node, i => $"key{i}"), 1, Writes - 1);
+        await node.EndAsync(TimeSpan.FromSeconds(30));
+        Assert.Contains("has run out of memory with a heap of 96 MiB", node.Log, StringComparison.Ordinal);
+    }
+
+    private async Task<int> WriteAsync(LoggedProcess node, Func<int, string> key)
+    {
+        using var http = new HttpNode(FormattableString.Invariant($"http://127.0.0.1:{_port + 1}"), networkNamespace: null);
+        await RealCluster.UntilAsync("a first write", async () =>
+        {
+            Assert.True(node.IsRunning, node.Log);
+            return await http.PutAsync("first", "") is { Status: 204 } put ? put : null;
+        });
+        var (count, value) = (0, new string('x', ValueBytes));
+        while (count < Writes && (await http.PutAsync(key(count), value)).Status == 204)
+            count++;
+        return count;
+    }
+
+    private LoggedProcess Started(string settings)
+    {
+        var file = _scratch.File("n1.conf");
+        File.WriteAllText(file, FormattableString.Invariant($$"""
+            actors { cluster = demo, node = n1, data-directory = "{{_scratch.File("n1")}}", http.port = {{_port + 1}} }
+            actors.nodes.n1 = "127.0.0.1:{{_port}}"
+            actors.groups.default {}
+            {{settings}}
+            """));
+        var limit = $"DOTNET_GCHeapHardLimit={HeapBytes.ToString("x", CultureInfo.InvariantCulture)}";
+        string[] commandLine = [limit, .. NodeProgram.Built, "node", "--supervised", "--config", file];
+        var node = new LoggedProcess(["env", .. commandLine], _scratch.File("n1.log"), _scratch.Path);
+        node.Start();
+        return node;
+    }
+}

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -33,6 +34,28 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await Expect(page.Locator("#keys tbody td").First).ToHaveTextAsync("<script>document.title='run'</script>");
         Assert.Equal(0, await page.Locator("img, tbody script").CountAsync());
         Assert.NotEqual("run", await page.TitleAsync());
+    }
+
+    [SkippableFact]
+    public async Task A_page_on_another_port_can_neither_write_nor_include_a_value_as_a_script()
+    {
+        await cluster.StartAsync();
+        var (node, url) = (cluster.Up!.Nodes[0], $"http://127.0.0.1:{Ports.Free()}/");
+        const string Keys = "/v1/groups/orders/keys";
+        Assert.Equal(204, (await node.SendAsync(HttpMethod.Put, $"{Keys}/script", "document.title = 'included'")).Status);
+        using var site = new HttpListener { Prefixes = { url } };
+        site.Start();
+
+        var opening = cluster.Browser!.OpenAsync(url, output);
+        var answer = (await site.GetContextAsync()).Response;
+        answer.ContentType = "text/html";
+        answer.Close(System.Text.Encoding.UTF8.GetBytes($"<title>other</title><script src='{node.Url}{Keys}/script'></script>"), willBlock: false);
+        _page = await opening;
+        await _page.EvaluateAsync("url => fetch(url, { method: 'POST', mode: 'no-cors' }).catch(() => 0)", $"{node.Url}{Keys}/posted?op=incr");
+
+        Assert.Equal("other", await _page.TitleAsync());
+        Assert.Equal(404, (await node.SendAsync(HttpMethod.Get, $"{Keys}/posted")).Status);
+        Assert.Equal(204, (await node.SendAsync(HttpMethod.Delete, $"{Keys}/script")).Status);
     }
 
     [SkippableFact]

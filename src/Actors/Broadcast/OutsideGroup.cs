@@ -2,13 +2,14 @@ using Actors.Membership;
 
 namespace Actors.Broadcast;
 
-/// <summary>A group with fixed members, on a node that is not one of them. So all nodes can have the same settings and the same code.</summary>
+/// <summary>A group with fixed members, on a node that is not one of them. So all nodes can have the same settings.</summary>
 internal sealed class OutsideGroup(BroadcastSettings settings, NodeId self) : IBroadcastGroup
 {
     public BroadcastSettings Settings => settings;
 
     /// <summary>One line that says where to turn to.</summary>
-    public string Refusal => $"{self} is not a member of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}";
+    public string Refusal =>
+        $"{self} is not a member of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}";
 
     public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload) =>
         Task.FromResult((BroadcastResult.NotAMember, default(MessageId)));

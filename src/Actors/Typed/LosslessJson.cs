@@ -56,8 +56,9 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
             return null;
         var inner = (written.ValueKind, read.ValueKind) switch
         {
-            (JsonValueKind.Object, JsonValueKind.Object) => written.EnumerateObject().Select(property =>
-                (Step: $".{property.Name}", Path: read.TryGetProperty(property.Name, out var other) ? Difference(property.Value, other) : "")),
+            (JsonValueKind.Object, JsonValueKind.Object) => written.EnumerateObject().Select(property => (
+                Step: $".{property.Name}",
+                Path: read.TryGetProperty(property.Name, out var other) ? Difference(property.Value, other) : "")),
             (JsonValueKind.Array, JsonValueKind.Array) => written.EnumerateArray().Zip(read.EnumerateArray(), Difference)
                 .Select((path, index) => (Step: $"[{index}]", Path: path)),
             _ => [],
@@ -82,7 +83,7 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
     {
         FieldInfo field => field.SetValue,
         PropertyInfo { SetMethod: not null } property => property.SetValue,
-        PropertyInfo property when property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Own) is { } field => field.SetValue,
+        PropertyInfo property => SetterOf(property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Own)),
         _ => null,
     };
 }

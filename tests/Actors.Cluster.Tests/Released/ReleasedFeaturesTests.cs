@@ -62,7 +62,8 @@ public sealed class ReleasedFeaturesTests(ITestOutputHelper output) : IDisposabl
         }
 
         var groups = (await ReadAsync(up, "/v1/status"))["groups"]!.AsArray();
-        Assert.Equal(Texts(expected["shards"]), groups.Where(group => group!["keyspace"] is not null).Select(group => (string)group!["name"]!).Order());
+        var shards = groups.Where(group => group!["keyspace"] is not null).Select(group => (string)group!["name"]!);
+        Assert.Equal(Texts(expected["shards"]), shards.Order());
         Assert.Equal((string?)expected["protocol of made"], (string?)(await ReadAsync(up, "/v1/groups/made"))["protocol"]);
     }
 

@@ -23,7 +23,8 @@ public sealed class ForeignPagesTests
         await using var node = await NodeServer.StartAsync(http: Settings);
         await node.SendAsync(HttpMethod.Put, Value, "1");
 
-        using var answer = await node.SendAsync(HttpMethod.Get, Value, "", ("Sec-Fetch-Site", site), ("Sec-Fetch-Dest", element), ("Referer", page));
+        using var answer = await node.SendAsync(
+            HttpMethod.Get, Value, "", ("Sec-Fetch-Site", site), ("Sec-Fetch-Dest", element), ("Referer", page));
 
         Assert.Equal(status, answer.StatusCode);
     }
@@ -47,7 +48,8 @@ public sealed class ForeignPagesTests
     {
         await using var node = await NodeServer.StartAsync(token, Settings);
 
-        using var question = await node.SendAsync(HttpMethod.Options, Value, "", ("Origin", Shop), ("Access-Control-Request-Headers", "idempotency-key"));
+        using var question = await node.SendAsync(
+            HttpMethod.Options, Value, "", ("Origin", Shop), ("Access-Control-Request-Headers", "idempotency-key"));
         using var answer = await node.SendAsync(HttpMethod.Put, Value, "1", ("Origin", Shop), ("Authorization", "Bearer secret"));
 
         Assert.Equal(["idempotency-key"], question.Headers.GetValues("Access-Control-Allow-Headers"));
@@ -74,6 +76,10 @@ public sealed class ForeignPagesTests
     [InlineData("origins = [\"localhost:3000\"]", "actors.http.origins has 'localhost:3000', which is not an origin")]
     [InlineData("origins = [\"*\"]", "actors.http.origins has '*', which is not an origin")]
     [InlineData("hosts = [\"store.test:80\"]", "actors.http.hosts has 'store.test:80', which has a port")]
-    public async Task A_wrong_setting_is_named(string settings, string line) => Assert.StartsWith(
-        line, (await Assert.ThrowsAsync<ConfigurationException>(() => NodeServer.StartAsync(http: settings))).Message, StringComparison.Ordinal);
+    public async Task A_wrong_setting_is_named(string settings, string line)
+    {
+        var error = await Assert.ThrowsAsync<ConfigurationException>(() => NodeServer.StartAsync(http: settings));
+
+        Assert.StartsWith(line, error.Message, StringComparison.Ordinal);
+    }
 }

@@ -19,6 +19,7 @@ public sealed class Simulation : IDisposable
     private readonly TraceLogger _logger;
     private readonly List<Nemesis> _nemeses = [];
     private SimulationFailedException? _failure;
+    private Action<Standing>? _standingWatchers;
 
     /// <summary>Creates an empty world: no nodes, time zero, a good network.</summary>
     public Simulation(long seed, SimulationOptions? options = null)
@@ -36,7 +37,7 @@ public sealed class Simulation : IDisposable
             return;
         _options.Recording.Begin();
         World.Trace.Recording = _options.Recording;
-        Standing.Changed += RecordStanding;
+        WatchStandings(standing => _options.Recording.Add(World.LocalNow, standing));
     }
 
     /// <summary>The seed of this run.</summary>
@@ -74,6 +75,9 @@ public sealed class Simulation : IDisposable
     public HintFaults HintFaults { get => Hints.Faults; set => Hints.Faults = value; }
 
     internal World World { get; }
+
+    /// <summary>Called with each <see cref="Moment"/>.</summary>
+    internal Action<string, NodeId>? OnMoment { get; set; }
 
     internal MembershipHints Hints { get; }
 
@@ -147,6 +151,7 @@ public sealed class Simulation : IDisposable
     {
         foreach (var nemesis in _nemeses)
             nemesis.OnMoment(name, node);
+        OnMoment?.Invoke(name, node);
     }
 
     /// <summary>
@@ -196,13 +201,22 @@ public sealed class Simulation : IDisposable
     /// <summary>Ends the simulation. Later actions of its actors have no effect.</summary>
     public void Dispose()
     {
-        Standing.Changed -= RecordStanding;
+        Standing.Changed -= OnStanding;
         World.Close();
         World.Trace.Close();
     }
 
     /// <summary>Adds a line about a node to the recording, if there is one. It is not part of the trace.</summary>
     internal void Record(NodeId node, string what) => _options.Recording?.Note(World.LocalNow, node.Value, what);
+
+    /// <summary>Calls <paramref name="watcher"/> in each step in which a replica takes a role.</summary>
+    internal void WatchStandings(Action<Standing> watcher)
+    {
+        var isFirst = _standingWatchers is null;
+        _standingWatchers += watcher;
+        if (isFirst)
+            Standing.Changed += OnStanding;
+    }
 
     internal SimNode? Find(NodeId id) => _byId.GetValueOrDefault(id);
 
@@ -238,10 +252,10 @@ public sealed class Simulation : IDisposable
     }
 
     // Other simulations may run in this process, each on its own thread.
-    private void RecordStanding(Standing standing)
+    private void OnStanding(Standing standing)
     {
         if (World.IsOwnThread)
-            _options.Recording!.Add(World.LocalNow, standing);
+            _standingWatchers!(standing);
     }
 
     private SimulationFailedException Fail(Violation violation, Exception? inner = null)

@@ -22,7 +22,7 @@ internal static class Catalogue
     /// <summary>Keeps the text of <paramref name="page"/> before the table, and writes the rest again.</summary>
     public static string Page(string page, List<Exhibit> exhibits, Dictionary<string, Finding> findings) => $"""
         {page.Split(Head)[0]}{Head}
-        {string.Join('\n', exhibits.Where(exhibit => findings.ContainsKey(exhibit.Name)).Select(exhibit => Row(exhibit, findings[exhibit.Name])))}
+        {string.Join('\n', exhibits.Where(each => findings.ContainsKey(each.Name)).Select(each => Row(each, findings[each.Name])))}
 
         ## The mistakes
 

@@ -12,7 +12,8 @@ internal sealed record Edit(string Old, string New);
 internal sealed record Exhibit(string Name, string Mistake, string SeenIn, string Protocol, IReadOnlyList<Edit> Edits)
 {
     /// <summary>All mistakes in a folder, sorted by name.</summary>
-    public static List<Exhibit> In(string folder) => [.. Directory.EnumerateFiles(folder, "*.txt").Order(StringComparer.Ordinal).Select(Read)];
+    public static List<Exhibit> In(string folder)
+        => [.. Directory.EnumerateFiles(folder, "*.txt").Order(StringComparer.Ordinal).Select(Read)];
 
     /// <inheritdoc cref="Parse"/>
     public static Exhibit Read(string path) => Parse(Path.GetFileNameWithoutExtension(path), File.ReadAllText(path));

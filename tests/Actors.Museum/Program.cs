@@ -52,7 +52,7 @@ else if (moved > 0)
     Console.WriteLine($"{moved} mistakes were caught by seeds that are not recorded; --record stores them and saves the search");
 }
 
-var processor = runners.Sum(runner => runner.ProcessorTime.TotalSeconds);
-Console.WriteLine($"built in {built.TotalSeconds:F0} s; ran in {(watch.Elapsed - built).TotalSeconds:F0} s, with {processor:F0} s of processor time");
+var (ran, processor) = (watch.Elapsed - built, runners.Sum(runner => runner.ProcessorTime.TotalSeconds));
+Console.WriteLine($"built in {built.TotalSeconds:F0} s; ran in {ran.TotalSeconds:F0} s, with {processor:F0} s of processor time");
 Console.WriteLine($"{caught.Count} mistakes caught, {results.Count - caught.Count} not caught");
 return caught.Count == results.Count ? 0 : 1;

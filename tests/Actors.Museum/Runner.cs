@@ -15,7 +15,8 @@ internal sealed class Runner(string program, TimeSpan limit) : IDisposable
 
     public async Task<Finding> RunAsync(Job job)
     {
-        _process ??= Process.Start(new ProcessStartInfo("dotnet", [program]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        _process ??= Process.Start(
+            new ProcessStartInfo("dotnet", [program]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         await _process.StandardInput.WriteLineAsync(JsonSerializer.Serialize(job));
         Finding finding;
         try

@@ -11,7 +11,8 @@ internal sealed class Search(IReadOnlyDictionary<string, long> recorded, long se
     private readonly ConcurrentDictionary<(string Protocol, long Seed), Finding> _withoutMistakes = [];
 
     /// <summary>Shares the mistakes among the runners. Returns the findings in the order of <paramref name="exhibits"/>.</summary>
-    public async Task<List<(Exhibit Exhibit, Finding Finding)>> RunAsync(List<Exhibit> exhibits, IEnumerable<Func<Job, Task<Finding>>> runners)
+    public async Task<List<(Exhibit Exhibit, Finding Finding)>> RunAsync(
+        List<Exhibit> exhibits, IEnumerable<Func<Job, Task<Finding>>> runners)
     {
         var waiting = new ConcurrentQueue<Exhibit>(exhibits);
         var findings = new ConcurrentDictionary<string, Finding>();
@@ -31,7 +32,9 @@ internal sealed class Search(IReadOnlyDictionary<string, long> recorded, long se
         var key = (exhibit.Protocol, finding.Seed);
         if (!_withoutMistakes.TryGetValue(key, out var plain))
             _withoutMistakes[key] = plain = await run(new Job(null, exhibit.Protocol, finding.Seed, finding.Seed));
-        return (plain.Property ?? plain.Problem) is { } broken ? finding with { Problem = $"fails without the mistake too: {broken}" } : finding;
+        return (plain.Property ?? plain.Problem) is { } broken
+            ? finding with { Problem = $"fails without the mistake too: {broken}" }
+            : finding;
     }
 
     private async Task<Finding> FindAsync(Exhibit exhibit, Func<Job, Task<Finding>> run)

@@ -6,7 +6,8 @@ namespace Actors.Museum;
 /// <param name="files">The text of each file, by its path.</param>
 internal sealed class Sources(IReadOnlyDictionary<string, string> files)
 {
-    private readonly Dictionary<string, string> _squeezed = files.ToDictionary(file => file.Key, file => string.Join(' ', Words(file.Value)));
+    private readonly Dictionary<string, string> _squeezed =
+        files.ToDictionary(file => file.Key, file => string.Join(' ', Words(file.Value)));
 
     public string this[string path] => files[path];
 

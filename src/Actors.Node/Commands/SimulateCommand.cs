@@ -51,7 +51,8 @@ internal static class SimulateCommand
         };
         command.Validators.Add(given =>
         {
-            if (given.GetResult(random) is not null && new Option[] { seed, seeds }.Any(other => given.GetResult(other) is { Implicit: false }))
+            if (given.GetResult(random) is not null
+                && new Option[] { seed, seeds }.Any(other => given.GetResult(other) is { Implicit: false }))
                 given.AddError("--random chooses the seeds, so leave out --seed and --seeds.");
             if (given.GetValue(trace) && given.GetValue(seed) is null)
                 given.AddError("--trace needs --seed, because it writes the trace of one run.");
@@ -121,7 +122,8 @@ internal static class SimulateCommand
     private static async Task WriteViewAsync(SwarmSweep sweep, string file)
     {
         var recording = new RunRecording();
-        var run = sweep.RunOne(sweep.From, sweep.Violations is [var violation] ? sweep.Smaller(violation) : null, new SimulationOptions { Recording = recording });
+        var run = sweep.RunOne(
+            sweep.From, sweep.Violations is [var violation] ? sweep.Smaller(violation) : null, new SimulationOptions { Recording = recording });
         await WriteAsync(file, page => recording.WritePlayer(page, $"Seed {sweep.From} of {sweep.Swarm.Protocol}", run.Plan.ToString()));
     }
 

@@ -288,7 +288,9 @@ public static class BroadcastSwarm
 /// <summary>Members that broadcast at random times, and sometimes in answer to a delivery.</summary>
 internal sealed class BroadcastLoad
 {
-    /// <summary>In a group of nine, a message has 0.9 answers, so answers make the load ten times as high. They end after so many deliveries.</summary>
+    /// <summary>
+    /// In a group of nine, a message has 0.9 answers, so answers make the load ten times as high. They end after so many deliveries.
+    /// </summary>
     private const int MaxDeliveries = 200_000;
 
     private static readonly TimeSpan End = TimeSpan.FromSeconds(20);

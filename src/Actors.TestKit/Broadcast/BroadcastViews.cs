@@ -47,7 +47,8 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
         while (simulation.Now < until)
         {
             // Asking the nodes takes time. A change that ends meanwhile may be missing in their answers, so this comes first.
-            var isChanging = _pending.Any(change => simulation.Node(change.At) is { IsUp: true, CurrentLife: { } life } && life.Number == change.Life);
+            var isChanging = _pending.Any(
+                change => simulation.Node(change.At) is { IsUp: true, CurrentLife: { } life } && life.Number == change.Life);
             var views = simulation.Nodes.Where(node => node.IsUp).ToDictionary(node => node.Id, node => group.MembersAt(node.Id));
             var last = views.Values.MaxBy(view => view.Number)!;
             var members = last.Members.Where(member => views.ContainsKey(member.Node)).ToList();

@@ -11,7 +11,9 @@ internal sealed class RunLimit(TimeSpan limit)
     /// <summary>Null until the time is over. The simulation checks it after each step.</summary>
     public Violation? Violation => _violation;
 
-    /// <summary>Runs on a new thread. Null when the run is stuck in a step. Its thread cannot be stopped, but does not keep the process alive.</summary>
+    /// <summary>
+    /// Runs on a new thread. Null when the run is stuck in a step. Its thread cannot be stopped, but does not keep the process alive.
+    /// </summary>
     public SwarmRun? Run(Func<SwarmRun> run)
     {
         var work = Task.Factory.StartNew(run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -38,6 +38,12 @@ internal sealed class World
     /// <summary>Called with each message between two actors on the same node, before the receiver handles it.</summary>
     public Action<Life, object>? OnTold { get; set; }
 
+    /// <summary>Called with each message for another node, in the step that sends it.</summary>
+    public Action<object>? OnSent { get; set; }
+
+    /// <summary>The actor of the present step. Null between steps.</summary>
+    public SimActor? Running => _running;
+
     /// <summary>The largest number of messages that have waited for one actor.</summary>
     public int LongestMailbox { get; set; }
 

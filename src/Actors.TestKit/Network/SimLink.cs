@@ -80,6 +80,8 @@ internal sealed class SimLink : MinimalActorRef
 
     protected override void TellInternal(object message, IActorRef sender)
     {
+        if (!_life.IsDead && _simulation.World.IsOwnThread)
+            _simulation.World.OnSent?.Invoke(message);
         if (_simulation.World.IsOrdinary)
             Send(message, sender);
         else

@@ -25,6 +25,9 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
     /// <summary>True when there is more than one history from now on. Nothing is checked then.</summary>
     public bool IsOver { get; set; }
 
+    /// <summary>Called with the index of a command when the first replica runs it.</summary>
+    public Action<long>? RanFirst { get; set; }
+
     private readonly record struct Step(long Index, ulong Command, ulong Reply);
 
     /// <summary>The index of the last command that any replica ran; 0 before the first.</summary>
@@ -73,6 +76,7 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
             _steps.Add(new Step(index, command, reply));
             RequireOnce(machine.Node, index);
             ran();
+            RanFirst?.Invoke(index);
         }
         else
         {

@@ -38,6 +38,7 @@ internal static class CraqSwarm
             simulation.AddNode("clients", context => StartClients(context, group, load));
             simulation.RunUntil(() => load.Known >= 3 * Users, TimeSpan.FromMinutes(1));
             simulation.Execute(plan);
+            group.Hesitations = simulation.RandomFor("hesitations").Chance(0.3) ? 0.01 : 0;
             simulation.RunFor(Duration);
             var check = Linearizability.Check(new KeyValueModel(), load.History);
             if (check.Verdict is not LinearizabilityVerdict.Linearizable)

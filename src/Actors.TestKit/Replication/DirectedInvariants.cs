@@ -221,15 +221,9 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
 
     private static Epoch Later(Epoch a, Epoch b) => a > b ? a : b;
 
-    private bool Holds(MemberId id, long index, UInt128 hash)
-    {
-        if (index == 0 || Unknown(id))
-            return true;
-        return Log(id.Node).DurableAt(index) is { } entry ? entry.Hash == hash : Log(id.Node).HoldsDurably(index);
-    }
+    private bool Holds(MemberId id, long index, UInt128 hash) => Log(id.Node).MayHold(id, index, hash);
 
-    // A damaged disk does not show what its replica had. Nor does a disk whose replica has another id now.
-    private bool Unknown(MemberId id) => simulation.Node(id.Node).Disk.WasDamaged || Log(id.Node).Member != id;
+    private bool Unknown(MemberId id) => !Log(id.Node).Shows(id);
 
     // Null also when the disk is rotten, because the damaged entry may be this one.
     private LogEntry? Undamaged(NodeId node, long index) => simulation.Node(node).Disk.IsRotten ? null : Log(node).At(index);

@@ -48,15 +48,19 @@ internal sealed class GroupInvariants
             _reads = new ReadConfirmations(simulation);
         if (_quorums is not null)
             _votes = new VoteInvariants(simulation, _keys);
+        if (_directed is not null)
+            Views = new ViewInvariants(simulation, settings, _keys, nodes.Count);
         _directed?.Expect();
         _hitsReader = simulation.RandomFor("target").Chance(settings.HasLeases ? 0.8 : 0.5);
         _lossy?.Expect();
         Applied = new AppliedHistory(simulation.World, (index, node) => sent.At(index) ?? Log(node).At(index));
+        Applied.RanFirst = index => Views?.OnCommitted(index);
         var replica = ReplicationNode.ReplicaName(settings.Id);
         _answers = new AnswerInvariants(simulation, settings, Applied, _reads, replica);
         simulation.World.Observer = (actor, message) =>
         {
             _answers.OnHandled(actor, message);
+            Views?.OnHandled(message);
             if (message is Requests requests && actor.Name.EndsWith(replica, StringComparison.Ordinal))
                 _directed?.OnRequests(actor.Life!.Node.Id, requests);
             if (message is RequestVote vote && actor.Name.EndsWith(replica, StringComparison.Ordinal))
@@ -69,6 +73,7 @@ internal sealed class GroupInvariants
         };
         simulation.World.OnTold = (life, message) =>
         {
+            Views?.OnTold(message);
             if (message is RoleChanged m)
                 _answers.OnRole(life, m.Role);      // the receiver may handle this message only after the replica has answered in its new role
         };
@@ -86,6 +91,9 @@ internal sealed class GroupInvariants
 
     /// <summary>The commands that the replicas have applied.</summary>
     public AppliedHistory Applied { get; }
+
+    /// <summary>Only for a group that always gets its views from the directory.</summary>
+    public ViewInvariants? Views { get; }
 
     /// <summary>The latest primary.</summary>
     public NodeId Primary { get; private set; }
@@ -253,6 +261,7 @@ internal sealed class GroupInvariants
     private void OnRecord(AuthorityRequest request, GroupRecord record)
     {
         _directed?.OnView(request, record);
+        Views?.OnRecord(record);
         _reads?.OnView(record.Epoch, record.View);
         _sightings?.OnNodes(record.View.Nodes);
         if (record.Epoch >= Epoch)

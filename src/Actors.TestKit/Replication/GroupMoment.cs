@@ -15,6 +15,15 @@ internal static class GroupMoment
     /// <summary>A member reports a view with a new tail that not all members have joined yet.</summary>
     public const string Promotion = "promotion of a learner";
 
+    /// <summary>A replica of a directed group hands its promise of an epoch to its disk.</summary>
+    public const string Promise = "promise";
+
+    /// <summary>A member tells the directory that it has joined a view.</summary>
+    public const string Join = "join";
+
+    /// <summary>A replica of a directed group removes entries from the end of its log.</summary>
+    public const string Truncation = "truncation";
+
     /// <summary>A view is active, so its tail may serve.</summary>
     public const string Tail = "new view of a tail";
 

@@ -85,7 +85,11 @@ public static class GroupSwarm
             if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
                 simulation.Fail("Linearizability", check.Explanation);
             if (hasConverged && mayLoseMore)
+            {
                 losses.Play();
+                new SwarmRejoins(simulation, group).Play();
+            }
+
             return Result(null);
         }
         catch (SimulationFailedException failure)

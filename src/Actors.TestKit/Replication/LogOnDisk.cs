@@ -19,6 +19,35 @@ internal sealed class LogOnDisk(SimNode node, GroupKeys keys)
     /// <summary>True when the entry, or the state that includes it, would remain after a crash at this instant.</summary>
     public bool HoldsDurably(long index) => DurableAt(index) is not null || DurableBase.Position.Index >= index;
 
+    /// <summary>The hash at <paramref name="index"/> after a crash at this instant. Null when the log would not show it.</summary>
+    public UInt128? DurableHash(long index)
+        => DurableAt(index)?.Hash ?? (DurableBase is var start && start.Position.Index == index ? start.Hash : null);
+
+    /// <summary>Where the log would end after a crash at this instant.</summary>
+    public long DurableEnd
+    {
+        get
+        {
+            var end = DurableBase.Position.Index;
+            while (node.Disk.GetDurable(Table.Log, keys.Entry(end + 1)) is not null)
+                end++;
+            return end;
+        }
+    }
+
+    /// <summary>False when the disk shows that <paramref name="id"/> would lack the entry after a crash at this instant.</summary>
+    public bool MayHold(MemberId id, long index, UInt128 hash)
+        => index == 0 || !Shows(id) || (DurableAt(index) is { } entry ? entry.Hash == hash : HoldsDurably(index));
+
+    /// <summary>A damaged disk does not show what its replica had. Nor does a disk whose replica has another id now.</summary>
+    public bool Shows(MemberId id) => !node.Disk.WasDamaged && Member == id;
+
+    /// <summary>The epoch that would be promised after a crash at this instant.</summary>
+    public Epoch Promised => node.Disk.GetDurable(Table.Meta, keys.Promise) is { } bytes ? Promise.Decode(bytes).Epoch : default;
+
+    /// <summary>The directory's record that the replica would know after a crash at this instant. Null for none.</summary>
+    public GroupRecord? Record => node.Disk.GetDurable(Table.Meta, keys.Record) is { } bytes ? GroupRecord.Decode(bytes) : null;
+
     /// <summary>Where the log would begin after a crash at this instant.</summary>
     public LogBase DurableBase => node.Disk.GetDurable(Table.Meta, keys.Base) is { } bytes ? LogBase.Decode(bytes) : default;
 

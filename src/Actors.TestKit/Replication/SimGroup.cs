@@ -70,7 +70,7 @@ public sealed class SimGroup
         {
             _directory = DirectoryMachine.Group([.. Enumerable.Range(1, directoryNodes).Select(i => new NodeId($"d{i}"))]) with
             {
-                StateMachine = () => new WatchedDirectory(_invariants.OnDirectory),
+                StateMachine = () => new WatchedDirectory(_invariants.OnDirectory, _invariants.Views?.Rules),
             };
         }
 
@@ -111,6 +111,9 @@ public sealed class SimGroup
 
     /// <summary>The share of queries during which the replica that reads by a lease stops for a while. Default 0.</summary>
     internal double Hesitations { get; set; }
+
+    /// <summary>The views that the directory has decided on. Null unless the group always gets its views from there.</summary>
+    internal ViewHistory? Views => _invariants.Views?.History;
 
     /// <summary>The highest index that was answered to a client.</summary>
     internal long LastAnswered => _invariants.LastAnswered;
@@ -206,7 +209,9 @@ public sealed class SimGroup
     }
 
     // Replicas only stop where a lease may end in that time.
-    private TimeSpan Hesitation(SimNodeContext context) => _settings.HasLeases && context.Id == _invariants.Reader && context.Random.NextDouble() < Hesitations
+    private TimeSpan Hesitation(SimNodeContext context) =>
+        _settings.HasLeases && (context.Id == _invariants.Reader || _settings.Reads is ReadGuard.Any)
+            && context.Random.NextDouble() < Hesitations
         ? 3 * context.Random.NextDouble() * _settings.ElectionTimeout
         : TimeSpan.Zero;
 
@@ -218,7 +223,9 @@ public sealed class SimGroup
         {
             StateMachine = () => _invariants.Watched(context.Id, new HesitantMachine(_machine(), () => Hesitation(context), duration => _invariants.OnQuery(context.Id, duration))),
         };
-        var node = Run(_simulation, context, _nodes, _directory is null ? [machine] : [machine, _directory], _levelKnown(context));
+        _invariants.Views?.OnStart(context.Id, machine);
+        var node = Run(
+            _simulation, context, _nodes, _directory is null ? [machine] : [machine, _directory], _levelKnown(context), _invariants.Views);
         context.ActorOf(Akka.Actor.Props.Create(() => new Stopper(node)), Stopper.Name);
         context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
         _started?.Invoke(this, context);
@@ -240,7 +247,9 @@ public sealed class SimGroup
     }
 
     /// <summary>Starts the actor that supervises a node's replicas.</summary>
-    internal static IActorRef Run(Simulation simulation, SimNodeContext context, IReadOnlyList<NodeId> nodes, IReadOnlyList<GroupSettings> groups, int levelKnown)
+    internal static IActorRef Run(
+        Simulation simulation, SimNodeContext context, IReadOnlyList<NodeId> nodes, IReadOnlyList<GroupSettings> groups, int levelKnown,
+        ViewInvariants? views = null)
     {
         var store = context.OpenStore();
         var environment = new ReplicationEnvironment
@@ -255,7 +264,8 @@ public sealed class SimGroup
             Peers = context.Peers,
             Clock = context.Clock,
             Seed = context.Random.Next(),
-            ViewAuthority = client => new DirectoryClient(client),
+            ViewAuthority = client =>
+                views is null ? new DirectoryClient(client) : new WatchedAuthority(new DirectoryClient(client), views),
         };
         return context.ActorOf(ReplicationNode.Props(environment, groups, new ClientSettings()), ReplicationNode.Name);
     }

@@ -77,6 +77,9 @@ internal static class SwarmScenarios
 
         if (group.Settings is { Protocol: Protocol.Chain, HasLeases: true })
             events.AddRange(CutOffReaders(group, simulation.RandomFor("cut-off readers")));
+        var joins = simulation.RandomFor("crashed joiners");
+        for (var i = group.Settings.Authority is ViewAuthority.Directory ? joins.Next(4) : 0; i > 0; i--)
+            events.AddRange(CrashedJoiners(joins, () => Before(joins, TimeSpan.Zero)));
         if (group.DirectoryNodes.Count > 3)
             events.AddRange(SplitDirectory(group, simulation.RandomFor("directory plan")));
         if (group.Nodes.Count > 2 && random.Chance(0.05))
@@ -345,6 +348,17 @@ internal static class SwarmScenarios
     {
         for (var i = 1 + random.Next(8); i > 0; i--)
             yield return new FaultEvent(Before(random, TimeSpan.Zero), FaultKind.Crash, [default], TimeSpan.FromMilliseconds(1) + UpTo(random, 20)) { Upon = At(GroupMoment.Vote) };
+    }
+
+    /// <summary>Replicas crash for a moment as they promise an epoch, report that they have joined, or remove entries.</summary>
+    public static IEnumerable<FaultEvent> CrashedJoiners(SeededRandom random, Func<TimeSpan> at)
+    {
+        foreach (var moment in (string[])[GroupMoment.Promise, GroupMoment.Join, GroupMoment.Truncation])
+        {
+            var (upon, lasts) = (At(moment, UpTo(random, random.Chance(0.5) ? 1 : 30)), TimeSpan.FromMilliseconds(1) + UpTo(random, 50));
+            if (random.Chance(0.6))
+                yield return new FaultEvent(at(), FaultKind.Crash, [default], lasts) { Upon = upon };
+        }
     }
 
     /// <summary>

@@ -47,7 +47,9 @@ public sealed class SwarmSweep
     /// <summary>True to start no further seeds after the first one that fails. Default false.</summary>
     public bool StopsAtFirst { get; init; }
 
-    /// <summary>The real time after which a run fails. Default 1 minute: most runs take less than a second, and few more than ten.</summary>
+    /// <summary>
+    /// The real time after which a run fails. Default 1 minute: most runs take less than a second, and few more than ten.
+    /// </summary>
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The number of seeds that are complete.</summary>
@@ -75,7 +77,8 @@ public sealed class SwarmSweep
     public IReadOnlyDictionary<string, long> Sometimes => _sometimes;
 
     /// <summary>The events that a sweep of this size should have seen, but did not. Their cases are not tested.</summary>
-    public IReadOnlyList<string> NeverSeen => Done < SeedsToSeeEverything ? [] : [.. _sometimes.Where(s => s.Value == 0).Select(s => s.Key)];
+    public IReadOnlyList<string> NeverSeen
+        => Done < SeedsToSeeEverything ? [] : [.. _sometimes.Where(s => s.Value == 0).Select(s => s.Key)];
 
     /// <summary>The same for the same seeds, in any order.</summary>
     public ulong TraceHash { get; private set; }
@@ -94,7 +97,9 @@ public sealed class SwarmSweep
     public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Factory.StartNew(
         Work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
 
-    /// <summary>A smaller fault plan with which the seed of <paramref name="violation"/> also fails. A run that did not end keeps its plan.</summary>
+    /// <summary>
+    /// A smaller fault plan with which the seed of <paramref name="violation"/> also fails. A run that did not end keeps its plan.
+    /// </summary>
     public FaultPlan Smaller(SwarmRun violation)
     {
         ArgumentNullException.ThrowIfNull(violation);

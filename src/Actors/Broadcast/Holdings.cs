@@ -95,7 +95,8 @@ internal sealed class Holdings
 
         _quorum = quorum;
         _grown.Clear();
-        ready.Sort(static (a, b) => a.Id.Origin == b.Id.Origin ? a.Id.Sequence.CompareTo(b.Id.Sequence) : a.Id.Origin.CompareTo(b.Id.Origin));
+        ready.Sort(static (a, b) =>
+            a.Id.Origin == b.Id.Origin ? a.Id.Sequence.CompareTo(b.Id.Sequence) : a.Id.Origin.CompareTo(b.Id.Origin));
         return ready;
     }
 

@@ -7,7 +7,9 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Actors.Tests.Architecture;
 
-/// <summary>The museum's own parts. A run of the museum takes minutes, but these tests notice at once when a mistake no longer fits.</summary>
+/// <summary>
+/// The museum's own parts. A run of the museum takes minutes, but these tests notice at once when a mistake no longer fits.
+/// </summary>
 public sealed class MuseumTests
 {
     private const string Sample = """

@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
+using Actors.Storage;
 using Actors.TestKit;
 using Actors.Timing;
 using static Actors.Tests.SimulationTests.TestActors;
@@ -196,6 +197,32 @@ public sealed class ChainLeaseTests
         Assert.InRange(put.Took, story.Settings.LeaseDuration / 2, Promise(story) + Ms(100));
     }
 
+    [Fact]
+    public void A_restarted_tail_waits_for_the_lease_even_when_it_has_missed_a_view()
+    {
+        using var story = Begin(nodes: 4, kickAfter: Seconds(10));
+        Assert.Equal("", story.Change(N(4), join: false));
+        story.Repeatedly(() => story.Status(N(3)).Role is ReplicaRole.Tail);
+
+        // The tail promises epoch 3 when it sees a message of it, and crashes before it knows that view.
+        var (tail, promise) = (story.Node(N(3)), new GroupKeys(story.Settings.Id).Promise);
+        tail.Crash();
+        var writes = new WriteSet();
+        writes.Put(Table.Meta, promise, (Replication.Promise.Decode(tail.Disk.Get(Table.Meta, promise)!) with { Epoch = new(3) }).Encode());
+        tail.Disk.Write(writes);
+        Assert.Equal("", story.Change(N(4), join: true));
+        story.Node(N(4)).Crash();
+        story.Node(N(4)).Restart();     // it asks to be taken in at once
+        story.Simulation.RunUntil(() => story.Epoch.Value == 3, Seconds(5));
+        Assert.Equal("", story.Change(N(4), join: false));
+        tail.Restart();
+        var put = story.Ended(story.Put(N(1), "begin", "2"));
+
+        Assert.Equal(Outcome.Ok, put.Outcome);
+        Assert.Equal(4, story.Epoch.Value);
+        Assert.InRange(put.Took, Promise(story), TimeSpan.MaxValue);
+    }
+
     /// <summary>Cuts the tail off from the other members, and from the directory once that has decided on a view without it. Returns the properties that its reads break after the new tail has answered.</summary>
     private static IEnumerable<string> ReadAtARemovedTail(double holder, double others, TimeSpan phase)
     {
@@ -241,7 +268,7 @@ public sealed class ChainLeaseTests
         story.Simulation.Network.CutOneWay(other, one);
     }
 
-    private static Story Begin(double hesitations = 0, int nodes = 3)
+    private static Story Begin(double hesitations = 0, int nodes = 3, TimeSpan? kickAfter = null)
     {
         var story = new Story(nodes, hesitations: hesitations, change: s => s with
         {
@@ -251,6 +278,7 @@ public sealed class ChainLeaseTests
             HeartbeatInterval = Ms(50),
             LeaseDuration = Ms(270),
             MaxClockDrift = 0.1,
+            KickAfter = kickAfter ?? s.KickAfter,
         }).Begin();
         story.Simulation.RunFor(Ms(200));
         return story;

@@ -15,6 +15,8 @@ public sealed class ChainSwarmTests
 
         Assert.InRange(sweep.FewestOperations, 200, long.MaxValue);
         Assert.InRange(sweep.FewestFaults, 3, long.MaxValue);
+        if (sweep.Seeds >= 20)
+            Assert.InRange(sweep.Sometimes[JoinInvariants.Remnant], 1, long.MaxValue);
     }
 
     [Theory]

@@ -2,7 +2,9 @@ using Actors.TestKit;
 
 namespace Actors.Tests.SimulationTests;
 
-/// <summary>Seeds that have failed once. A change can shift what a seed does, so each cause also has a test of its own or is in the museum.</summary>
+/// <summary>
+/// Seeds that have failed once. A change can shift what a seed does, so each cause also has a test of its own or is in the museum.
+/// </summary>
 public sealed class FailedSeedsTests
 {
     [Theory]

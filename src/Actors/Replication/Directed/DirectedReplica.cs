@@ -105,7 +105,7 @@ internal abstract partial class DirectedReplica : Replica
 
     /// <summary>Sets the neighbours: the member that this replica takes entries from, and the members that it sends to.</summary>
     /// <param name="record">The view.</param>
-    /// <param name="isOld">True when an earlier run may have been active in the view.</param>
+    /// <param name="isOld">True when an earlier run may have been active in the view, or in the last one that this replica knew.</param>
     protected abstract void Link(GroupRecord record, bool isOld);
 
     /// <summary>Begins to serve in the view, because all members have joined it.</summary>
@@ -212,6 +212,7 @@ internal abstract partial class DirectedReplica : Replica
         var (isOld, isLater) = (record.Epoch <= _found, record.Epoch > (_record?.Epoch ?? Epoch.Zero));
         if (!isLater && record.Joined.Count <= _record!.Joined.Count)
             return;
+        var (wasWedged, beganWedged) = (_record?.Epoch < Epoch, _record?.Epoch < _found);
         (_record, _recordDirty, _losses) = (record, true, record.Losses);
         if (!_history.Told.SequenceEqual(_losses))
             _history.Heed(_losses);
@@ -225,6 +226,8 @@ internal abstract partial class DirectedReplica : Replica
 
         if (record.Epoch > Epoch)
             _records.Vote(record.Epoch, default);
+        else if (wasWedged && record.Epoch == Epoch && _records.Promise.VotedFor.IsNone)
+            _records.Vote(Epoch, default);      // saved again with the record, so that the member joins only when it knows the view durably
         if (me != Id)
             Become(me, record);
         if (isOld && !MayGoOn(record))
@@ -238,7 +241,7 @@ internal abstract partial class DirectedReplica : Replica
             Unlink();
             _talk.Await([]);
             _heardAt = Now;
-            Link(record, isOld);
+            Link(record, isOld || beganWedged);
         }
 
         if (!record.View.IsMember(me))

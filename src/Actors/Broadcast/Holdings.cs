@@ -105,10 +105,10 @@ internal sealed class Holdings
     {
         if (!_open.TryGetValue(origin, out var open))
             return [];
-        var taken = open.TakeWhile(pair => pair.Key <= upTo).ToList();
+        var taken = open.TakeWhile(pair => pair.Key <= upTo).Select(pair => (pair.Key, pair.Value.Item)).ToList();
         foreach (var (sequence, _) in taken)
             Remove(new MessageId(origin, sequence));
-        return [.. taken.Select(pair => pair.Value.Item).OfType<Item>()];
+        return [.. taken.Select(pair => pair.Item).OfType<Item>()];
     }
 
     private void Grow(Holding holding, ulong members)

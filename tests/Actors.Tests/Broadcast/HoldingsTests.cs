@@ -29,7 +29,7 @@ public sealed class HoldingsTests
 
     [Fact]
     public void The_ready_messages_are_those_that_a_check_of_all_messages_finds() =>
-        Gen.Select(Gen.Int[0, 7], Gen.Int[0, 1], Gen.Int[1, 4], Gen.ULong[0, 7]).Array[1, 60].Sample(steps =>
+        Gen.Select(Gen.Int[0, 8], Gen.Int[0, 1], Gen.Int[1, 4], Gen.ULong[0, 7]).Array[1, 60].Sample(steps =>
         {
             var (holdings, quorum) = (new Holdings(), new HolderQuorum(0b111, 2));
             var model = new Dictionary<MessageId, (bool IsHere, ulong Members)>();
@@ -58,6 +58,12 @@ public sealed class HoldingsTests
                         break;
                     case 5:
                         quorum = new HolderQuorum(members, sender + 1);
+                        break;
+                    case 6:
+                        var upTo = model.Keys.Where(each => each.Origin == id.Origin && each.Sequence <= number)
+                            .OrderBy(each => each.Sequence).ToList();
+                        Assert.Equal(upTo.Where(each => model[each].IsHere), holdings.TakeUpTo(id.Origin, number).Select(item => item.Id));
+                        upTo.ForEach(each => model.Remove(each));
                         break;
                     default:
                         var ready = model.Keys.Where(each => model[each].IsHere && quorum.IsMetBy(model[each].Members))

@@ -7,8 +7,9 @@ public sealed class SingleNodeStoryTests
     [Fact]
     public void A_single_node_with_a_failed_disk_refuses_requests_at_once_with_the_reason()
     {
-        using var story = new Story(1).Begin();
-        var node = story.Primary;
+        using var story = new Story(1);
+        var node = story.Settings.InitialMembers[0];
+        Assert.Equal(Outcome.Ok, story.Ended(story.Put(node, "key", "kept")).Outcome);
         story.Node(node).Disk.FailNextSync();
         Assert.NotEqual(Outcome.Ok, story.Ended(story.Put(node, "key", "lost")).Outcome);
 

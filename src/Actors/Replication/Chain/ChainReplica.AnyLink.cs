@@ -52,7 +52,7 @@ internal sealed partial class ChainReplica
         if (!_numbers.IsNew(m.ReplyTo, m.Number))
             return;
         (_dirty ??= new DirtyKeys(_applier)).Update(_log);
-        var clean = new List<Reply>(m.Items.Count);
+        var (clean, start) = (new List<Reply>(m.Items.Count), Now);
         foreach (var request in m.Items)
         {
             if (_dirty.QueryClean(request.Payload) is { } answer)
@@ -61,6 +61,7 @@ internal sealed partial class ChainReplica
                 _dirtyReads.Add(_asked, m.ReplyTo, request);
         }
 
+        _repeatedReads.Queried(start, Now);
         AnswerAtLink(m.ReplyTo, m.Number, clean);
         if (_answered == _asked)
             AskTail();

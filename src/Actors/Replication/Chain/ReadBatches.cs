@@ -5,6 +5,8 @@ internal sealed class ReadBatches
 {
     private readonly Queue<(string ReplyTo, Request Request)> _waiting = new();      // at the head: reads that are not on their way yet
     private readonly Queue<(long Floor, PassReads Reads)> _held = new();             // at the tail: batches, each with the index that must be committed first
+    private readonly HashSet<(string ReplyTo, long Sequence)> _open = [];            // at the head: the reads that wait or are on their way
+    private List<CallerRead> _out = [];
     private TimeSpan _leftAt;
 
     /// <summary>The number of reads that wait at the head.</summary>
@@ -16,7 +18,12 @@ internal sealed class ReadBatches
     /// <summary>True while the last batch is on its way.</summary>
     public bool IsOut { get; private set; }
 
-    public void Add(string replyTo, Request request) => _waiting.Enqueue((replyTo, request));
+    /// <summary>Adds a read, unless it is a copy of an open one. The copies of slow reads would keep the tail busy.</summary>
+    public void Add(string replyTo, Request request)
+    {
+        if (_open.Add((replyTo, request.Sequence)))
+            _waiting.Enqueue((replyTo, request));
+    }
 
     /// <summary>Takes the next batch, of at most <paramref name="maxBytes"/>. Empty when no reads wait, or while the last batch is on its way.</summary>
     public IReadOnlyList<CallerRead> TakeNext(TimeSpan now, int maxBytes)
@@ -31,7 +38,7 @@ internal sealed class ReadBatches
             _waiting.Dequeue();
         }
 
-        (IsOut, _leftAt) = (true, now);
+        (IsOut, _leftAt, _out) = (true, now, items);
         Number++;
         return items;
     }
@@ -42,6 +49,8 @@ internal sealed class ReadBatches
         if (number != Number)
             return false;
         IsOut = false;
+        _out.ForEach(read => _open.Remove((read.ReplyTo, read.Sequence)));
+        _out = [];
         return _waiting.Count > 0;
     }
 
@@ -68,6 +77,7 @@ internal sealed class ReadBatches
     {
         List<string> clients = [.. _waiting.Select(read => read.ReplyTo).Distinct()];
         _waiting.Clear();
+        _open.Clear();
         _held.Clear();
         IsOut = false;
         return clients;

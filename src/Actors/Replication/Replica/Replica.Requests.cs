@@ -8,6 +8,7 @@ namespace Actors.Replication;
 internal abstract partial class Replica
 {
     protected readonly PendingWrites _pending = new();
+    protected readonly RepeatedReads _repeatedReads = new();
 
     // ---- Requests ----
 
@@ -210,7 +211,12 @@ internal abstract partial class Replica
     protected Reply ReadStale(Request request) => ReadNow(request) with { AgeMs = (long)Age.TotalMilliseconds };
 
     protected Reply ReadNow(Request request)
-        => new(request.Kind, request.Sequence, default, 0, _applier.Query(request.Payload));
+    {
+        var start = Now;
+        var result = _applier.Query(request.Payload);
+        _repeatedReads.Queried(start, Now);
+        return new(request.Kind, request.Sequence, default, 0, result);
+    }
 
     /// <summary>Answers a client. <paramref name="number"/> is that of <see cref="Replies"/>. A reply to a read may be a page long, so the replies are split into messages that fit one frame.</summary>
     protected void SendReplies(string client, long number, List<Reply> items)

@@ -104,8 +104,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         if (_isChangingOver)
             ChangingOver(message);
-        else
-            Dispatch(message);
+        else if ((message is Requests requests ? _repeatedReads.Filter(requests, Now) : message) is { } admitted)
+            Dispatch(admitted);
         if (_closedAt is not null && !_isChangingOver)
             PursueChange();
     }

@@ -166,7 +166,7 @@ internal sealed class RocksDbTables : ITables
             {
                 { Names[(int)Table.Meta], TableOptions(blocks, MiB) },
                 { Names[(int)Table.Log], Queue(TableOptions(blocks, writeBuffer)) },
-                { Names[(int)Table.State], TableOptions(blocks, writeBuffer, BloomFilterPolicy.Create(bits_per_key: 10)) },
+                { Names[(int)Table.State], Levelled(TableOptions(blocks, writeBuffer, BloomFilterPolicy.Create(10))) },
             });
         }
         finally
@@ -203,6 +203,16 @@ internal sealed class RocksDbTables : ITables
             .SetWriteBufferSize(writeBuffer)
             .SetMaxWriteBufferNumber(2);
     }
+
+    /// <summary>Options for the state. Its new files have a few MiB, because the write-ahead log flushes them often.</summary>
+    /// <remarks>
+    /// With RocksDB's sizes, each merge of new files rewrites up to 256 MiB, and waits for merges of 700 MiB. New files then pile up, which
+    /// slows reads and at last stops writes.
+    /// </remarks>
+    private static ColumnFamilyOptions Levelled(ColumnFamilyOptions options) => options
+        .SetMaxBytesForLevelBase(64 * MiB)
+        .SetTargetFileSizeBase(8 * MiB)
+        .SetTargetFileSizeMultiplier(2);
 
     /// <summary>Options for logs, which grow at one end and are cut at the other. Files are merged late, when most of their entries have been cut.</summary>
     /// <remarks>Every file has entries of several groups, so none can move down a level without a merge. With the default, a merge at four files, each entry was written 1.6 times more.</remarks>

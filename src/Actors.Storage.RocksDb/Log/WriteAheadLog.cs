@@ -31,6 +31,7 @@ internal sealed class WriteAheadLog : IDisposable
     private readonly ConcurrentDictionary<uint, ILogFile> _segments = new();
     private readonly Stack<ILogFile> _unused = new();       // files without a segment
     private (Task Task, ILogFile File)? _next;              // a file that is being filled with zeros
+    private readonly WeakReference<byte[]> _content = new([]);      // shared by the segments that are read one after the other
     private byte[] _buffer = [];
     private ulong _last;        // checksum of the last record
     private int _records;       // that this run has written to the last segment
@@ -85,11 +86,12 @@ internal sealed class WriteAheadLog : IDisposable
             ReadSegment(file, next.Segment, record => visit(last = record));
         }
 
+        last = last.ToArray();
         if (files.Count > 0)
             throw new InvalidDataException($"{files.MinBy(file => file.Key).Value.Name} continues a log that ends before it, at {End}");
         foreach (var file in unreadable)
         {
-            RequireNoRecord(file, Content(file), new LogPlace(End.Offset == 0 ? End.Segment : End.Segment + 1, 0));
+            RequireNoRecord(file, Content(file).Span, new LogPlace(End.Offset == 0 ? End.Segment : End.Segment + 1, 0));
             _unused.Push(file);
         }
 
@@ -161,13 +163,13 @@ internal sealed class WriteAheadLog : IDisposable
         return value ?? throw new StoreFailedException($"{file.Name} is damaged at {place.Offset}: the checksum of the value does not match");
     }
 
-    /// <summary>The operations of a segment that is complete.</summary>
+    /// <summary>The operations of a segment that is complete. One segment is read at a time.</summary>
     public IEnumerable<(Operation Operation, LogPlace Place)> OperationsOf(uint segment)
     {
         var content = Content(_segments[segment]);
-        for (var at = 0; LogRecord.SizeAt(content.AsSpan(at), new LogPlace(segment, (uint)at)) is { } size; at += size)
+        for (var at = 0; LogRecord.SizeAt(content.Span[at..], new LogPlace(segment, (uint)at)) is { } size; at += size)
         {
-            foreach (var operation in LogRecord.Operations(content.AsMemory(at, size)))
+            foreach (var operation in LogRecord.Operations(content.Slice(at, size)))
                 yield return operation;
         }
     }
@@ -291,7 +293,7 @@ internal sealed class WriteAheadLog : IDisposable
         var content = Content(file);
         for (End = new LogPlace(number, 0); ;)
         {
-            var rest = content.AsMemory((int)End.Offset);
+            var rest = content[(int)End.Offset..];
             if (LogRecord.SizeAt(rest.Span, End) is not { } size)
             {
                 RequireNoRecord(file, rest.Span, End);
@@ -336,9 +338,15 @@ internal sealed class WriteAheadLog : IDisposable
         return record;
     }
 
-    private static byte[] Content(ILogFile file)
+    /// <summary>The bytes of a file, until the next call.</summary>
+    private Memory<byte> Content(ILogFile file)
     {
-        var content = new byte[LogRecord.Aligned(checked((int)file.Length))];       // a cut may have removed the padding of a record
-        return file.Read(0, content) == file.Length ? content : throw new IOException($"{file.Name} became shorter while it was read");
+        var length = LogRecord.Aligned(checked((int)file.Length));      // a cut may have removed the padding of a record
+        if (!_content.TryGetTarget(out var array) || array.Length < length)
+            _content.SetTarget(array = new byte[length]);
+        var content = array.AsMemory(0, length);
+        content.Span[(int)file.Length..].Clear();
+        return file.Read(0, content.Span) == file.Length ? content
+            : throw new IOException($"{file.Name} became shorter while it was read");
     }
 }

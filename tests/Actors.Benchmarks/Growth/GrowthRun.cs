@@ -29,12 +29,23 @@ internal static class GrowthRun
         Report.Progress($"writing {order.Count:n0} {(order.IsJournal ? "persistence ids" : "keys")}");
         var filled = await RunAsync(order with { Fills = true });
         var disk = new DirectoryInfo(order.Folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+        ReadFiles(Path.Combine(order.Folder, "store", "db"));
         var measured = await RunAsync(order);
         Directory.Delete(order.Folder, recursive: true);
         return new Size(order, filled, measured, disk);
 
         Task<GrowthResult> RunAsync(GrowthOrder child) =>
             ChildProgram.RunAsync<GrowthOrder, GrowthResult>(Machine.Loopback, GrowthNode.Command, child, cancellation);
+    }
+
+    /// <summary>Brings the files into the page cache, so that the figures do not depend on what the machine has kept.</summary>
+    private static void ReadFiles(string folder)
+    {
+        foreach (var path in Directory.EnumerateFiles(folder))
+        {
+            using var file = File.OpenRead(path);
+            file.CopyTo(Stream.Null, 1 << 20);
+        }
     }
 
     private static void Print(string title, List<Size> sizes)

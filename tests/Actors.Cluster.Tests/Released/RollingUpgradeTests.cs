@@ -48,7 +48,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
     {
         var released = await ReleasedCommit.BuildAsync(release);
-        var isFirst = release == ReleasedCommit.First;      // which knows neither keyspaces nor changes of protocol
+        var isFirst = release == ReleasedCommit.First;      // which cannot change a protocol
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
         var messages = new List<string>();
         await Workload.RunAsync(output, async (cluster, work) =>
@@ -58,8 +58,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             {
                 Assert.Equal(0, await node.TerminateAsync(StopLimit));
                 await work.ProgressAsync();
-                if (isFirst)
-                    await File.AppendAllTextAsync(node.ConfigFile, $"\n{Orders}\n");
+                await File.AppendAllTextAsync(node.ConfigFile, $"\n{Orders}\n");      // the first release does not know this setting
                 node.Start(NodeBuild.Current);
                 output.WriteLine($"{node} is upgraded; the primary or head is {await cluster.WholeAsync()}");
                 await work.ProgressAsync();

@@ -38,11 +38,13 @@ internal static class Listening
     /// <summary>True when Akka.Remote uses TLS.</summary>
     public static bool HasTls(Config config) => !config.IsEmpty && config.GetBoolean($"{Tcp}.enable-ssl");
 
-    /// <summary>Akka.Remote's addresses for a whole node behind a port mapping, as defaults for its own settings. Null when they name no public address.</summary>
+    /// <summary>Akka.Remote's addresses for a whole node behind a port mapping, as defaults for its own settings.</summary>
+    /// <returns>Null when they name no public address.</returns>
     public static Config? MappedDefaults(Config config, NodeAddress node) =>
         config.HasPath($"{Tcp}.public-hostname") || config.HasPath($"{Tcp}.public-port")
             ? ConfigurationFactory.ParseString(
-                $$"""{{Tcp}} { hostname = "{{node.Host}}", port = {{node.Port}}, public-hostname = "{{node.Host}}", public-port = {{node.Port}} }""")
+                $$"""{{Tcp}} { hostname = "{{node.Host}}", port = {{node.Port}}, """
+                + $$"""public-hostname = "{{node.Host}}", public-port = {{node.Port}} }""")
             : null;
 
     /// <summary>True when Akka.Remote will listen on the very address in <c>actors.nodes</c>. Behind a port mapping, the node's address belongs to another machine.</summary>

@@ -169,7 +169,13 @@ public sealed class ReplicationOptions
     {
         try
         {
-            return Settings() with { Memory = new(Memory), HasOwnTls = HasOwnTls, Direct = Direct.Validated(), GroupKeys = GroupKeys.ToImmutableDictionary() };
+            return Settings() with
+            {
+                Memory = new MemoryBudget(Memory),
+                HasOwnTls = HasOwnTls,
+                Direct = Direct.Validated(),
+                GroupKeys = GroupKeys.ToImmutableDictionary(),
+            };
         }
         catch (ArgumentException e)
         {
@@ -214,8 +220,8 @@ public sealed class ReplicationOptions
             throw new ConfigurationException("actors.balance.replace-after must be above 0");
         if (Memory < MemoryBudget.Least)
             throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
-        if (MemoryBudget.Available is var available && Memory > Math.Max(MemoryBudget.Least, available))
-            throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {available >> 20} MiB");
+        if (MemoryBudget.Available is var most && Memory > Math.Max(MemoryBudget.Least, most))
+            throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
         var groups = Groups();
         var keyspaces = Keyspaces(groups);
         var broadcastGroups = _broadcastGroups.ConvertAll(g => BroadcastGroup(g.Name, g.With));

@@ -49,9 +49,11 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         var opening = cluster.Browser!.OpenAsync(url, output);
         var answer = (await site.GetContextAsync()).Response;
         answer.ContentType = "text/html";
-        answer.Close(System.Text.Encoding.UTF8.GetBytes($"<title>other</title><script src='{node.Url}{Keys}/script'></script>"), willBlock: false);
+        answer.Close(
+            System.Text.Encoding.UTF8.GetBytes($"<title>other</title><script src='{node.Url}{Keys}/script'></script>"), willBlock: false);
         _page = await opening;
-        await _page.EvaluateAsync("url => fetch(url, { method: 'POST', mode: 'no-cors' }).catch(() => 0)", $"{node.Url}{Keys}/posted?op=incr");
+        await _page.EvaluateAsync(
+            "url => fetch(url, { method: 'POST', mode: 'no-cors' }).catch(() => 0)", $"{node.Url}{Keys}/posted?op=incr");
 
         Assert.Equal("other", await _page.TitleAsync());
         Assert.Equal(404, (await node.SendAsync(HttpMethod.Get, $"{Keys}/posted")).Status);

@@ -92,7 +92,8 @@ public sealed class InvalidationTests
     [Fact]
     public void The_promised_time_holds_for_an_edge_with_a_longer_lease_than_the_other_nodes()
     {
-        using var network = new TestNetwork("when-cut-off = ask", node => node.Node == "e2" ? node with { Lease = TimeSpan.FromSeconds(60) } : node);
+        using var network = new TestNetwork(
+            "when-cut-off = ask", node => node.Node == "e2" ? node with { Lease = TimeSpan.FromSeconds(60) } : node);
         network.Warm();
         network.Cut("e2");
         network.Content = "new";

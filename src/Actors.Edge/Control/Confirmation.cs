@@ -30,7 +30,8 @@ internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyLi
             confirmed.Where(answer => answer.Report!.Refusals.ContainsKey(id)).ToDictionary(answer => answer.Edge.Name, answer => answer.Report!.Refusals[id]));
     }
 
-    /// <summary>The edge's own <c>edge-lease</c> counts, which may differ from this node's. An edge that has never answered may have the longest one.</summary>
+    /// <summary>The edge's own <c>edge-lease</c> counts, which may differ from this node's.</summary>
+    /// <remarks>An edge that has never answered may have the longest one.</remarks>
     private static TimeSpan BoundOf(EdgeReport? last, NetworkSettings network) =>
         last is null ? (network with { Lease = SettingsDocument.LongestTime }).Bound : last.Bound ?? network.Bound;
 

@@ -72,7 +72,8 @@ internal static class BroadcastBlock
             Spec = spec,
             Members = members ?? defaults.Members,
             MayJoin = viewsChange ? [.. defaults.Members.Except(members ?? defaults.Members)] : null,
-            Keys = keys is null || members?.Contains(new NodeId(options.Node)) is false ? null : Keys(block, keys, new NodeId(options.Node), members ?? defaults.Members),
+            Keys = keys is null || members?.Contains(new NodeId(options.Node)) is false ? null
+                : Keys(block, keys, new NodeId(options.Node), members ?? defaults.Members),
             MaxMessageBytes = block.SmallBytes("max-message-bytes", defaults.MaxMessageBytes),
             Window = block.Count("window", defaults.Window),
             MaxBufferedBytes = block.Bytes("max-buffered-bytes", defaults.MaxBufferedBytes),

@@ -34,7 +34,8 @@ internal sealed class ConnectionListener : IDisposable
 
     /// <exception cref="SocketException">This machine does not have the address, or the port is in use.</exception>
     public ConnectionListener(
-        IPEndPoint at, UInt128 process, ConnectionTls? tls, Senders senders, int maxMessageBytes, TimeSpan longestSilence, ILoggingAdapter log)
+        IPEndPoint at, UInt128 process, ConnectionTls? tls, Senders senders, int maxMessageBytes,
+        TimeSpan longestSilence, ILoggingAdapter log)
     {
         (_process, _tls, _senders, _maxMessageBytes, _longestSilence, _log) = (process, tls, senders, maxMessageBytes, longestSilence, log);
         _socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -104,7 +105,8 @@ internal sealed class ConnectionListener : IDisposable
             Stream stream = new BlockingStream(socket);
             if (_tls is not null)
                 stream = await _tls.AcceptAsync(stream, from, limit.Token).ConfigureAwait(false);
-            if (await Greeting.ReadAsync(stream, limit.Token).ConfigureAwait(false) is { } greeting && greeting.Process == _process && Admit(socket))
+            if (await Greeting.ReadAsync(stream, limit.Token).ConfigureAwait(false) is { } greeting
+                && greeting.Process == _process && Admit(socket))
             {
                 Start(() => Serve(socket, stream, from, greeting));
                 isServed = true;

@@ -99,7 +99,8 @@ internal sealed class DirectConnections : IExtension
         }
         catch (SocketException e) when (_settings.Port is { } port)
         {
-            throw new ConfigurationException($"actors.direct.port = {port}: cannot listen on {new NodeAddress(host, port)}: {e.Message}", e);
+            throw new ConfigurationException(
+                $"actors.direct.port = {port}: cannot listen on {new NodeAddress(host, port)}: {e.Message}", e);
         }
         catch (SocketException e)
         {

@@ -19,7 +19,8 @@ internal sealed class BroadcastHandle : IBroadcast
     /// <summary>Starts the node's actor in <paramref name="system"/>. Returns the handle and the actor's ref.</summary>
     public static (BroadcastHandle Handle, IActorRef Node) Start(ActorSystem system, BroadcastEnvironment environment, IReadOnlyList<BroadcastSettings> groups)
     {
-        var node = system.ActorOf(BroadcastNode.Props(environment, [.. groups.Where(group => group.Includes(environment.Node))]), BroadcastNode.Name);
+        var node = system.ActorOf(
+            BroadcastNode.Props(environment, [.. groups.Where(group => group.Includes(environment.Node))]), BroadcastNode.Name);
         var handle = new BroadcastHandle(environment.Node);
         foreach (var group in groups)
         {

@@ -10,7 +10,7 @@ namespace Actors.Replication;
 /// <item>1: version 0.1.0.</item>
 /// <item>2: the group has <see cref="GroupTerms"/>; idempotency tokens are bounded by bytes; a restore chooses the revisions that follow it; the directory takes views from the members after an accepted loss.</item>
 /// <item>3: the group can change its <see cref="GroupMode"/>.</item>
-/// <item>4: the group can purge deleted data, and its nodes take format 6 for their data folders; typed state machines lose no data in JSON.</item>
+/// <item>4: the group can purge; its nodes take format 6 for their data folders; typed state machines lose no data in JSON.</item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel

@@ -12,7 +12,8 @@ namespace Actors.Wire;
 /// node could end all systems that connect to it. A node that is killed during a handshake would do the same. Akka has no setting against this, and a shutdown
 /// that has begun cannot be taken back: a later <see cref="ActorSystem.Terminate"/> would wait for it. So <see cref="FailedHandshakes"/> keeps it from beginning.
 /// That relies on the text of a log line, so this class is a second defence. Akka writes to the shutdown's log before it runs the first task, and this class
-/// replaces that log. For this one reason of a shutdown, it resets the shutdown's start and throws an exception, which closes the connection. A call of
+/// replaces that log. For this one reason of a shutdown, it resets the shutdown's start and throws an exception,
+/// which closes the connection. A call of
 /// <see cref="ActorSystem.Terminate"/> between the start and the reset would be lost.
 /// Akka then tries again after <c>akka.remote.retry-gate-closed-for</c>.
 /// </remarks>

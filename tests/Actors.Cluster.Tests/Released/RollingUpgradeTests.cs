@@ -19,7 +19,8 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             foreach (var node in cluster.Nodes)
             {
                 node.Http.Keys = "/v1/keyspaces/orders/keys";
-                await RealCluster.UntilAsync($"a write at {node}", async () => await node.Http.PutAsync("first", "x") is { Status: 204 } answer ? answer : null);
+                await RealCluster.UntilAsync($"a write at {node}", async () =>
+                    await node.Http.PutAsync("first", "x") is { Status: 204 } answer ? answer : null);
             }
 
             await Workload.RunAsync(output, [.. cluster.Nodes.Select(node => node.Http)], async work =>

@@ -51,7 +51,8 @@ public sealed class ReplicatedNodeTests : IDisposable
     [InlineData("off")]
     public async Task A_system_that_has_ended_has_released_its_data_folder(string isCoordinated)
     {
-        using var host = await StartedAsync(Config(Ports.Free(1), $"akka.coordinated-shutdown.run-by-actor-system-terminate = {isCoordinated}"));
+        using var host = await StartedAsync(
+            Config(Ports.Free(1), $"akka.coordinated-shutdown.run-by-actor-system-terminate = {isCoordinated}"));
         await ReadyAsync(host);
         var system = host.Services.GetRequiredService<ActorSystem>();
         var opened = new TaskCompletionSource();

@@ -327,7 +327,8 @@ public sealed class KeysApiTests : IAsyncLifetime
     {
         await (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", "https://evil.example"))).ProblemAsync(403, "foreign-origin", "not-applied");
         await (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", "null"))).ProblemAsync(403, "foreign-origin", "not-applied");
-        await (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", "http://localhost:3000"))).ProblemAsync(403, "foreign-origin", "not-applied");
+        await (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", "http://localhost:3000")))
+            .ProblemAsync(403, "foreign-origin", "not-applied");
         Assert.Equal(0, _node.Group.Submitted);
         Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", _node.Url))).StatusCode);
     }

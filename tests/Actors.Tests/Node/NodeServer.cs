@@ -51,7 +51,8 @@ public sealed class NodeServer : IAsyncDisposable
         builder.Services.AddSingleton<IBroadcast>(new NoBroadcast());
         var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", [new NodeId("n1"), new NodeId("n2")], Path.GetTempPath())
         {
-            Access = HttpAccess.Read(SettingsBlock.Of(ConfigurationFactory.ParseString($"actors.http {{ {http} }}"), "actors.http", "hosts", "origins")),
+            Access = HttpAccess.Read(
+                SettingsBlock.Of(ConfigurationFactory.ParseString($"actors.http {{ {http} }}"), "actors.http", "hosts", "origins")),
         };
         var catalog = new FakeCatalog();
         builder.Services.AddSingleton<IGroupCatalog>(catalog);

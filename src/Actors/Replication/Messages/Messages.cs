@@ -76,7 +76,8 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
     /// <summary>The highest levels that are known to the sender and to every replica that takes entries through it.</summary>
     public KnownLevels LevelKnown { get; init; } = KnownLevels.First;
 
-    /// <summary>In a chain, how long the sender and all later members wait for the lease of a removed link. Zero from an older program.</summary>
+    /// <summary>In a chain, how long the sender and all later members wait for the lease of a removed link.</summary>
+    /// <remarks>Zero from an older program.</remarks>
     internal TimeSpan Promise { get; init; }
 }
 

@@ -6,7 +6,8 @@ namespace Actors.Replication;
 /// <summary>What a replica has promised: to accept nothing of an epoch below <paramref name="Epoch"/>, and its vote in that epoch. The promise is durable before any answer that depends on it.</summary>
 /// <param name="Epoch">The highest epoch that the replica has seen.</param>
 /// <param name="VotedFor">The member that got its vote in that epoch; none when it has not voted.</param>
-/// <param name="NoVoteFor">The longest time for which the replica ever promised not to vote; zero when it never did. In a chain, how long it waits for the leases of removed members.</param>
+/// <param name="NoVoteFor">The longest time for which the replica ever promised not to vote; zero when it never did.
+/// In a chain, how long it waits for the leases of removed members.</param>
 internal readonly record struct Promise(Epoch Epoch, MemberId VotedFor, TimeSpan NoVoteFor = default)
 {
     public byte[] Encode()

@@ -11,7 +11,7 @@ internal abstract partial class Replica
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
     protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel);
 
-    /// <summary>Appends new terms if this replica leads and they are due. Called at each heartbeat, and before the first commands.</summary>
+    /// <summary>Appends new terms if this replica leads and they are due. Called at each heartbeat and before the first commands.</summary>
     protected abstract void KeepTerms();
 
     protected void KeepTerms(View view, IEnumerable<Progress> followers)

@@ -211,8 +211,6 @@ public sealed class ChainLeaseTests
         writes.Put(Table.Meta, promise, (Replication.Promise.Decode(tail.Disk.Get(Table.Meta, promise)!) with { Epoch = new(3) }).Encode());
         tail.Disk.Write(writes);
         Assert.Equal("", story.Change(N(4), join: true));
-        story.Node(N(4)).Crash();
-        story.Node(N(4)).Restart();     // it asks to be taken in at once
         story.Simulation.RunUntil(() => story.Epoch.Value == 3, Seconds(5));
         Assert.Equal("", story.Change(N(4), join: false));
         tail.Restart();

@@ -153,11 +153,14 @@ internal sealed class Story : IDisposable
         return refusal!;
     }
 
-    /// <summary>Asks the primary to take <paramref name="node"/> into the group, or to remove it. Returns an empty text when the change is committed, or the refusal.</summary>
-    public string Change(NodeId node, bool join)
+    /// <summary>
+    /// Asks a member, by default the primary, to take <paramref name="node"/> into the group, or to remove it. Returns an empty text when
+    /// the change is committed, or the refusal.
+    /// </summary>
+    public string Change(NodeId node, bool join, NodeId? member = null)
     {
         string? refusal = null;
-        _group.ClientOn(Primary)(new ChangeMembers(Primary, node, join, r => refusal = r));
+        _group.ClientOn(member ?? Primary)(new ChangeMembers(member ?? Primary, node, join, r => refusal = r));
         Simulation.RunUntil(() => refusal is not null, Patience);
         return refusal!;
     }

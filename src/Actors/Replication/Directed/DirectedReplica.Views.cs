@@ -43,9 +43,27 @@ internal abstract partial class DirectedReplica
         var isNews = _record is null || record.Epoch > _record.Epoch || (record.Epoch == _record.Epoch && record.IsActive && !_record.IsActive);
         var former = _record?.View;
         Enter(record);
+        if (DiffersInNodes(record))
+        {
+            (_record, _recordDirty, isNews) = (_record! with { View = _record.View with { Nodes = record.View.Nodes } }, true, true);
+            Save();
+        }
+
         if (isNews || !record.IsActive || IsLonely)
             Tell(record, former);       // the members that others wait for may not know the view yet
     }
+
+    // The message may be older than the record here. Only the authority knows which nodes belong to the group now.
+    private void OnViewChanged(ViewChanged m)
+    {
+        Enter(m.Record);
+        if (DiffersInNodes(m.Record))
+            Ask(new ReadRecord(_settings.Id));
+    }
+
+    // An operator may add or remove a node that is not in the view. The epoch then stays the same.
+    private bool DiffersInNodes(GroupRecord record) => record.Epoch == _record?.Epoch && record.Joined.Count == _record.Joined.Count
+        && !record.View.Nodes.ToHashSet().SetEquals(_record.View.Nodes);
 
     // A replica that learns of a view from the authority tells all its members. A member that misses the message asks the authority itself.
     private void Tell(GroupRecord record, View? former)

@@ -162,7 +162,7 @@ internal abstract partial class DirectedReplica : Replica
             case LossAnswered m: OnLossAnswered(m); break;
             case LeaseRenewed m when m.Epoch == ReadEpochs.InDoubt: TellDirectory(); break;
             case LeaseRenewed: break;
-            case ViewChanged m: Enter(m.Record); break;
+            case ViewChanged m: OnViewChanged(m); break;
             case HeartbeatTick: OnHeartbeatTick(); break;
             case Pump: EndPump(); break;     // this replica orders nothing any more
             case PeerHint m: OnPeerHint(m); break;

@@ -71,6 +71,7 @@ public static class BroadcastSwarm
             group.Checker.CheckOrderOfThoseThere();
             if (simulation.World.LongestMailbox > 20_000)
                 simulation.Fail("Memory Is Bounded", $"{simulation.World.LongestMailbox} messages waited for one actor");
+            views?.Compete();
             return Result(null);
         }
         catch (SimulationFailedException failure)

@@ -61,6 +61,15 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
         simulation.Fail("Members Know The Last View", $"of view {_views.Keys.LastOrDefault()} some do not know, or it is not whole, long after everything healed");
     }
 
+    /// <summary>Asks each member to remove the next one, all at once. Only one of these changes may become the next view.</summary>
+    public void Compete()
+    {
+        var members = _views.Values.LastOrDefault()?.Members ?? [];
+        for (var i = 0; i < members.Count; i++)
+            Change(members[i].Node, members[(i + 1) % members.Count].Node, joins: false);
+        simulation.RunFor(LookInterval);
+    }
+
     // Every view has the first incarnation of a node, because crashed nodes come back only at the end.
     private bool IsCounted(ParticipantId life) => simulation.Node(life.Node) is { IsUp: true, CurrentLife.Number: 1 };
 

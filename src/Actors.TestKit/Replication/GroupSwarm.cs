@@ -40,7 +40,7 @@ public static class GroupSwarm
     {
         options ??= new SwarmOptions();
         options.Check();
-        var wiring = new SimGroupOptions();
+        var wiring = new SimGroupOptions { SettingsAt = UnequalLeases.Of(seed) };
         using var run = new Simulation(seed, wiring.Apply(simulation));
         return Run(run, wiring, options, plan);
     }
@@ -86,7 +86,8 @@ public static class GroupSwarm
                 simulation.Fail("Linearizability", check.Explanation);
             if (hasConverged && mayLoseMore)
             {
-                losses.Play();
+                if (!losses.Play())
+                    new SwarmTruncation(simulation, group).Play();
                 new SwarmRejoins(simulation, group).Play();
             }
 

@@ -45,6 +45,10 @@ internal sealed class LogOnDisk(SimNode node, GroupKeys keys)
     /// <summary>The epoch that would be promised after a crash at this instant.</summary>
     public Epoch Promised => node.Disk.GetDurable(Table.Meta, keys.Promise) is { } bytes ? Promise.Decode(bytes).Epoch : default;
 
+    /// <summary>How long the replica would wait for the leases of others after a crash at this instant.</summary>
+    public TimeSpan PromisedSilence
+        => node.Disk.GetDurable(Table.Meta, keys.Promise) is { } bytes ? Promise.Decode(bytes).NoVoteFor : default;
+
     /// <summary>The directory's record that the replica would know after a crash at this instant. Null for none.</summary>
     public GroupRecord? Record => node.Disk.GetDurable(Table.Meta, keys.Record) is { } bytes ? GroupRecord.Decode(bytes) : null;
 

@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
+using Akka.Actor;
 
 namespace Actors.TestKit;
 
@@ -60,6 +61,13 @@ internal sealed class SwarmClient(Simulation simulation, SimGroup group, string 
         var until = simulation.Now + 2 * limit;
         simulation.RunUntil(() => answer is not null || simulation.Now >= until, 3 * limit);
         return answer;
+    }
+
+    /// <summary>Hands a message to a node's replica, past the network. It does not run the simulation.</summary>
+    public void Deliver(NodeId to, ReplicationMessage message)
+    {
+        if (simulation.Node(to) is { IsUp: true } node)
+            node.Actor(ReplicationNode.Name).Tell(message, ActorRefs.NoSender);
     }
 
     public ReplicaStatus? Own(NodeId node) => Statuses(node).FirstOrDefault(status => status.Node == node);

@@ -37,11 +37,11 @@ internal sealed class SwarmLosses
 
     private bool IsDirected => _group.Settings.Authority is ViewAuthority.Directory;
 
-    /// <summary>Runs this part, in some of the runs.</summary>
-    public void Play()
+    /// <summary>Runs this part, in some of the runs. Returns true in these.</summary>
+    public bool Play()
     {
         if (_group.Settings.IsLossy || _group.Nodes.Count < 3 || !_random.Chance(IsDirected ? 0.5 : 0.4))
-            return;
+            return false;
         _simulation.Heal();
         _client.Until(_client.IsWhole);
         if (_random.Chance(0.5))
@@ -54,6 +54,7 @@ internal sealed class SwarmLosses
         _client.Until(_client.IsWhole);
         _client.RequireKept(() => _group.Nodes[_random.Next(_group.Nodes.Count)], "What The Accepted Side Answered Stays");
         RequireOneState();
+        return true;
     }
 
     // The view may still change after all nodes are members, and the new state reaches some disks before others.

@@ -40,6 +40,9 @@ internal sealed class ReplicaRun(Life life, LogOnDisk disk)
     /// <summary>True when another node has answered its probe.</summary>
     public bool IsProbed { get; set; }
 
+    /// <summary>The sequence numbers of the waiting clients that it has named to a successor, by the index of their entry.</summary>
+    public Dictionary<long, long> Waiting { get; } = [];
+
     /// <summary>True when it has the role of a member in an active view.</summary>
     public bool HasServingRole
         => Role is ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail or ReplicaRole.Primary or ReplicaRole.Backup;
@@ -49,7 +52,15 @@ internal sealed class ReplicaRun(Life life, LogOnDisk disk)
         (Role, Epoch, ToldAt) = (standing.Role, standing.Epoch, Now);
         if (Role is ReplicaRole.Joining)
             Seen = default;     // it promises nothing until it has an id again
+        if (Role is ReplicaRole.Joining or ReplicaRole.Learner)
+            Waiting.Clear();
         See(Epoch);
+    }
+
+    public void NoteWaiting(Append sent)
+    {
+        foreach (var (entry, caller) in sent.Entries.Zip(sent.Callers).Where(pair => !pair.Second.IsNone))
+            Waiting[entry.Index] = caller.Sequence;
     }
 
     public void See(Epoch epoch)

@@ -1,7 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Akka.Actor;
 
 namespace Actors.TestKit;
 
@@ -110,13 +109,7 @@ internal sealed class SwarmRejoins(Simulation simulation, SimGroup group)
     private void TellOldNews(string moment, NodeId node)
     {
         if (moment is GroupMoment.Promise && group.Views!.ActiveBefore(group.Epoch) is { } record)
-            simulation.After(TimeSpan.Zero, () => Deliver(node, new ViewChanged(group.Settings.Id, record.Epoch, default, record)));
-    }
-
-    private void Deliver(NodeId to, ReplicationMessage message)
-    {
-        if (simulation.Node(to) is { IsUp: true } node)
-            node.Actor(ReplicationNode.Name).Tell(message, ActorRefs.NoSender);
+            simulation.After(TimeSpan.Zero, () => _client.Deliver(node, new ViewChanged(group.Settings.Id, record.Epoch, default, record)));
     }
 
     /// <summary>Reads at a replica as it begins to serve, before it has committed the entries of the view before.</summary>
@@ -131,7 +124,7 @@ internal sealed class SwarmRejoins(Simulation simulation, SimGroup group)
             simulation.After(TimeSpan.FromMilliseconds(delay), () =>
             {
                 Request[] read = [new(RequestKind.Read, ++_reads, default, query)];
-                Deliver(standing.Node, new Requests(standing.Group, $"{SwarmScenarios.Observer}/nobody", _reads, default, 1, read));
+                _client.Deliver(standing.Node, new Requests(standing.Group, $"{SwarmScenarios.Observer}/nobody", _reads, default, 1, read));
             });
         }
     }

@@ -20,6 +20,7 @@ internal sealed class ViewInvariants
     private readonly JoinInvariants _joins;
     private readonly LeaseInvariants _leases;
     private readonly Dictionary<SimActor, ReplicaRun> _runs = [];
+    private readonly List<(ReplicaRun Tail, long Index, long Sequence)> _unanswered = [];      // commands that the last step has committed
     private readonly bool _isAlone;
     private (long Step, ReplicaMessage? Message) _stale;        // the last message of an earlier epoch that a replica has handled
     private (long Step, long AtLeast) _lending;                 // the last request to lend a state
@@ -28,7 +29,7 @@ internal sealed class ViewInvariants
     {
         (_simulation, _settings, _keys, _isAlone) = (simulation, settings, keys, nodes == 1);
         _joins = new JoinInvariants(simulation, keys, _views);
-        _leases = new LeaseInvariants(simulation.World, settings, _views);
+        _leases = new LeaseInvariants(simulation.World, settings, _views, node => new LogOnDisk(simulation.Node(node), keys));
         Rules = new DirectoryRules(simulation.World, settings.Id);
         simulation.WatchStandings(OnStanding);
         simulation.World.OnSent = OnSent;
@@ -56,6 +57,7 @@ internal sealed class ViewInvariants
     /// <summary>An actor begins to handle a message.</summary>
     public void OnHandled(object message)
     {
+        RequireAnswered();
         if (message is not ReplicationMessage || Running is not { } run)
             return;
         run.IsProbed |= message is Probed;
@@ -93,6 +95,21 @@ internal sealed class ViewInvariants
         Require(run.Node == view.Members[IsChain ? ^1 : 0].Node, "Commit By All", $"{run.Node} commits entry {index} in {view}");
         _joins.OnCommitted(run, index, view);
         _leases.OnSpeaking(run, "commits");
+        if (run.Waiting.Remove(index, out var sequence) && !HasTooFew(run.Epoch))
+            _unanswered.Add((run, index, sequence));
+    }
+
+    // A damaged entry ends the step before the answers are sent.
+    private void RequireAnswered()
+    {
+        foreach (var (tail, index, _) in _unanswered)
+        {
+            Require(
+                tail.Life.Node.Disk.WasDamaged, "New Tails Answer Waiting Clients",
+                $"{tail.Node} has forwarded entry {index} with the name of its client, and commits it without an answer");
+        }
+
+        _unanswered.Clear();
     }
 
     /// <summary>A node asks the directory. Returns the check for the answer, or null.</summary>
@@ -112,6 +129,9 @@ internal sealed class ViewInvariants
                 break;
             case ChangeView m when m.Next.Members.Except(_views[m.Expected]?.View.Members ?? m.Next.Members).Any():
                 _leases.OnSpeaking(run, "proposes a new tail");
+                break;
+            case GoOnFrom:
+                Require(!run.HasServingRole, "Serving Members Accept No Loss", $"{run.Node} gives up the others as {run.Role}");
                 break;
             case ReadRecord:
                 var latest = _views.Latest?.Epoch;
@@ -193,6 +213,8 @@ internal sealed class ViewInvariants
             case Append append:
                 RequireNeighbour(append);
                 _joins.OnAppend(append);
+                if (IsChain)
+                    run.NoteWaiting(append);
                 break;
             case Appended appended:
                 _joins.OnAppended(run, appended);
@@ -227,6 +249,8 @@ internal sealed class ViewInvariants
     {
         foreach (var reply in m.Items)
         {
+            if (reply.Kind is RequestKind.Command)
+                _unanswered.RemoveAll(command => command.Sequence == reply.Sequence);
             if (reply.Kind is RequestKind.StaleRead || reply.Result.Outcome is not Outcome.Ok || !RequireServing(run, "answers"))
                 continue;
             var view = _views[run.Epoch]!.View;

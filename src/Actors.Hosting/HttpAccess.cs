@@ -2,11 +2,14 @@ using Actors.Hosting.Configuration;
 
 namespace Actors.Hosting;
 
-/// <summary>What the HTTP API of the node program answers in addition to its defaults.</summary>
+/// <summary>What the HTTP API answers in addition to its defaults.</summary>
 /// <param name="Hosts">Host names, as of <see cref="NodeAddress.Host"/>.</param>
 /// <param name="Origins">The origins of web pages, as a browser sends them.</param>
 internal sealed record HttpAccess(IReadOnlyList<string> Hosts, IReadOnlyList<string> Origins)
 {
+    /// <summary>The file with the named tokens. Null for the file <c>tokens</c> in the TLS folder.</summary>
+    public string? TokensFile { get; init; }
+
     public static HttpAccess Default { get; } = new([], []);
 
     /// <param name="http">The block <c>actors.http</c>.</param>

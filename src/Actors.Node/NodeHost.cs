@@ -2,8 +2,12 @@ using Actors.Edge.Hosting;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
+using Actors.Hosting.Http;
+using Actors.Hosting.Http.Page;
+using Actors.Hosting.Http.Recording;
 using Actors.Membership;
-using Actors.Node.Http;
+using Actors.Node.Network;
+using Actors.Node.Trials;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -68,21 +72,31 @@ internal static class NodeHost
         builder.Services.AddReplicatedNode(NetworkService.WithGroups(config), network is null ? null : NetworkService.StateMachines);
         if (network is not null)
             builder.Services.AddSingleton(network).AddSingleton<NetworkService>().AddHostedService(services => services.GetRequiredService<NetworkService>());
-        builder.AddHttpApi(Describe(options, http, supervised), http.EndPoint, identity);
+        var node = Describe(options, http, identity, network);
+        builder.AddHttpApi(node, http.EndPoint, identity);
+        builder.Services.AddToolRoutes(node, supervised);
         if (options.Otlp is { } collector)
             builder.Services.AddSingleton(_ => Telemetry.CreateTracer(new NodeId(options.Node), collector, options.TraceShare));
         var app = builder.Build();
         notices.ForEach(notice => app.Logger.LogWarning("{Notice}", notice));
         // Create them now, so that they record before the replicas start and report their first values.
         _ = app.Services.GetService<OpenTelemetry.Trace.TracerProvider>();
-        _ = app.Services.GetRequiredService<OpenTelemetry.Metrics.MeterProvider>();
-        _ = app.Services.GetRequiredService<Recording.Recorder>();
-        app.UseHttpApi(identity?.Token);
+        HttpApi.Prepare(app.Services);
+        app.UseHttpApi();
+        app.Services.GetRequiredService<RecordingExchange>().Start();
         app.Lifetime.ApplicationStopping.Register(() => app.Logger.LogInformation("{Node} stops", options.Node));    // this line in the log distinguishes an orderly stop from a kill
         return app;
     }
 
-    private static NodeInfo Describe(ReplicationOptions options, NodeAddress http, bool supervised) => new(
+    /// <summary>Adds what only this program has: the routes of the delivery network and of <c>actors up</c>.</summary>
+    public static void AddToolRoutes(this IServiceCollection services, NodeInfo node, bool supervised) => services
+        .AddSingleton<IApiFeature, NetworkFeature>()
+        .AddSingleton<FaultSwitch>()
+        .AddSingleton(provider => new UpCluster(node, supervised, new Lazy<FaultSwitch>(provider.GetRequiredService<FaultSwitch>)))
+        .AddSingleton<IUpCluster>(provider => provider.GetRequiredService<UpCluster>())
+        .AddSingleton<IApiFeature>(provider => provider.GetRequiredService<UpCluster>());
+
+    private static NodeInfo Describe(ReplicationOptions options, NodeAddress http, NodeIdentity? identity, NetworkSettings? network) => new(
         new NodeId(options.Node),
         $"{(options.TlsFolder.Length == 0 ? "http" : "https")}://{http}",
         [.. options.Nodes.Keys.Select(name => new NodeId(name))],
@@ -91,6 +105,7 @@ internal static class NodeHost
         Zones = options.Zones.ToDictionary(),
         TlsFolder = options.TlsFolder,
         Access = options.HttpAccess,
-        IsSupervised = supervised,
+        Token = identity?.Token ?? "",
+        OwnBroadcastGroups = network is null ? [] : [NetworkService.Name],      // only the control group sends to it
     };
 }

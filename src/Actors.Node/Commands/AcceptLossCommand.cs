@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 using Actors.Replication;
 
 namespace Actors.Node.Commands;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 using Actors.Replication.KeyValue;
 
 namespace Actors.Node.Commands;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 

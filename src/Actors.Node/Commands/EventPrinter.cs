@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.ServerSentEvents;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
@@ -65,7 +66,7 @@ internal static class EventPrinter
         var answer = await client.OpenAsync(path, target =>
         {
             var request = new HttpRequestMessage(HttpMethod.Get, target);
-            request.Headers.Add(Http.WatchEndpoint.RequireLeader, "true");
+            request.Headers.Add(WatchEndpoint.RequireLeader, "true");
             if (lastId is not null)
                 request.Headers.Add("Last-Event-ID", lastId);
             return request;

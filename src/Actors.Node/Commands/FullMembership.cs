@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using System.Net.Http.Json;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 

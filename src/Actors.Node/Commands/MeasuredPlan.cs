@@ -1,4 +1,4 @@
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 using static System.FormattableString;
 
 namespace Actors.Node.Commands;

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting.Configuration;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 using Actors.Node.Up;
 using Actors.Storage;
 

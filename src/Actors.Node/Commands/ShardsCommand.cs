@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 

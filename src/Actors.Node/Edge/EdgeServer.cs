@@ -4,10 +4,10 @@ using System.Net.Security;
 using System.Text;
 using Actors.Edge.Hosting;
 using Actors.Hosting;
+using Actors.Hosting.Http;
 using Actors.HttpCache;
 using Actors.Membership;
 using Actors.Node.Commands;
-using Actors.Node.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -17,8 +17,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
-using OpenTelemetry;
-using OpenTelemetry.Metrics;
 
 namespace Actors.Node.Edge;
 
@@ -40,10 +38,7 @@ internal static class EdgeServer
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
-        builder.Services.AddSingleton(_ => Sdk.CreateMeterProviderBuilder()
-            .AddMeter("Actors.HttpCache", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
-            .AddPrometheusExporter()
-            .Build());
+        builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", "Actors.HttpCache"));
         try
         {
             var edge = builder.Build();
@@ -87,14 +82,17 @@ internal static class EdgeServer
         {
             try
             {
-                await pages.RefuseHostsAsync(context, _ => pages.RefusePagesAsync(context, next));
+                pages.RequireHost(context);
+                pages.RequireOwnPage(context);
+                await next(context);
             }
             catch (ProblemException e)
             {
                 await e.Problem.WriteAsync(context);
             }
         });
-        branch.UseOpenTelemetryPrometheusScrapingEndpoint(branch.ApplicationServices.GetRequiredService<MeterProvider>(), context => context.Request.Path == "/metrics", path: null, configureBranchedPipeline: null, optionsName: null);
+        var metrics = branch.ApplicationServices.GetRequiredService<PrometheusMetrics>();
+        branch.Use(next => context => context.Request.Path == "/metrics" ? metrics.GetAsync(context) : next(context));
         branch.Run(context => context.Request.Path == "/purge" && HttpMethods.IsPost(context.Request.Method)
             ? PurgeAsync(context, purge)
             : throw new ProblemException(new Problem(404, "no-such-path", "there are only POST /purge and GET /metrics")));

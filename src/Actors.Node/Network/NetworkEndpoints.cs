@@ -6,10 +6,9 @@ using Actors.Edge.Hosting;
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 using Actors.Replication.Operations;
 using Akka.Configuration;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -44,42 +43,57 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
 
     private string Id => (string)context.Request.RouteValues["id"]!;
 
-    public static void MapTo(WebApplication app, Action<string, RequestDelegate> mapRead)
-    {
-        mapRead("/v1/edges", Answer(request => Task.FromResult(NetworkStatus.Of(request.Node))));
-        mapRead("/v1/edges/log", Answer(request => request.LogAsync()));
-        mapRead("/v1/budgets", Answer(async request => new BudgetList(await request.Control.BudgetsAsync())));
-        mapRead("/v1/distributions", Answer(async request => new DistributionList([.. (await request.Control.NewsAsync(0)).Changes.Select(request.EntryOf).OfType<DistributionEntry>()])));
-        mapRead("/v1/distributions/{id}", Answer(async request => request.EntryOf(await request.Control.FindAsync(request.Id))));
-        mapRead("/v1/signing-keys", Answer(async request => new KeyList([.. (await request.Control.NewsAsync(0)).Changes.Select(change => change.Key).OfType<SigningKey>()])));
-        app.MapPost("/v1/distributions", Change(request => request.CreateAsync()));
-        app.MapPut("/v1/distributions/{id}", Change(request => request.SetAsync(), "roll-out"));
-        app.MapPatch("/v1/distributions/{id}", Change(request => request.SetAsync(), "roll-out", "path"));
-        app.MapDelete("/v1/distributions/{id}", Change(request => request.Once.DeleteAsync(request.Id)));
-        app.MapPost("/v1/distributions/{id}/invalidations", Change(request => request.InvalidateAsync()));
-        app.MapPut("/v1/signing-keys/{id}", Change(request => request.AddKeyAsync(), "group"));
-        app.MapDelete("/v1/signing-keys/{id}", Change(request => request.Control.WithdrawKeyAsync(request.Id)));
-    }
+    public static IEnumerable<ApiRoute> Routes =>
+    [
+        Read("/v1/edges", "listEdges", "Reports the edges.", request => Task.FromResult(NetworkStatus.Of(request.Node))),
+        Read("/v1/edges/log", "getEdgeLog", "Sums up the requests for each behavior.", request => request.LogAsync()),
+        Read("/v1/budgets", "listBudgets", "Reports the budgets of origins.",
+            async request => new BudgetList(await request.Control.BudgetsAsync())),
+        Read("/v1/distributions", "listDistributions", "Lists the distributions.", async request =>
+            new DistributionList([.. (await request.Control.NewsAsync(0)).Changes.Select(request.EntryOf).OfType<DistributionEntry>()])),
+        Read("/v1/distributions/{id}", "getDistribution", "Describes a distribution.",
+            async request => request.EntryOf(await request.Control.FindAsync(request.Id))),
+        Read("/v1/signing-keys", "listSigningKeys", "Lists the signing keys.", async request =>
+            new KeyList([.. (await request.Control.NewsAsync(0)).Changes.Select(change => change.Key).OfType<SigningKey>()])),
+        Change("POST", "/v1/distributions", "createDistribution", "Creates a distribution.", request => request.CreateAsync())
+            with { Body = ApiContent.AnyJson, Answers = [(201, ApiContent.AnyJson)] },
+        Change("PUT", "/v1/distributions/{id}", "setDistribution", "Replaces the settings of a distribution.",
+            request => request.SetAsync(), "roll-out") with { Body = ApiContent.AnyJson },
+        Change("PATCH", "/v1/distributions/{id}", "changeDistribution", "Changes single settings of a distribution.",
+            request => request.SetAsync(), "roll-out", "path") with { Body = ApiContent.AnyJson },
+        Change("DELETE", "/v1/distributions/{id}", "deleteDistribution", "Deletes a distribution.",
+            request => request.Once.DeleteAsync(request.Id)),
+        Change("POST", "/v1/distributions/{id}/invalidations", "invalidate", "Invalidates the targets in the lines of the body.",
+            request => request.InvalidateAsync()) with { Right = Right.Write, Body = ApiContent.Text },
+        Change("PUT", "/v1/signing-keys/{id}", "addSigningKey", "Adds a public key.", request => request.AddKeyAsync(), "group")
+            with { Body = ApiContent.Text },
+        Change("DELETE", "/v1/signing-keys/{id}", "withdrawSigningKey", "Withdraws a signing key.",
+            request => request.Control.WithdrawKeyAsync(request.Id)),
+    ];
 
-    /// <summary>A distribution must not show this API to its viewers, under whichever name its origin leads here.</summary>
-    public static void RefuseEdges(WebApplication app)
-    {
-        if (app.Services.GetService<NetworkSettings>()?.LoopMark is not { } mark)
-            return;
-        app.Use(next => context => context.Request.Headers["CDN-Loop"].ToString().Contains(mark, StringComparison.Ordinal)
-            ? throw new ProblemException(new Problem(403, "foreign-origin", "the HTTP API of a node cannot be the origin of a distribution"))
-            : next(context));
-    }
+    private static ApiRoute Read<T>(string path, string name, string summary, Func<NetworkEndpoints, Task<T>> answer) =>
+        Route("GET", path, Right.Read, name, summary, answer, []);
 
-    private static RequestDelegate Change(Func<NetworkEndpoints, Task<Change>> change, params string[] parameters) => Answer(request => request.ChangeAsync(change), ["wait", .. parameters]);
+    private static ApiRoute Change(
+        string method, string path, string name, string summary, Func<NetworkEndpoints, Task<Change>> change, params string[] parameters) =>
+        Route(method, path, Right.Operate, name, summary, request => request.ChangeAsync(change), ["wait", .. parameters]);
 
-    private static RequestDelegate Answer<T>(Func<NetworkEndpoints, Task<T>> answer, params string[] parameters) => async context =>
+    private static ApiRoute Route<T>(
+        string method, string path, Right right, string name, string summary, Func<NetworkEndpoints, Task<T>> answer, string[] parameters) =>
+        new(method, path, right, name, summary, request => AnswerAsync(request.Context, answer, parameters))
+        {
+            Parameters = [.. parameters],
+            Answer = ApiContent.AnyJson,
+            Concerns = _ => Scope.Group(NetworkService.Name),
+        };
+
+    private static async Task AnswerAsync<T>(HttpContext context, Func<NetworkEndpoints, Task<T>> answer, string[] parameters)
     {
         var network = context.RequestServices.GetService<NetworkService>()
             ?? throw new ProblemException(new Problem(404, "no-such-path", "this cluster is no delivery network: its configuration needs actors.edges, as config/cdn.conf has it"));
         try
         {
-            await context.Response.WriteAsJsonAsync(await answer(new NetworkEndpoints(context, network, new Query(context, parameters))), context.RequestAborted);
+            await context.AnswerAsync(await answer(new NetworkEndpoints(context, network, new Query(context, parameters))));
         }
         catch (ConfigurationException e)
         {
@@ -89,7 +103,7 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
         {
             throw new ProblemException(e.Message.StartsWith(ControlMachine.Missing, StringComparison.Ordinal) ? new Problem(404, "no-such-path", e.Message) : Problem.Of(e.Outcome, e.Message));
         }
-    };
+    }
 
     private async Task<Changed> ChangeAsync(Func<NetworkEndpoints, Task<Change>> make)
     {

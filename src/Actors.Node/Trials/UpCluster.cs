@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
+using Actors.Hosting.Http.Page;
+using Actors.Node.Commands;
 using Actors.Node.Up;
 using Microsoft.AspNetCore.Http;
 
@@ -19,16 +21,28 @@ internal sealed record UpState(IReadOnlyList<UpNode> Nodes, WriterProgress? Writ
 /// All nodes of such a cluster are processes of the same user on this machine. So each node can end and stop the processes of the others. Process ids come from the file of <c>up</c>, never from
 /// a request.
 /// </remarks>
-internal sealed partial class UpCluster(NodeInfo self, FaultSwitch faults, NodeLinks links)
+internal sealed partial class UpCluster(NodeInfo self, bool isSupervised, Lazy<FaultSwitch> faults) : IUpCluster, IApiFeature
 {
     private const int Stop = 19;
     private const int Continue = 18;
     private const int Kill = 9;
 
-    /// <summary>The cluster, as its <c>up</c> describes it. Null for a node that was started in another way.</summary>
-    public static (ClusterRun Run, string File)? Find(NodeInfo node) => node.IsSupervised ? ClusterRun.Find(ClusterRun.DefaultFolder, new Uri(node.Http)) : null;
+    public IEnumerable<ApiRoute> Routes =>
+    [
+        new("POST", "/v1/up/nodes/{node}", Right.Operate, "tryOutNode", "Kills, starts, pauses, cuts off or slows a node of 'actors up'.",
+            request => PostAsync(request.Context)) { Parameters = [ApiParameter.Required("do")] },
+        new("PUT", "/v1/up/writer", Right.Operate, "startWriter", "Starts the writer of 'actors up'.",
+            request => StartWriterAsync(request.Context)) { Parameters = ["group", "keyspace"] },
+        new("DELETE", "/v1/up/writer", Right.Operate, "stopWriter", "Stops the writer of 'actors up'.",
+            request => StopWriterAsync(request.Context)),
+    ];
 
-    public UpState? State() => Find(self) is var (run, file)
+    public IReadOnlyList<(string Name, string Http, string Folder)> Nodes =>
+        Find() is var (run, _) ? [.. run.Nodes.Select(node => (node.Name, node.Http, node.Folder))] : [];
+
+    public object Trial => faults.Value.Present;
+
+    public object? State() => Find() is var (run, file)
         ? new UpState([.. run.Nodes.Select(node => new UpNode(node.Name, node.Pid == 0 ? node.Ended : IsStopped(node.Pid) ? "paused" : "running"))], WriterProgress.Read(file))
         : null;
 
@@ -48,9 +62,9 @@ internal sealed partial class UpCluster(NodeInfo self, FaultSwitch faults, NodeL
             case "kill": Send(node.Pid, Kill); break;
             case "pause": Send(node.Pid, Stop); break;
             case "resume": Send(node.Pid, Continue); break;
-            case "cut" or "mend" when name == self.Name.Value: faults.Cut(action == "cut"); break;
-            case "slow" or "fast" when name == self.Name.Value: faults.Slow(action == "slow"); break;
-            default: await links.PostAsync(node.Http, $"/v1/up/nodes/{name}?do={action}"); break;
+            case "cut" or "mend" when name == self.Name.Value: faults.Value.Cut(action == "cut"); break;
+            case "slow" or "fast" when name == self.Name.Value: faults.Value.Slow(action == "slow"); break;
+            default: await ForwardAsync(node.Http, $"/v1/up/nodes/{name}?do={action}"); break;
         }
 
         context.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -74,10 +88,28 @@ internal sealed partial class UpCluster(NodeInfo self, FaultSwitch faults, NodeL
         return Task.CompletedTask;
     }
 
+    /// <summary>The cluster, as its <c>up</c> describes it. Null for a node that was started in another way.</summary>
+    private (ClusterRun Run, string File)? Find() => isSupervised ? ClusterRun.Find(ClusterRun.DefaultFolder, new Uri(self.Http)) : null;
+
+    /// <exception cref="ProblemException">The node refused the request or did not answer.</exception>
+    private async Task ForwardAsync(string node, string path)
+    {
+        using var client = new NodeClient([new Uri(node)], TimeSpan.FromSeconds(1), ClientIdentity.Load(self.TlsFolder, ""));
+        try
+        {
+            if (await client.SendAsync(path, target => new HttpRequestMessage(HttpMethod.Post, target)) is { IsOk: false } answer)
+                throw new ProblemException(new Problem((int)answer.Status, answer.Code, answer.Member("detail")));
+        }
+        catch (CommandException)
+        {
+            throw new ProblemException(new Problem(503, "unavailable", $"{node} does not answer") { RetryAfter = 1 });
+        }
+    }
+
     /// <summary>The cluster. Only pages of its own nodes may change it, because any other page on this machine could otherwise end processes.</summary>
     private (ClusterRun Run, string File) Required(HttpContext context)
     {
-        if (Find(self) is not var (run, file))
+        if (Find() is not var (run, file))
             throw new ProblemException(new Problem(409, "refused", "this node was not started by 'actors up', so it cannot be tried out here"));
         if (context.Request.Headers.Origin.ToString() is { Length: > 0 } origin && !run.HasNodeAt(origin) && origin != $"{context.Request.Scheme}://{context.Request.Host}")
             throw new ProblemException(new Problem(403, "foreign-origin", "only the pages of the nodes themselves may do that") { Parameter = "Origin" });

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Actors.Edge.Peers;
+using Actors.Hosting.Http;
 using Actors.Node.Commands;
-using Actors.Node.Http;
 using Actors.Node.Trials;
 
 namespace Actors.Node.Up;

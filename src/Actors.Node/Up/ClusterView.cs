@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Actors.Edge.Hosting;
 using Actors.Edge.Peers;
+using Actors.Hosting.Http;
 using Actors.Node.Commands;
-using Actors.Node.Http;
 using Actors.Node.Network;
 using Spectre.Console;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Actors.Edge.Peers;
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 
 namespace Actors.Node.Up;
 

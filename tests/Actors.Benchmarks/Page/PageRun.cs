@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Actors.Benchmarks.Systems;
 using Actors.Browsers;
+using Actors.Hosting.Http.Recording;
 using Actors.Membership;
-using Actors.Node.Recording;
 using Microsoft.Playwright;
 
 namespace Actors.Benchmarks.Page;

@@ -1,6 +1,6 @@
 using Actors.Edge.Peers;
+using Actors.Hosting.Http;
 using Actors.Node.Commands;
-using Actors.Node.Http;
 using Actors.Node.Up;
 using Spectre.Console;
 

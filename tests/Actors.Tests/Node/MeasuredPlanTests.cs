@@ -1,5 +1,5 @@
+using Actors.Hosting.Http;
 using Actors.Node.Commands;
-using Actors.Node.Http;
 
 namespace Actors.Tests.NodeTests;
 

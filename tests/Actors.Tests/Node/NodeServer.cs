@@ -5,9 +5,9 @@ using System.Text.Json;
 using Actors.Broadcast;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
+using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Node;
-using Actors.Node.Http;
 using Actors.Replication;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
@@ -39,7 +39,8 @@ public sealed class NodeServer : IAsyncDisposable
     public string Url => _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();
 
     /// <summary>The endpoints of all routes.</summary>
-    internal IReadOnlyList<Endpoint> Endpoints => _app.Services.GetRequiredService<EndpointDataSource>().Endpoints;
+    internal IReadOnlyList<Endpoint> Endpoints =>
+        [.. _app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Where(each => each.Metadata.GetMetadata<ApiRoute>() is not null)];
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
@@ -51,17 +52,20 @@ public sealed class NodeServer : IAsyncDisposable
         builder.Services.AddSingleton<IBroadcast>(new NoBroadcast());
         var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", [new NodeId("n1"), new NodeId("n2")], Path.GetTempPath())
         {
+            Token = token ?? "",
             Access = HttpAccess.Read(
                 SettingsBlock.Of(ConfigurationFactory.ParseString($"actors.http {{ {http} }}"), "actors.http", "hosts", "origins")),
         };
         var catalog = new FakeCatalog();
         builder.Services.AddSingleton<IGroupCatalog>(catalog);
         builder.AddHttpApi(node, new IPEndPoint(IPAddress.Loopback, 0));
+        builder.Services.AddToolRoutes(node, supervised: false);
         NodeServer? server = null;
         foreach (var tag in (string[])["live", "ready"])
-            builder.Services.AddHealthChecks().AddCheck(tag, () => server!.Health[tag], [tag]);
+            builder.Services.AddHealthChecks().AddCheck(tag, () => server!.Health[tag], ["replication", tag]);
         var app = builder.Build();
-        app.UseHttpApi(token);
+        _ = app.Services.GetRequiredService<PrometheusMetrics>();
+        app.UseHttpApi();
         server = new NodeServer(app) { Replication = replication, Catalog = catalog };
         await app.StartAsync();
         return server;

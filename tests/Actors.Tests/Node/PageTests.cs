@@ -17,7 +17,7 @@ public sealed class PageTests : IAsyncLifetime
         using var page = await _node.GetAsync("/");
         Assert.Equal((HttpStatusCode.OK, "text/html"), (page.StatusCode, page.Content.Headers.ContentType?.MediaType));
         Assert.StartsWith("default-src 'none'; script-src 'self';", page.Header("Content-Security-Policy"), StringComparison.Ordinal);
-        var files = System.Text.RegularExpressions.Regex.Matches(await page.TextAsync(), "\"(/page/[^\"]+)\"").Select(file => file.Groups[1].Value).ToList();
+        var files = System.Text.RegularExpressions.Regex.Matches(await page.TextAsync(), "\"(page/[^\"]+)\"").Select(file => "/" + file.Groups[1].Value).ToList();
         Assert.Contains("/page/main.js", files);
         foreach (var file in files)
             Assert.Equal(HttpStatusCode.OK, (await _node.GetAsync(file)).StatusCode);

@@ -1,5 +1,5 @@
+using Actors.Hosting.Http.Recording;
 using Actors.Membership;
-using Actors.Node.Recording;
 using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;
@@ -136,11 +136,11 @@ public sealed class RecordingTests : IDisposable
         Assert.Equal(["n1 became the head of stock.", "n2 was left out of stock."], story.Select(each => each.Text));
     }
 
-    private static Actors.Node.Recording.Sample Of(long second, int writes, int step = 12)
+    private static Actors.Hosting.Http.Recording.Sample Of(long second, int writes, int step = 12)
     {
         var latencies = new int[LatencyCounts.Steps];
         latencies[step] = writes;
-        return new Actors.Node.Recording.Sample(second, latencies, Lag: 7, Elections: 1, Kicks: 2);
+        return new Actors.Hosting.Http.Recording.Sample(second, latencies, Lag: 7, Elections: 1, Kicks: 2);
     }
 
     private static Moment Role(long at, string role, long epoch, string leader, string members, string group = "stock", int silence = -1) =>

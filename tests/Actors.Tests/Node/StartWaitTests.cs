@@ -1,4 +1,4 @@
-using Actors.Node.Http;
+using Actors.Hosting.Http;
 using Actors.Node.Up;
 using static Actors.Tests.SimulationTests.TestActors;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Actors.Membership;
-using Actors.Node.Http;
+using Actors.Node;
 
 namespace Actors.Tests.NodeTests;
 

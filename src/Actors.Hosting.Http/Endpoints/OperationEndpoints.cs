@@ -1,0 +1,110 @@
+using System.Globalization;
+using Actors.Membership;
+using Actors.Replication;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Hosting.Http;
+
+/// <summary>The result of one replica in <c>POST .../verify</c>. The hashes are empty when it has not checked.</summary>
+internal sealed record CheckEntry(string Node, string Role, long Index, string LogHash, string StateHash, long Entries, long Keys, long Bytes, string Fault);
+
+/// <summary>The results of all replicas at one index.</summary>
+internal sealed record CheckDocument(long Index, bool Agree, IReadOnlyList<CheckEntry> Replicas);
+
+/// <summary>The answer to <c>POST /v1/purge</c>.</summary>
+internal sealed record PurgeDocument(IReadOnlyList<string> Groups, IReadOnlyList<string> Nodes, IReadOnlyList<string> Remains);
+
+/// <summary>The operator's requests for a group: <c>GET .../backup</c>, <c>POST .../restore</c>, <c>POST .../verify</c>.</summary>
+internal sealed class OperationEndpoints(IReplication replication, NodeInfo self)
+{
+    private static readonly TimeSpan CheckLimit = TimeSpan.FromMinutes(10);
+
+    public static readonly TimeSpan PurgeLimit = TimeSpan.FromHours(1);
+
+    public async Task BackupAsync(HttpContext context, GroupId group)
+    {
+        _ = new Query(context);
+        context.Response.ContentType = "application/octet-stream";
+        if (!HttpMethods.IsHead(context.Request.Method))
+            await RunAsync(() => replication.BackupAsync(group, context.Response.Body, context.RequestAborted));
+    }
+
+    /// <summary>Stores the body in a file and checks all of it first. An incomplete backup must not change anything.</summary>
+    public async Task RestoreAsync(HttpContext context, GroupId group)
+    {
+        _ = new Query(context);
+        await using var file = new FileStream(
+            Path.Combine(self.DataDirectory, Path.GetRandomFileName() + ".restore"), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete, 1 << 16, FileOptions.Asynchronous);
+        File.Delete(file.Name);     // the open file stays usable, and even a kill frees its space
+        await context.Request.Body.CopyToAsync(file, context.RequestAborted);
+        file.Position = 0;
+        var info = await RunAsync(() => replication.RestoreAsync(group, file, context.RequestAborted));
+        await context.AnswerAsync(new { info.Cluster, Group = info.Group.Value, info.Index, info.Time, info.Keys, info.Bytes });
+    }
+
+    public async Task VerifyAsync(HttpContext context, GroupId group)
+    {
+        _ = new Query(context);
+        var check = await RunAsync(() => replication.CheckAsync(group, CheckLimit, context.RequestAborted));
+        var missing = check.Replicas.SelectMany(r => r.Members.Concat(r.Learners)).Distinct().Except(check.Replicas.Select(r => r.Node));
+        CheckEntry[] entries =
+        [
+            .. check.Replicas.Select(Describe),
+            .. missing.Select(node => new CheckEntry(node.Value, "unreachable", 0, "", "", 0, 0, 0, "")),
+        ];
+        await context.AnswerAsync(new CheckDocument(check.Index, check.Agree, [.. entries.OrderBy(e => e.Node, StringComparer.Ordinal)]));
+    }
+
+    public async Task PurgeAsync(HttpContext context)
+    {
+        _ = new Query(context);
+        try
+        {
+            var (groups, nodes, remains) = await replication.PurgeAsync(PurgeLimit, context.RequestAborted);
+            var document = new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains);
+            await context.AnswerAsync(document);
+        }
+        catch (Replication.Operations.OperationFailedException e)
+        {
+            throw new ProblemException(new Problem(409, "not-purged", e.Message));
+        }
+    }
+
+    /// <summary>Also works for reserved groups, such as the directory's.</summary>
+    public async Task AcceptLossAsync(HttpContext context, string group)
+    {
+        var query = new Query(context, "epoch", "index");
+        var last = new LogPosition(new Epoch(query.Number("epoch", 1, long.MaxValue, 0)), query.Number("index", 1, long.MaxValue, 0));
+        string refusal;
+        try
+        {
+            refusal = await replication.AcceptLossAsync(new GroupId(group), last);
+        }
+        catch (Exception e) when (e is KeyNotFoundException or ArgumentException)
+        {
+            throw new ProblemException(Problem.NoSuchGroup(e.Message));
+        }
+
+        if (refusal.Length > 0)
+            throw new ProblemException(new Problem(409, "not-accepted", refusal));
+        await context.AnswerAsync(new { group, node = self.Name.Value });
+    }
+
+    private static CheckEntry Describe(ReplicaStatus r) => r.Check is { } check
+        ? new CheckEntry(r.Node.Value, Roles.NameOf(r.Role), check.Index, Hex(check.LogHash), Hex(check.StateHash), check.Entries, check.Keys, check.Bytes, r.Fault)
+        : new CheckEntry(r.Node.Value, Roles.NameOf(r.Role), 0, "", "", 0, 0, 0, r.Fault);
+
+    private static string Hex(UInt128 hash) => hash.ToString("x32", CultureInfo.InvariantCulture);
+
+    private static async Task<T> RunAsync<T>(Func<Task<T>> operation)
+    {
+        try
+        {
+            return await operation();
+        }
+        catch (InvalidDataException e)
+        {
+            throw new ProblemException(new Problem(422, "bad-backup", e.Message));
+        }
+    }
+}

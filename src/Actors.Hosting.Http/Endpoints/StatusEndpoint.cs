@@ -1,0 +1,172 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Text.Json.Serialization;
+using Actors.Membership;
+using Actors.Replication;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Hosting.Http;
+
+/// <summary>One node of the cluster. While it does not answer, pid and http are its last known ones, or 0 and empty.</summary>
+internal sealed record NodeEntry(string Name, int Pid, string Http, bool Reachable)
+{
+    /// <summary>When the node's certificate expires. Left out without TLS.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? CertificateUntil { get; init; }
+
+    /// <summary>The nodes to which this one sends by Akka.Remote, because they refuse direct connections, with the reasons. Left out when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Detours { get; init; }
+
+    /// <summary>The region and zone of the node, such as <c>eu/a</c>. Left out when the configuration has no regions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Zone { get; init; }
+
+    /// <summary>The size of the node's write-ahead log. Left out while it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? LogBytes { get; init; }
+}
+
+/// <summary>One replica of a group: a member or learner of its view, or a replica that waits to join.</summary>
+internal sealed record MemberEntry(string Node, string Role, long Epoch, long CommitIndex, long AppliedIndex, long LastIndex, string Fault)
+{
+    /// <summary>The epoch of the last log entry. To see which log is ahead, compare it before the index.</summary>
+    public long LastEpoch { get; init; }
+}
+
+/// <summary>The position at which the group continued after a loss. An operator accepted it, or a failover of a lossy group caused it. <c>atLeast</c> counts the entries that are known to be lost.</summary>
+internal sealed record LossEntry(long Epoch, long Index, long AtLeast);
+
+/// <summary>One group, as its most up-to-date replica knows it. <c>primary</c> is empty while none is known.</summary>
+internal sealed record GroupEntry(string Name, string Protocol, long Epoch, string Primary, IReadOnlyList<MemberEntry> Members)
+{
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyList<LossEntry> DataLoss { get; init; } = [];
+
+    /// <summary>True when acknowledged writes may be lost (durability = memory).</summary>
+    public bool Lossy { get; init; }
+
+    /// <summary>What decides on the group's views: self or directory.</summary>
+    public string Authority { get; init; } = "";
+
+    /// <summary>The commit rule. Left out while no replica reports it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Commit { get; init; }
+
+    /// <summary>The guard of linearizable reads. Left out while no replica reports it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reads { get; init; }
+
+    /// <summary>About how many bytes a copy of the group's state takes on disk.</summary>
+    public long StateBytes { get; init; }
+
+    /// <summary>How many log entries the group commits per second.</summary>
+    public double EntriesPerSecond { get; init; }
+
+    /// <summary>The nodes that belong to the group. Those that are no members now come back by themselves.</summary>
+    public IReadOnlyList<string> Nodes { get; init; } = [];
+
+    /// <summary>The keyspace, if the group holds one of its shards. Left out otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Keyspace { get; init; }
+}
+
+/// <summary>The answer of <c>GET /v1/status</c>.</summary>
+internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups);
+
+/// <summary><c>GET /v1/status</c>: the nodes and groups, as far as this node knows them.</summary>
+internal sealed class StatusEndpoint(IReplication replication, IGroupCatalog catalog, NodeInfo self)
+{
+    /// <summary>How long the other nodes may take to answer. It is short, so that a stopped node does not delay the status.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+
+    private readonly ConcurrentDictionary<NodeId, NodeEntry> _lastSeen = [];
+
+    public async Task GetAsync(HttpContext context)
+    {
+        var one = new Query(context, "group").Group("group");
+        await context.AnswerAsync(await CollectAsync(one));
+    }
+
+    /// <summary>The status of all groups, or of <paramref name="one"/>.</summary>
+    public async Task<StatusDocument> CollectAsync(GroupId? one)
+    {
+        var replicas = one is { } id ? await StatusAsync(id) : await replication.StatusAsync(Patience);
+        var nodes = self.Nodes.Select(node => Node(node, replicas.FirstOrDefault(replica => replica.Node == node)) with { Zone = self.Zones.GetValueOrDefault(node.Value) });
+        var byGroup = replicas.ToLookup(replica => replica.Group);
+        var shards = replication.Keyspaces.SelectMany(keyspace => replication.Keyspace(keyspace).Shards.Select(shard => (shard, keyspace))).ToDictionary();
+        var groups = (one is { } only ? [only] : replication.Groups.Order().Concat(shards.Keys)).Select(group => Describe(group, [.. byGroup[group]], shards.GetValueOrDefault(group)));
+        return new StatusDocument([.. nodes], [.. groups]);
+    }
+
+    private async Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group)
+    {
+        try
+        {
+            return await replication.StatusAsync(group, Patience);
+        }
+        catch (KeyNotFoundException e)
+        {
+            throw new ProblemException(Problem.NoSuchGroup(e.Message));
+        }
+    }
+
+    /// <summary>The entry of a node. A node reports its process in the labels of its replicas.</summary>
+    private NodeEntry Node(NodeId name, ReplicaStatus? replica)
+    {
+        if (name == self.Name)
+            return WithLabels(new NodeEntry(name.Value, Environment.ProcessId, self.Http, true), replica);
+        if (replica is null)
+            return _lastSeen.GetValueOrDefault(name, new NodeEntry(name.Value, 0, "", false)) with { Reachable = false };
+        _ = int.TryParse(replica.Labels.GetValueOrDefault("pid"), NumberStyles.None, CultureInfo.InvariantCulture, out var pid);
+        return _lastSeen[name] = WithLabels(new NodeEntry(name.Value, pid, replica.Labels.GetValueOrDefault("http", ""), true), replica);
+    }
+
+    private static NodeEntry WithLabels(NodeEntry node, ReplicaStatus? replica)
+    {
+        if (replica?.Labels is not { } labels)
+            return node;
+        return node with
+        {
+            CertificateUntil = DateTimeOffset.TryParse(labels.GetValueOrDefault("certificate-until"), CultureInfo.InvariantCulture, out var until) ? until : null,
+            Detours = labels.GetValueOrDefault("detours") is { Length: > 0 } text ? text : null,
+            LogBytes = long.TryParse(labels.GetValueOrDefault("log-bytes"), NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) ? bytes : null,
+        };
+    }
+
+    private GroupEntry Describe(GroupId group, IReadOnlyList<ReplicaStatus> replicas, string? keyspace)
+    {
+        var known = catalog.Find(group.Value);
+        // The newest view has the highest epoch. If several replicas have it, take the primary's, because the primary made it.
+        var newest = replicas.OrderByDescending(replica => replica.Epoch).ThenByDescending(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).FirstOrDefault();
+        var mode = newest?.Mode is { } present ? ModeEntry.Of(present) : null;
+        var answered = replicas.ToDictionary(replica => replica.Node);
+        var names = (newest?.Members ?? []).Concat(newest?.Learners ?? []).Concat(replicas.Where(r => r.Role is not ReplicaRole.Outside).Select(r => r.Node).Order()).Distinct();
+        return new GroupEntry(
+            group.Value,
+            mode?.Protocol ?? known?.Protocol ?? (keyspace is null ? "" : "primary-backup"),
+            newest?.Epoch.Value ?? 0,
+            newest?.Primary.Value ?? "",
+            [.. names.Select(name => answered.TryGetValue(name, out var replica) ? Describe(replica, newest) : Unreachable(name))])
+        {
+            DataLoss = [.. (newest?.Losses ?? []).Select(loss => new LossEntry(loss.At.Epoch.Value, loss.At.Index, loss.AtLeast))],
+            Lossy = newest?.IsLossy ?? false,
+            Nodes = [.. (newest?.Nodes ?? []).Select(node => node.Value)],
+            Keyspace = keyspace,
+            StateBytes = newest?.StateBytes ?? 0,
+            EntriesPerSecond = Math.Round(newest?.EntriesPerSecond ?? 0, 1),
+            Authority = mode?.Authority ?? GroupMode.Word(known?.Authority ?? ViewAuthority.Self),
+            Commit = mode?.Commit,
+            Reads = mode?.Reads,
+        };
+    }
+
+    private static MemberEntry Describe(ReplicaStatus r, ReplicaStatus? newest) =>
+        new(r.Node.Value, RoleOf(r, newest), r.Epoch.Value, r.CommitIndex, r.AppliedIndex, r.LastIndex, r.Fault.Length > 0 ? r.Fault : r.Condition) { LastEpoch = r.LastEpoch.Value };
+
+    /// <summary>The role that the replica reports, unless it counts itself a member of an old view. A restarted node does so until it hears that it was removed.</summary>
+    private static string RoleOf(ReplicaStatus r, ReplicaStatus? newest) =>
+        Roles.NameOf(r.Role) is var role && Roles.IsMember(role) && newest?.Members.Contains(r.Node) == false ? Roles.LeftOut : role;
+
+    private static MemberEntry Unreachable(NodeId name) => new(name.Value, "unreachable", 0, 0, 0, 0, "");
+}

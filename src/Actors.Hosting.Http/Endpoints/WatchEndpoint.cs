@@ -1,0 +1,122 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.Sharding;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Hosting.Http;
+
+/// <summary><c>GET .../watch?prefix=&amp;after=</c> of a group or keyspace: the changes as server-sent events. The event id is the position, and <c>Last-Event-ID</c> resumes after it.</summary>
+internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
+{
+    /// <summary>The header of a client that can resume at another node. Any other watch waits until its node reaches the group again.</summary>
+    public const string RequireLeader = "Actors-Require-Leader";
+
+    public async Task GetAsync(HttpContext context, KeyValueClient group)
+    {
+        var query = new Query(context, "prefix", "after");
+        var prefix = PrefixOf(query);
+        var resume = EventStream.ResumeAfter(context.Request, query);
+        // Without a position to resume after, the watch starts at the group's present index. So it shows every write that begins after the answer has begun.
+        var position = resume ?? await PresentIndexAsync(group, prefix);
+        await StreamAsync(context, group, prefix, end => group.WatchWithPositionsAsync(prefix, position, end), () => Text(position), isResumed: resume is not null, (packet, change) =>
+        {
+            position = change.Revision;
+            Write(packet, change, Text(position));
+        });
+    }
+
+    public async Task GetAsync(HttpContext context, IKeyspace keyspace)
+    {
+        var query = new Query(context, "prefix", "after");
+        var prefix = PrefixOf(query);
+        var resume = context.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last ? last : query.Bytes("after") is { Length: > 0 } after ? Encoding.UTF8.GetString(after) : null;
+        var position = resume ?? await keyspace.PositionAsync(prefix, context.RequestAborted);
+        var probed = keyspace is Keyspace known && ShardKey.TryGetCommon(prefix, known.Order.Parts, out _) ? prefix : [];       // a scan for another prefix may read all keys
+        await StreamAsync(context, new KeyValueClient(keyspace.Keys), probed, end => keyspace.WatchAsync(prefix, position, end), () => position, isResumed: resume is not null, (packet, change) =>
+        {
+            position = change.Position;
+            Write(packet, change.Change, position);
+        });
+    }
+
+    private static byte[] PrefixOf(Query query) => query.Bytes("prefix") is { Length: <= KeyValueLimits.MaxKeyBytes } prefix
+        ? prefix
+        : throw new ProblemException(Problem.TooLarge($"prefix of {query.Bytes("prefix").Length} bytes is over the limit of {KeyValueLimits.MaxKeyBytes} bytes"));
+
+    private static string Text(long position) => position.ToString(CultureInfo.InvariantCulture);
+
+    private async Task StreamAsync<T>(
+        HttpContext context, KeyValueClient keys, byte[] prefix, Func<CancellationToken, IAsyncEnumerable<T>> changes, Func<string?> place, bool isResumed, Action<ArrayBufferWriter<byte>, T> write)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
+        try
+        {
+            if (context.Request.Headers[RequireLeader] == "true")
+                _ = EndWhenCutOffAsync(keys, prefix, end);
+            await EventStream.WriteAsync(context.Response, changes(end.Token), place, isResumed, write, end);
+        }
+        catch (CompactedException e)
+        {
+            await EventStream.EndCompactedAsync(context.Response, e.Message);
+        }
+        catch (ArgumentException e) when (!context.Response.HasStarted)
+        {
+            throw new ProblemException(Problem.BadParameter("after", e.Message.Split(" (Parameter")[0]));
+        }
+        catch (OperationFailedException) when (context.Response.HasStarted)
+        {
+            // It is unknown whether the group has reached the index. The client must ask again.
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            // The client left, or the node stops or is cut off. The client can resume at another node.
+        }
+        finally
+        {
+            await end.CancelAsync();
+        }
+    }
+
+    /// <summary>A node that is cut off gets no changes. Its heartbeats would tell the client that there are none.</summary>
+    private static async Task EndWhenCutOffAsync(KeyValueClient keys, byte[] prefix, CancellationTokenSource end)
+    {
+        var ended = end.Token;
+        do
+            await Task.Delay(EventStream.Heartbeat, ended);
+        while ((await keys.ScanAsync(prefix, limit: 1, keysOnly: true).WaitAsync(ended)).Outcome is not (Outcome.Unavailable or Outcome.Unknown));
+        await end.CancelAsync();
+    }
+
+    private static void Write(ArrayBufferWriter<byte> packet, KeyValueChange change, string id)
+    {
+        packet.Write(Encoding.UTF8.GetBytes($"id: {id}\n"));
+        if (!change.IsPosition)
+        {
+            packet.Write(change.Deleted ? "event: delete\ndata: "u8 : "event: put\ndata: "u8);
+            using var json = new Utf8JsonWriter(packet, TextOrBase64.Readable);
+            json.WriteStartObject();
+            json.WriteBytes("key", change.Key.Span);
+            json.WriteNumber("revision", change.Revision);
+            if (!change.Deleted)
+                json.WriteBytes("value", change.Value.Span);
+            json.WriteEndObject();
+            json.Flush();
+            packet.Write("\n"u8);
+        }
+
+        packet.Write("\n"u8);
+    }
+
+    private static async Task<long> PresentIndexAsync(KeyValueClient group, byte[] prefix)
+    {
+        var present = await group.ScanAsync(prefix, limit: 1, keysOnly: true, mode: ReadMode.Stale);
+        KeysEndpoints.ThrowUnlessOk(present);
+        return present.Index;
+    }
+}

@@ -1,0 +1,130 @@
+using System.Text.Json;
+using Actors.Broadcast;
+using Actors.Hosting.Http.Recording;
+
+namespace Actors.Hosting.Http.Page;
+
+/// <summary>A broadcast group, with its guarantees in a few words.</summary>
+internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList<string> Members);
+
+/// <summary>What the page shows at one moment.</summary>
+/// <param name="Status">As <c>GET /v1/status</c>.</param>
+/// <param name="Broadcast">The broadcast groups, as this node knows them.</param>
+/// <param name="Rows">The time line of the last 15 minutes.</param>
+/// <param name="Events">What happened in that time.</param>
+/// <param name="Trials">What a person does to each node. Nodes that do not answer are left out.</param>
+/// <param name="Up">The <c>actors up</c> that runs the nodes; null for none.</param>
+internal sealed record ClusterPicture(
+    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, object> Trials, object? Up);
+
+/// <summary>Looks at the whole cluster for the pages that are open at this node. All of them share what it sees. Without a page it does nothing.</summary>
+internal sealed class ClusterWatch(
+    StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others, IUpCluster? up = null)
+    : IDisposable
+{
+    private static readonly TimeSpan BroadcastPatience = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>A node that had a sample so many seconds ago may still run.</summary>
+    private const int JustNow = 3;
+
+    private readonly SemaphoreSlim _looking = new(1);
+    private readonly Dictionary<string, NodeHistory> _known = [];
+    private readonly List<TimeLineRow> _rows = [];
+    private IReadOnlyList<Event> _events = [];
+    private ClusterPicture? _last;
+    private long _lookedAt;
+    private long _second;
+
+    /// <summary>The cluster as it is now, or as it was less than <paramref name="age"/> ago.</summary>
+    /// <param name="known">A status that the caller has just collected; null for none.</param>
+    public async Task<ClusterPicture> LookAsync(TimeSpan age, StatusDocument? known)
+    {
+        await _looking.WaitAsync();
+        try
+        {
+            if (_last is null || Environment.TickCount64 - _lookedAt >= age.TotalMilliseconds)
+                (_last, _lookedAt) = (await CollectAsync(known ?? await status.CollectAsync(null)), Environment.TickCount64);
+            return _last;
+        }
+        finally
+        {
+            _looking.Release();
+        }
+    }
+
+    public void Dispose() => _looking.Dispose();
+
+    private async Task<ClusterPicture> CollectAsync(StatusDocument document)
+    {
+        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        if (now < _second)      // this node's clock was set back
+        {
+            _known.Clear();
+            _rows.Clear();
+        }
+
+        _second = now;
+        var recordings = await Task.WhenAll(document.Nodes.Select(async node => (node.Name, Recording: await RecordingAsync(node, now))));
+        var names = document.Nodes.Select(node => node.Name).ToList();
+        var since = long.MaxValue;
+        foreach (var (name, recording) in recordings)
+            since = Math.Min(since, recording is null ? long.MaxValue : Of(name).Add(recording, now));
+        if (since < long.MaxValue)
+        {
+            _rows.RemoveAll(row => row.Second >= since || row.Second <= now - SampleFile.Seconds);
+            _rows.AddRange(TimeLine.Merge([.. names.Select(name => Of(name).Samples.Where(sample => sample.Second >= since))]));
+        }
+
+        if (recordings.Any(each => each.Recording?.Moments.Count > 0))
+            _events = Story.Of(names.SelectMany(name => Of(name).Moments.Select(moment => (name, moment))));
+        return new ClusterPicture(
+            document,
+            await Task.WhenAll(broadcast.Groups.Select(MembersAsync)),
+            [.. _rows],
+            _events,
+            recordings.Where(each => each.Recording?.Trial is not null).ToDictionary(each => each.Name, each => each.Recording!.Trial!),
+            up?.State());
+    }
+
+    private async Task<NodeRecording?> RecordingAsync(NodeEntry node, long now)
+    {
+        var after = Of(node.Name).Last;
+        if (node.Name == self.Name.Value)
+            return own.After(after);
+        if (node.Reachable || after > now - JustNow)      // a node that is cut off from the others may still answer here
+            return await others.AskAsync(new Membership.NodeId(node.Name), after);
+        // The process is gone, but on this machine its file is still there.
+        return !Of(node.Name).IsReadFromFile && up?.Nodes.FirstOrDefault(each => each.Name == node.Name) is { Folder.Length: > 0 } known
+            ? new NodeRecording(SampleFile.Read(SampleFile.PathIn(known.Folder), after, now), [], null) : null;
+    }
+
+    private static string InWords(BroadcastSpec spec)
+    {
+        return $"{Word(spec.Reliability)} · {(spec.Ordering is Ordering.None ? "no" : Word(spec.Ordering))} order · {Word(spec.Faults)} faults";
+
+        static string Word(Enum value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString()).Replace(',', '+');
+    }
+
+    private async Task<BroadcastPicture> MembersAsync(Membership.GroupId id)
+    {
+        var settings = broadcast.Group(id).Settings;
+        var configured = new BroadcastPicture(id.Value, InWords(settings.Spec), [.. settings.Members.Select(node => node.Value)]);
+        try
+        {
+            return settings.MayJoin is not null && await broadcast.Group(id).MembersAsync().WaitAsync(BroadcastPatience) is { Number: > 0 } view
+                ? configured with { Members = [.. view.Members.Select(member => member.Node.Value)] }
+                : configured;
+        }
+        catch (TimeoutException)
+        {
+            return configured;
+        }
+    }
+
+    private NodeHistory Of(string node)
+    {
+        if (!_known.TryGetValue(node, out var known))
+            _known.Add(node, known = new NodeHistory());
+        return known;
+    }
+}

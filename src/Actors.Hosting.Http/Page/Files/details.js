@@ -1,0 +1,18 @@
+// The parts of the page that load after the first picture.
+
+import { showData } from "./data.js";
+import { showDistributions } from "./distributions.js";
+import { cluster } from "./model.js";
+import { showNodes, showWriter } from "./nodes.js";
+import { showTime } from "./time.js";
+
+export function showDetails(all, chosen) {
+  const stores = all.filter(space => space.hasKeys);
+  const store = chosen?.hasKeys ? chosen : stores[0];
+  showWriter(store);
+  showNodes();
+  showTime();
+  showData(stores, store);
+  if (cluster.network)
+    showDistributions();
+}

@@ -1,0 +1,83 @@
+// The list of nodes, with what a person can try out on them, and the built-in writer.
+
+import { send } from "./api.js";
+import { byId, html, keyed, say, set } from "./dom.js";
+import { cluster, colour, conditionOf, leads, serves } from "./model.js";
+import { bytes, count, duration } from "./words.js";
+
+/** What can be done to a node in its present state: the action for the node's process or switches, and the word on the button. */
+function actionsOf(node) {
+  const state = cluster.up.nodes.find(each => each.name === node.name)?.state;
+  const trial = cluster.trials[node.name];
+  if (state === "paused")
+    return [["resume", "Continue"], ["kill", "Kill"]];
+  if (state !== "running")
+    return [["start", "Start again"]];
+  return [["kill", "Kill"], ["pause", "Pause"], trial?.isCut ? ["mend", "Reconnect"] : ["cut", "Cut off"], trial?.isSlow ? ["fast", "Normal disk"] : ["slow", "Slow disk"]];
+}
+
+export function showNodes() {
+  const counts = new Map(cluster.nodes.map(node => [node.name, { held: 0, led: 0 }]));
+  for (const { node, role } of cluster.all.flatMap(group => group.members)) {
+    const count = counts.get(node);
+    if (count && serves(role))
+      count.held++;
+    if (count && leads(role))
+      count.led++;
+  }
+  keyed(byId("node-list"), cluster.nodes, node => node.name, newRow, (row, node) => {
+    const [condition, tone] = conditionOf(node);
+    const { held, led } = counts.get(node.name);
+    const facts = [node.zone, tone === "off" ? null : cluster.names.length > 1 && held ? `leads ${led} of ${held} groups` : led ? "leads" : held ? "follows" : cluster.network?.edges.some(edge => edge.name === node.name) ? "edge" : "in no group", tone !== "off" && node.logBytes ? `log ${bytes(node.logBytes)}` : null];
+    set(row, { "data-tone": tone, "data-colour": colour(node.name) });
+    say(row.querySelector(".state"), condition);
+    say(row.querySelector(".facts"), facts.filter(fact => fact).join(" · "));
+    keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], ([action]) => action, ([action, word]) =>
+      html("button", { "aria-label": `${word}: ${node.name}`, class: action === "start" ? "main" : null, onclick: event => act(event.currentTarget, node, action) }, word), () => {});
+  });
+  byId("no-trials").hidden = cluster.up !== null;
+}
+
+const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }), html("menu", {}), html("p", { class: "bad", role: "alert" }));
+
+async function act(button, node, action) {
+  const complaint = button.closest("li").lastChild;
+  say(complaint, "");
+  button.disabled = true;
+  try {
+    await send("POST", `/v1/up/nodes/${encodeURIComponent(node.name)}?do=${action}`, { avoid: action === "kill" || action === "pause" ? node.http : null });
+  } catch (error) {
+    say(complaint, error.message);
+  }
+  button.disabled = false;
+}
+
+/** Shows what the writer has done. It writes to the group or keyspace that the page shows. */
+export function showWriter(space) {
+  const root = byId("writer");
+  root.hidden = !cluster.up || !space;
+  if (root.hidden)
+    return;
+  if (!root.firstChild) {
+    root.append(html("p", { class: "figure" }), html("p", { class: "soft" }), html("button", { class: "main", id: "write" }));
+    root.lastChild.addEventListener("click", toggle);
+  }
+  const writer = cluster.up.writer;
+  const wrong = writer ? [writer.lost && `${count(writer.lost)} lost`, writer.repeated && `${count(writer.repeated)} applied twice`].filter(each => each).join(", ") : "";
+  set(root, { "data-tone": !writer ? null : wrong || writer.error ? "bad" : "good" });
+  say(root.children[0], writer ? `${count(writer.acknowledged)} writes acknowledged, ${wrong || "none lost"}` : "See that no write is lost");
+  say(root.children[1], writer?.error ? `Stopped: ${writer.error}` : writer ? `Each answer is checked. The longest wait was ${duration(writer.longestWait)}.` : "A writer counts up, and checks each answer while you break things.");
+  say(root.children[2], writer?.isRunning ? "Stop writing" : "Start writing");
+  root.lastChild.space = space;
+}
+
+async function toggle(event) {
+  const button = event.currentTarget;
+  button.disabled = true;
+  try {
+    await send(cluster.up.writer?.isRunning ? "DELETE" : "PUT", cluster.up.writer?.isRunning ? "/v1/up/writer" : `/v1/up/writer?${button.space.kind}=${encodeURIComponent(button.space.name)}`);
+  } catch (error) {
+    say(byId("writer").children[1], error.message);
+  }
+  button.disabled = false;
+}

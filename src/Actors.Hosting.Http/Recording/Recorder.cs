@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Actors.Membership;
+using Actors.Replication;
+
+namespace Actors.Hosting.Http.Recording;
+
+/// <summary>Records one sample a second, from the same instruments as <c>/metrics</c>, and the latest changes of roles.</summary>
+/// <remarks>It always runs, so that a failover can be understood after it has happened. The samples are in a file, and the latest changes of roles take at most half a megabyte of memory.</remarks>
+internal sealed class Recorder : IDisposable
+{
+    private const int MaxMoments = 2048;
+
+    /// <summary>The leader of an idle group sends nothing. A longer silence than this does not mean that it was missing.</summary>
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(5);
+
+    private readonly NodeId _node;
+    private readonly TimeProvider _time;
+    private readonly MeterListener _listener = new();
+    private readonly ITimer _timer;
+    private readonly int[] _latencies = new int[LatencyCounts.Steps];
+    private readonly ConcurrentDictionary<string, long> _heardAt = [];      // when each group last heard from its leader, on the stopwatch
+    private readonly ConcurrentDictionary<string, bool> _followed = [];     // chains in which this node is not the head: every member reports its commits
+    private readonly Queue<Moment> _moments = [];
+    private int _elections;
+    private int _kicks;
+    private long _lag;
+    private long _second;           // the last one that was recorded
+    private SampleFile? _file;      // opened with the first sample: a process that cannot start leaves the data folder alone
+
+    /// <param name="node">This node. Others of the process, as in tests, are not recorded.</param>
+    /// <param name="path">The file for the samples.</param>
+    public Recorder(NodeId node, string path, TimeProvider time)
+    {
+        _time = time;
+        _node = node;
+        FilePath = path;
+        _listener.InstrumentPublished = (instrument, listener) =>
+        {
+            if (instrument.Meter.Name == "Actors" && instrument.Name is "actors.commit.duration" or "actors.heartbeat.silence" or "actors.elections" or "actors.kicks" or "actors.member.lag")
+                listener.EnableMeasurementEvents(instrument);
+        };
+        _listener.SetMeasurementEventCallback<double>(OnDuration);
+        _listener.SetMeasurementEventCallback<long>(OnCount);
+        _listener.Start();
+        Standing.Changed += OnStanding;
+        _timer = time.CreateTimer(_ => TakeSample(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>The file with the samples.</summary>
+    public string FilePath { get; }
+
+    /// <summary>The changes of roles after <paramref name="after"/>, in milliseconds since 1970. Oldest first.</summary>
+    public IReadOnlyList<Moment> MomentsAfter(long after)
+    {
+        lock (_moments)
+            return [.. _moments.Where(moment => moment.At > after)];
+    }
+
+    public void Dispose()
+    {
+        Standing.Changed -= OnStanding;
+        _timer.Dispose();
+        _listener.Dispose();
+        _file?.Dispose();
+    }
+
+    private void TakeSample()
+    {
+        // The timer may be early or late. The rest of the interval belongs to the next sample.
+        var second = ((_time.GetUtcNow().ToUnixTimeMilliseconds() + 500) / 1000) - 1;
+        if (second == _second)
+            return;
+        _second = second;
+        _lag = 0;
+        _listener.RecordObservableInstruments();
+        var latencies = new int[_latencies.Length];
+        for (var step = 0; step < latencies.Length; step++)
+            latencies[step] = Interlocked.Exchange(ref _latencies[step], 0);
+        _file ??= new SampleFile(FilePath);
+        _file.Add(new Sample(second, latencies, (int)Math.Min(_lag, int.MaxValue), Interlocked.Exchange(ref _elections, 0), Interlocked.Exchange(ref _kicks, 0)));
+    }
+
+    // The tags of all these instruments begin with the group and the node.
+    private void OnDuration(Instrument instrument, double seconds, ReadOnlySpan<KeyValuePair<string, object?>> tags, object? state)
+    {
+        var group = (string)tags[0].Value!;
+        if (instrument.Name == "actors.heartbeat.silence")
+            _heardAt[group] = Stopwatch.GetTimestamp();
+        else if (!_followed.ContainsKey(group))
+            Interlocked.Increment(ref _latencies[LatencyCounts.StepOf(seconds)]);
+    }
+
+    private void OnCount(Instrument instrument, long value, ReadOnlySpan<KeyValuePair<string, object?>> tags, object? state)
+    {
+        switch (instrument.Name)
+        {
+            case "actors.elections": Interlocked.Add(ref _elections, (int)value); break;
+            case "actors.kicks": Interlocked.Add(ref _kicks, (int)value); break;
+            default: _lag = Math.Max(_lag, value); break;
+        }
+    }
+
+    private void OnStanding(Standing standing)
+    {
+        if (standing.Node != _node)
+            return;
+        var group = standing.Group.Value;
+        if (standing.Role is ReplicaRole.Middle or ReplicaRole.Tail)
+            _followed[group] = true;
+        else
+            _followed.TryRemove(group, out _);
+        var silence = _heardAt.TryGetValue(group, out var heard) && Stopwatch.GetElapsedTime(heard) is var time && time < LongestSilence ? (int)time.TotalMilliseconds : -1;
+        lock (_moments)
+        {
+            if (_moments.Count == MaxMoments)
+                _moments.Dequeue();
+            _moments.Enqueue(Moment.Of(standing, _time.GetUtcNow().ToUnixTimeMilliseconds(), silence));
+        }
+    }
+}

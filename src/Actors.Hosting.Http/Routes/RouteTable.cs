@@ -1,0 +1,147 @@
+using Actors.Hosting.Http.Page;
+using Actors.Hosting.Http.Recording;
+using Akka.Actor;
+using static Actors.Hosting.Http.ApiContent;
+using static Actors.Hosting.Http.ApiParameter;
+
+namespace Actors.Hosting.Http;
+
+/// <summary>All routes of a node: those of this package, and those of its features.</summary>
+internal sealed class RouteTable(IEnumerable<IApiFeature> features)
+{
+    private const string Group = "/v1/groups/{group}";
+    private const string Keyspace = "/v1/keyspaces/{keyspace}";
+    private const string Shard = Keyspace + "/shards/{shard}";
+    private const string Broadcast = "/v1/broadcast/{group}";
+
+    public IReadOnlyList<ApiRoute> Routes { get; } =
+    [
+        .. Keys(Group, ""), .. Keys(Keyspace, "InKeyspace"), .. Groups(), .. Operations(), .. Shards(), .. Broadcasts(), .. Node(),
+        .. features.SelectMany(feature => feature.Routes),
+    ];
+
+    private static ApiRoute[] Keys(string path, string suffix)
+    {
+        var key = path + "/keys/{key}";
+        ApiParameter[] conditions = [Header("If-Match"), Header("If-None-Match")];
+        var token = Header("Idempotency-Key");
+        return
+        [
+            new("GET", key, Right.Read, "getKey" + suffix, "Reads a value. The ETag is its revision.",
+                r => KeysEndpoints.GetAsync(r.Context, r.Keys))
+            { Parameters = ["read", Number("at-least"), Number("max-age-ms"), .. conditions], Answers = [(200, Bytes), (304, null)] },
+            new("PUT", key, Right.Write, "putKey" + suffix, "Writes a value.",
+                r => KeysEndpoints.PutAsync(r.Context, r.Keys)) { Parameters = [.. conditions, token], Body = Bytes },
+            new("DELETE", key, Right.Write, "deleteKey" + suffix, "Deletes a key.",
+                r => KeysEndpoints.DeleteAsync(r.Context, r.Keys)) { Parameters = [.. conditions, token] },
+            new("POST", key, Right.Write, "changeKey" + suffix, "Increments a number (op=incr), or compares and sets a value (op=cas).",
+                r => KeysEndpoints.PostAsync(r.Context, r.Keys))
+            { Parameters = [Required("op"), Number("by"), token], Body = AnyJson, Answers = [(200, Text), (204, null)] },
+            new("GET", path + "/keys", Right.Read, "listKeys" + suffix, "Reads a page of keys.",
+                r => ScanEndpoint.GetAsync(r.Context, r.Keys))
+            { Parameters = ["prefix", "after", Number("limit"), new("values", "boolean"), "read"], Answer = Json<KeyPage>() },
+            new("GET", path + "/watch", Right.Read, "watchKeys" + suffix, "Sends the changes of keys as they happen.",
+                r => path == Group
+                    ? r.Get<WatchEndpoint>().GetAsync(r.Context, r.Keys)
+                    : r.Get<WatchEndpoint>().GetAsync(r.Context, r.Keyspace))
+            { Parameters = ["prefix", "after", Header("Last-Event-ID"), Header(WatchEndpoint.RequireLeader)], Answer = Events },
+        ];
+    }
+
+    private static ApiRoute[] Groups() =>
+    [
+        new("GET", "/v1/groups", Right.Read, "listGroups", "Lists the groups.",
+            r => r.Get<GroupsEndpoint>().ListAsync(r.Context)) { Answer = Json<GroupList>() },
+        new("POST", "/v1/groups", Right.Operate, "createGroup", "Creates a group.",
+            r => r.Get<GroupsEndpoint>().CreateAsync(r.Context)) { Body = Json<NewGroup>(), Answers = [(201, null), (202, AnyJson)] },
+        new("GET", Group, Right.Read, "getGroup", "Describes a group.",
+            r => GroupsEndpoint.ShowAsync(r.Context, r.Group)) { Answer = Json<CatalogEntry>() },
+        new("GET", "/v1/status", Right.Read, "getStatus", "Reports the nodes, and all groups or one.",
+            r => r.Get<StatusEndpoint>().GetAsync(r.Context))
+        {
+            Parameters = ["group"],
+            Answer = Json<StatusDocument>(),
+            Concerns = r => new Query(r.Context, "group").Group("group") is { } group ? Scope.Group(group.Value) : null,
+        },
+    ];
+
+    private static ApiRoute[] Operations() =>
+    [
+        new("POST", Group + "/transfer", Right.Operate, "transfer", "Hands the role of the primary to a node.",
+            r => r.Get<TransferEndpoint>().PostAsync(r.Context, r.GroupOrShard)) { Parameters = [Required("to")], Answer = AnyJson },
+        new("POST", Group + "/change", Right.Operate, "changeGroup", "Changes the protocol or the rules of a group.",
+            r => ModeEndpoints.ChangeAsync(r.Context, r.Replication, r.GroupOrShard))
+        { Parameters = ["protocol", "commit", "authority", "reads"], Answer = Json<ModeEntry>() },
+        new("GET", Group + "/load", Right.Read, "getLoad", "Reports the work of each member.",
+            r => ModeEndpoints.LoadAsync(r.Context, r.Replication, r.GroupOrShard)) { Answer = Json<LoadDocument>() },
+        new("PUT", Group + "/members/{node}", Right.Operate, "join", "Adds a node to a group.",
+            r => r.Get<MembersEndpoint>().PutAsync(r.Context, r.GroupOrShard)) { Answer = AnyJson },
+        new("DELETE", Group + "/members/{node}", Right.Operate, "remove", "Removes a node from a group.",
+            r => r.Get<MembersEndpoint>().DeleteAsync(r.Context, r.GroupOrShard)) { Answer = AnyJson },
+        new("GET", Group + "/backup", Right.Operate, "backup", "Sends a backup of a group.",
+            r => r.Get<OperationEndpoints>().BackupAsync(r.Context, r.GroupOrShard)) { Answer = Bytes },
+        new("POST", Group + "/restore", Right.Operate, "restore", "Restores a backup into an empty group.",
+            r => r.Get<OperationEndpoints>().RestoreAsync(r.Context, r.GroupOrShard)) { Body = Bytes, Answer = AnyJson },
+        new("POST", Group + "/verify", Right.Operate, "verify", "Compares the replicas of a group.",
+            r => r.Get<OperationEndpoints>().VerifyAsync(r.Context, r.GroupOrShard)) { Answer = Json<CheckDocument>() },
+        new("POST", Group + "/accept-loss", Right.Operate, "acceptLoss", "Continues a group with this node's replica alone.",
+            r => r.Get<OperationEndpoints>().AcceptLossAsync(r.Context, r.GroupName))
+        { Parameters = [Number("epoch"), Number("index")], Answer = AnyJson },
+        new("POST", "/v1/purge", Right.Operate, "purge", "Purges deleted data from the disks of all nodes.",
+            r => r.Get<OperationEndpoints>().PurgeAsync(r.Context)) { Answer = Json<PurgeDocument>() },
+    ];
+
+    private static ApiRoute[] Shards() =>
+    [
+        new("POST", Shard + "/split", Right.Operate, "splitShard", "Splits a shard.",
+            r => ShardsEndpoint.SplitAsync(r.Context, r.Keyspace)) { Answer = AnyJson },
+        new("POST", Shard + "/merge", Right.Operate, "mergeShard", "Merges a shard into another one.",
+            r => ShardsEndpoint.MergeAsync(r.Context, r.Keyspace)) { Answer = AnyJson },
+        new("GET", Shard + "/why", Right.Read, "explainShard", "Says what keeps the copies of a shard where they are.",
+            r => ShardsEndpoint.WhyAsync(r.Context, r.Keyspace, Balancer(r)!)) { Answer = Json<ShardPlace>() },
+        new("GET", "/v1/balance", Right.Read, "getBalance", "Says whether the copies of shards move by themselves.",
+            r => BalanceEndpoint.GetAsync(r.Context, r.Replication)) { Answer = Json<BalanceState>() },
+        new("PUT", "/v1/balance", Right.Operate, "setBalance", "Switches the balancer on or off.",
+            r => BalanceEndpoint.PutAsync(r.Context, r.Replication)) { Parameters = [Required("on", "boolean")] },
+        new("PUT", "/v1/balance/drained/{node}", Right.Operate, "drain", "Moves all copies of shards away from a node.",
+            r => BalanceEndpoint.DrainAsync(r.Context, r.Replication, Balancer(r), isDrained: true)),
+        new("DELETE", "/v1/balance/drained/{node}", Right.Operate, "undrain", "Lets a node hold shards again.",
+            r => BalanceEndpoint.DrainAsync(r.Context, r.Replication, Balancer(r), isDrained: false)),
+    ];
+
+    private static ApiRoute[] Broadcasts() =>
+    [
+        new("POST", Broadcast, Right.Write, "broadcast", "Broadcasts a message.",
+            r => BroadcastEndpoint.PostAsync(r.Context, r.BroadcastGroup)) { Body = Bytes, Answer = Json<BroadcastAnswer>() },
+        new("GET", Broadcast, Right.Read, "listen", "Sends the messages that this node delivers.",
+            r => r.Get<BroadcastEndpoint>().GetAsync(r.Context, r.BroadcastGroup))
+        { Parameters = [Number("after"), Header("Last-Event-ID")], Answer = Events },
+        new("GET", Broadcast + "/members", Right.Read, "getBroadcastMembers", "Lists the members of a broadcast group.",
+            r => MembersEndpoint.GetAsync(r.Context, r.BroadcastGroup)) { Answer = Json<BroadcastMembers>() },
+        new("PUT", Broadcast + "/members/{node}", Right.Operate, "joinBroadcast", "Adds a node to a broadcast group.",
+            r => MembersEndpoint.PutAsync(r.Context, r.BroadcastGroup)) { Answer = AnyJson },
+        new("DELETE", Broadcast + "/members/{node}", Right.Operate, "removeFromBroadcast", "Removes a node from a broadcast group.",
+            r => MembersEndpoint.DeleteAsync(r.Context, r.BroadcastGroup)) { Answer = AnyJson },
+    ];
+
+    private static ApiRoute[] Node() =>
+    [
+        new("GET", "/healthz/live", Right.None, "isLive", "Succeeds while the node works.",
+            r => r.Get<Health>().LiveAsync(r.Context)) { Answer = Text, IsHealthCheck = true },
+        new("GET", "/healthz/ready", Right.None, "isReady", "Succeeds while the node serves all its groups.",
+            r => r.Get<Health>().ReadyAsync(r.Context)) { Answer = Text, IsHealthCheck = true },
+        new("GET", "/metrics", Right.Read, "getMetrics", "Reports the metrics for Prometheus.",
+            r => r.Get<PrometheusMetrics>().GetAsync(r.Context)) { Answer = Text, TakesAnyMethod = true },
+        new("GET", "/", Right.None, "getPage", "Sends the page that shows the cluster.",
+            r => r.Get<PageFiles>().GetAsync(r.Context)) { Answer = new("text/html") },
+        new("GET", "/page/{file}", Right.None, "getPageFile", "Sends a file of the page.",
+            r => r.Get<PageFiles>().GetAsync(r.Context)) { Answer = new("text/*") },
+        new("GET", "/v1/live", Right.Read, "followCluster", "Sends the events of the page. They may change with each version.",
+            r => r.Get<LiveEndpoint>().GetAsync(r.Context)) { Answer = Events },
+        new("GET", "/v1/recording", Right.Read, "getRecording", "Sends what this node has recorded after a second since 1970.",
+            r => r.Get<RecordingEndpoint>().GetAsync(r.Context)) { Parameters = [Number("after")], Answer = AnyJson },
+    ];
+
+    private static ShardBalancer? Balancer(ApiRequest request) =>
+        request.Replication.Keyspaces.Count == 0 ? null : ReplicationExtension.Of(request.Get<ActorSystem>()).Balancer;
+}

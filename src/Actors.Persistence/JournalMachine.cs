@@ -85,8 +85,11 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     /// <summary>Readers may have seen the places of lost events. So revisions jump as after a restore, and places follow.</summary>
     public void OnAcceptedLoss(ApplyContext context)
     {
+        // Log time may be behind an earlier jump, because it leaves out the time in which the group was down.
+        const long LeastJump = 1_000_000_000;
+        var microseconds = (context.Timestamp - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         if (context.State.Level >= SecondLevel)
-            context.ContinueFrom((context.Timestamp - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+            context.ContinueFrom(Math.Max(microseconds, context.Index + LeastJump));
     }
 
     /// <summary>Stores events if they follow the present ones. The answer says whether they did, and the highest number.</summary>

@@ -58,6 +58,22 @@ public sealed class JournalLevelTests
     }
 
     [Fact]
+    public async Task A_loss_moves_the_places_also_when_log_time_is_behind_them()
+    {
+        _group.Step = TimeSpan.FromDays(50 * 365);
+        _group.RaiseLevel(2);
+        _group.Step = TimeSpan.Zero;
+        for (var number = 1; number <= 2; number++)
+        {
+            _group.AcceptLoss();
+            await _journal.WriteAsync("cart", number, [(default, [])]);
+        }
+
+        var (events, _, _) = await _journal.ReadAllAsync("", 0, long.MaxValue);
+        Assert.InRange(events[1].Place - events[0].Place, 1_000_000_000, 1_000_000_100);
+    }
+
+    [Fact]
     public async Task No_row_and_no_published_change_keeps_the_bytes_or_tags_of_what_was_deleted()
     {
         _group.RaiseLevel(2);

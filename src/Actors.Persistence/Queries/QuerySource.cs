@@ -51,11 +51,13 @@ internal sealed class QuerySource<T>(Func<CancellationToken, IAsyncEnumerable<T>
 
         private void Deliver()
         {
+            if (!_next.IsCompleted)
+                return;     // the task may end on another thread between the questions below
             if (_next is { IsCompletedSuccessfully: true, Result: false })
             {
                 CompleteStage();
             }
-            else if (_next.IsCompleted && IsAvailable(_out))
+            else if (IsAvailable(_out))
             {
                 if (!_next.IsCompletedSuccessfully)
                 {

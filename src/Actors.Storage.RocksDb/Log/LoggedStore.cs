@@ -91,7 +91,11 @@ internal sealed partial class LoggedStore : IStore
                 store._unflushed += record.Length;
         });
         if (store._log.End.Offset == 0)
-            throw new InvalidDataException($"the write-ahead log in {files} has no record: its files are missing or empty");
+        {
+            throw new InvalidDataException(
+                $"the write-ahead log in {files} has no record: its files are missing or empty, or the node has never run");
+        }
+
         (store._moved, store._start) = (start.First - 1, start);
         return store;
     }

@@ -10,7 +10,10 @@ namespace Actors.Replication;
 /// <item>1: version 0.1.0.</item>
 /// <item>2: the group has <see cref="GroupTerms"/>; idempotency tokens are bounded by bytes; a restore chooses the revisions that follow it; the directory takes views from the members after an accepted loss.</item>
 /// <item>3: the group can change its <see cref="GroupMode"/>.</item>
-/// <item>4: the group can purge; its nodes take format 6 for their data folders; typed state machines lose no data in JSON.</item>
+/// <item>
+/// 4: the group can purge; its nodes take format 6 for their data folders; typed state machines lose no data in JSON; the terms name a loss
+/// that the directory has recorded.
+/// </item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -19,6 +22,7 @@ internal static class GroupLevel
     public const int Modes = 3;
     public const int Purges = 4;
     public const int LosslessJson = 4;
+    public const int DirectedLosses = 4;
 
     public const int Newest = Purges;
 
@@ -46,6 +50,9 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
     /// <summary>See <see cref="IStateReader.Level"/>.</summary>
     public int MachineLevel { get; init; } = GroupLevel.First;
 
+    /// <summary>The epoch of the last loss that the directory has recorded, for an <see cref="ILossAware"/> machine; 0 for none.</summary>
+    public long LostAt { get; init; }
+
     public static GroupTerms Of(GroupSettings settings) => new(GroupLevel.Newest, GroupLimits.Of(settings), settings.MaxTokenBytes);
 
     public byte[] Encode()
@@ -54,8 +61,10 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
         writer.Byte((byte)Level);
         Limits.Write(writer);
         writer.Int64(MaxTokenBytes);
-        if (MachineLevel > GroupLevel.First)
+        if (MachineLevel > GroupLevel.First || LostAt > 0)
             writer.Byte((byte)MachineLevel);      // programs without this field must store the same bytes
+        if (LostAt > 0)
+            writer.Int64(LostAt);
         return writer.ToArray();
     }
 
@@ -65,6 +74,10 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
         var reader = new ByteReader(bytes);
         var level = reader.Byte();
         GroupLevel.Require(level, known);
-        return new GroupTerms(level, GroupLimits.Read(ref reader), reader.Int64()) { MachineLevel = reader.Remaining > 0 ? reader.Byte() : GroupLevel.First };
+        return new GroupTerms(level, GroupLimits.Read(ref reader), reader.Int64())
+        {
+            MachineLevel = reader.Remaining > 0 ? reader.Byte() : GroupLevel.First,
+            LostAt = reader.Remaining > 0 ? reader.Int64() : 0,
+        };
     }
 }

@@ -27,14 +27,26 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
         var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
         if (bytes is not [(byte)'{' or (byte)'[', ..] || WrittenAgain<T>(bytes) is not { } again || bytes.AsSpan().SequenceEqual(again))
             return bytes;
-        return Difference(JsonElement.Parse(bytes), JsonElement.Parse(again)) is { } path
+        var later = JsonSerializer.SerializeToElement(value, options);
+        return Difference(JsonElement.Parse(bytes), JsonElement.Parse(again), later) is { } path
             ? throw new CommandRejectedException(
                 $"{value!.GetType().Name}{path} would lose its data in JSON: give it a setter or a parameter of the constructor, "
-                + "or mark its field with [JsonInclude]")
+                + "mark its field with [JsonInclude], or leave it out with [JsonIgnore]")
             : bytes;
     }
 
-    public T Decode<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize<T>(bytes, _reading)!;
+    public T Decode<T>(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(bytes, _reading)!;
+        }
+        catch (Exception e) when (e is NotSupportedException or InvalidOperationException)
+        {
+            // JSON cannot create the type of a property without a setter. Stored values stay readable when that property is skipped.
+            return JsonSerializer.Deserialize<T>(bytes, options)!;
+        }
+    }
 
     /// <summary>Null for a type that cannot be read at all. That is no silent loss, and its reader may use another type.</summary>
     private byte[]? WrittenAgain<T>(byte[] bytes)
@@ -49,22 +61,30 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
         }
     }
 
-    /// <summary>The path of the first property that differs. Null when only the order of properties does.</summary>
-    private static string? Difference(JsonElement written, JsonElement read)
+    /// <summary>The path of the first property that was read with another value. Null when there is none.</summary>
+    /// <param name="written">The value.</param>
+    /// <param name="read">The value that was read from it.</param>
+    /// <param name="later">The first value, written once more. A property that changes by itself, such as an age, loses nothing.</param>
+    private static string? Difference(JsonElement written, JsonElement read, JsonElement later)
     {
         if (JsonElement.DeepEquals(written, read))
             return null;
-        var inner = (written.ValueKind, read.ValueKind) switch
+        if (written.ValueKind != later.ValueKind)
+            return null;
+        IEnumerable<(string Step, string? Path)>? parts = (written.ValueKind, read.ValueKind) switch
         {
             (JsonValueKind.Object, JsonValueKind.Object) => written.EnumerateObject().Select(property => (
-                Step: $".{property.Name}",
-                Path: read.TryGetProperty(property.Name, out var other) ? Difference(property.Value, other) : "")),
-            (JsonValueKind.Array, JsonValueKind.Array) => written.EnumerateArray().Zip(read.EnumerateArray(), Difference)
-                .Select((path, index) => (Step: $"[{index}]", Path: path)),
-            _ => [],
+                $".{property.Name}",
+                !read.TryGetProperty(property.Name, out var other) ? ""
+                : later.TryGetProperty(property.Name, out var own) ? Difference(property.Value, other, own)
+                : null)),
+            (JsonValueKind.Array, JsonValueKind.Array) => written.EnumerateArray().Zip(read.EnumerateArray(), later.EnumerateArray())
+                .Select((item, index) => ($"[{index}]", Difference(item.First, item.Second, item.Third))),
+            _ => null,
         };
-        var (step, rest) = inner.FirstOrDefault(part => part.Path is not null);
-        return step + rest;
+        if (parts?.FirstOrDefault(part => part.Path is not null) is (var step, { } rest))
+            return step + rest;
+        return JsonElement.DeepEquals(written, later) ? "" : null;
     }
 
     private static void AddSetters(JsonTypeInfo type)

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text.Json;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -83,6 +84,33 @@ public sealed class PrivateSetterTests
         Assert.True(refusal.NotApplied);
         Assert.Contains("Safe.Content", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(group.Commands);
+    }
+
+    [Fact]
+    public void A_view_that_JSON_cannot_create_is_computed_again()
+    {
+        var read = Codec.Decode<Order>(Codec.Encode(new Order([1, 2])));
+
+        Assert.Equal([1, 2], read.View);
+        Assert.Equal([1, 2], read.Set.Order());
+    }
+
+    [Fact]
+    public void A_property_that_changes_by_itself_is_no_loss() =>
+        Assert.Equal(7, Codec.Decode<Visit>(Codec.Encode(new Visit(7))).Number);
+
+    private sealed record Order(List<int> Items)
+    {
+        public ReadOnlyCollection<int> View { get; } = Items.AsReadOnly();
+
+        public IReadOnlySet<int> Set { get; } = Items.ToHashSet();
+    }
+
+    private sealed record Visit(int Number)
+    {
+        private static long Clock;
+
+        public long Age => Number + Interlocked.Increment(ref Clock);
     }
 
     private abstract class Entity

@@ -10,10 +10,14 @@ internal sealed class RepeatedReads
     /// <summary>The copies that were sent during the queries are the next messages, so this time is enough to drop them.</summary>
     private static readonly TimeSpan LongestBusy = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>One copy passes in this time, because its read may have been lost.</summary>
+    private static readonly TimeSpan PassInterval = TimeSpan.FromMilliseconds(250);
+
     private const int MaxClients = 10_000;
 
     private readonly Dictionary<string, long> _lastRead = [];       // each client numbers its reads in ascending order
     private TimeSpan _busyUntil;
+    private TimeSpan _passAt;
 
     /// <summary>Notes the time of a query. The replica stays busy while queries take more than half of its time.</summary>
     public void Queried(TimeSpan start, TimeSpan end)
@@ -39,7 +43,10 @@ internal sealed class RepeatedReads
             _lastRead[m.ReplyTo] = last;
         if (!hasCopies || now >= _busyUntil)
             return m;
-        Request[] rest = [.. m.Items.Where(request => !IsRead(request) || request.Sequence > seen)];
+        long? oldest = now >= _passAt ? m.Items.Where(IsRead).Min(read => read.Sequence) : null;
+        if (oldest is not null)
+            _passAt = now + PassInterval;
+        Request[] rest = [.. m.Items.Where(request => !IsRead(request) || request.Sequence > seen || request.Sequence == oldest)];
         return rest.Length == 0 ? null : m with { Items = rest, Traces = [] };
     }
 

@@ -32,8 +32,8 @@ internal abstract partial class Replica
             return;
         }
 
-        if (_applier.Level == GroupLevel.First)
-            KeepTerms();        // so that the first commands of a new group do not get the behaviour of old programs
+        if (_applier.Level == GroupLevel.First || UntoldLoss is not null)
+            KeepTerms();        // before the first commands of a new group, and before the first commands after a loss
         var (answers, reads) = (new List<Reply>(), new List<Request>());
         for (var i = 0; i < m.Items.Count; i++)
         {

@@ -11,15 +11,23 @@ internal abstract partial class Replica
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
     protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel);
 
+    /// <summary>The epoch of a loss that the state machine has not heard of. With views from the directory, no view entry says it.</summary>
+    private long? UntoldLoss =>
+        _losses is [.., var loss] && _settings.Authority is ViewAuthority.Directory
+            && _applier is { IsLossAware: true, Level: >= GroupLevel.DirectedLosses } && loss.At.Epoch.Value > _applier.Terms!.LostAt
+            ? loss.At.Epoch.Value
+            : null;
+
     /// <summary>Appends new terms if this replica leads and they are due. Called at each heartbeat and before the first commands.</summary>
     protected abstract void KeepTerms();
 
     protected void KeepTerms(View view, IEnumerable<Progress> followers)
     {
-        if (_applier.Terms == _wanted || _termsAt > _applier.Position.Index || IsClosed)
+        var wanted = _wanted with { LostAt = UntoldLoss ?? _applier.Terms?.LostAt ?? 0 };
+        if (_applier.Terms == wanted || _termsAt > _applier.Position.Index || IsClosed)
             return;
         var known = LevelOfAll(view, followers);
-        var terms = _wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };
+        var terms = wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };
         if (terms.Level == GroupLevel.First || terms == _applier.Terms)
             return;
         _termsAt = _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode())).Index;

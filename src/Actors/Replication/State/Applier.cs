@@ -171,7 +171,10 @@ internal sealed class Applier
                     machine.OnAcceptedLoss(_context);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Terms:
+                var lostBefore = Terms?.LostAt ?? 0;
                 _space.Set(TermsKey, Adopt(entry.Payload).Encode());
+                if (Terms!.LostAt > lostBefore)
+                    (_machine as ILossAware)?.OnAcceptedLoss(_context);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Change:
                 _space.Set(ChangeKey, entry.Frame.ToArray());
@@ -244,6 +247,9 @@ internal sealed class Applier
         (_space.Level, _space.LibraryLevel) = (terms.MachineLevel, terms.Level);
         return Terms = terms;
     }
+
+    /// <summary>True when the state machine must hear of an accepted loss.</summary>
+    public bool IsLossAware => _machine is ILossAware;
 
     private GroupLimits Limits => Terms?.Limits ?? View!.Limits;
 

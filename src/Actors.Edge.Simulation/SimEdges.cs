@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Actors.Clustering;
 using Actors.Edge.Control;
 using Actors.Edge.Fetching;
 using Actors.Edge.Following;
@@ -8,9 +9,7 @@ using Actors.Edge.Settings;
 using Actors.HttpCache;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Client;
 using Actors.TestKit;
-using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -80,15 +79,13 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
 
     private void StartControl(SimNodeContext context, GroupSettings group)
     {
-        var replicas = SimGroup.Run(simulation, context, group.InitialMembers, [group], GroupLevel.Newest);
-        var host = HostOf(context, "", message => replicas.Tell(new ForClient(Group, message), ActorRefs.NoSender));
+        var host = HostOf(context, "", SimGroup.Run(simulation, context, group.InitialMembers, [group], GroupLevel.Newest));
         Run(host, () => host.Node.Repeat(() => PublishAsync(host)));
     }
 
     private void StartEdge(SimNodeContext context, GroupSettings group, EdgeAddress address, Disk disk)
     {
-        var client = context.ActorOf(GroupClient.Props(Group, group.InitialMembers, default, context.Peers, context.Clock, new ClientSettings()), "client");
-        var host = HostOf(context, address.Region, message => client.Tell(message, ActorRefs.NoSender));
+        var host = HostOf(context, address.Region, new ClusterNode(SimParts.Of(context, group.InitialMembers), [group]));
         var cache = new HttpCacheOptions { TimeProvider = host.Node.Time, Begin = host.Process.Begin };
         _services.Add(new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddSingleton(typeof(ILogger<>), typeof(NullLogger<>))
             .AddSingleton<IHttpContextFactory, DefaultHttpContextFactory>().AddHttpCache(cache).BuildServiceProvider());
@@ -97,11 +94,15 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
         Run(host with { Edge = edge }, edge.Start);
     }
 
-    private SimHost HostOf(SimNodeContext context, string region, Action<object> client)
+    private SimHost HostOf(SimNodeContext context, string region, ClusterNode node)
     {
         var process = new SimProcess(context);
         return new SimHost(process, new NetworkNode(
-            SettingsAt(settings with { Node = context.Id.Value, Region = region }), new SimGroupClient(Group, client), new SimLinks(process, this), new NetworkTime(context.Clock, process.Time), process, default), null);
+            SettingsAt(settings with { Node = context.Id.Value, Region = region }),
+            node.Connect(Group),
+            new SimLinks(process, this),
+            new NetworkTime(context.Clock, process.Time),
+            process), null);
     }
 
     private void Run(SimHost host, Action start)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Actors.Edge.Control;
 using Actors.Edge.Peers;
 using Actors.Edge.Settings;
@@ -8,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Edge;
 
 /// <summary>The parts that each node of a delivery network has, whether it is an edge or not.</summary>
-internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log, CancellationToken end)
+internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -16,6 +17,7 @@ internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup gro
     public IEdgeLinks Links => links;
     public NetworkTime Time => time;
     public ILogger Log => log;
+    public Jobs Jobs => field ??= new Jobs(time, Report) { KeepsContext = true };
     public ControlClient Control { get; } = new(group, settings);
     public EdgeWatch Edges { get; } = new(settings, links, time);
 
@@ -35,24 +37,11 @@ internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup gro
     public Task<Confirmation> ConfirmAsync(Change change) => Confirmation.CollectAsync(change, () => InvalidatedAsync(change), Edges, settings, time);
 
     /// <summary>Does some work again and again, with a pause in between, until the node stops.</summary>
-    public void Repeat(Func<Task> work, int pauses = 1) => _ = RepeatAsync(work, pauses * Interval);
+    public void Repeat(Func<Task> work, int pauses = 1, [CallerArgumentExpression(nameof(work))] string name = "") =>
+        Jobs.Repeat(name, pauses * Interval, _ => work());
 
-    private async Task RepeatAsync(Func<Task> work, TimeSpan pause)
-    {
-        while (!end.IsCancellationRequested)
-        {
-            try
-            {
-                await work();
-            }
-            catch (Exception e) when (!end.IsCancellationRequested)
-            {
-                log.Log(e is OperationFailedException or CompactedException ? LogLevel.Debug : LogLevel.Error, e, "a task of the delivery network failed, and runs again");
-            }
-
-            await Task.Delay(pause, time);
-        }
-    }
+    private void Report(string job, Exception failure, bool isPassing) =>
+        Log.Log(isPassing ? LogLevel.Debug : LogLevel.Error, failure, "a job of the delivery network failed, and runs again: {Job}", job);
 
     private async Task<DistributionRecord?> InvalidatedAsync(Change change)
     {

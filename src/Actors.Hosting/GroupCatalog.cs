@@ -1,15 +1,15 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
+using Actors.Clustering;
 using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Actors.Replication.Operations;
 using Akka.Configuration;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
+using Akka.Event;
 
 namespace Actors.Hosting;
 
@@ -47,6 +47,9 @@ public sealed record CatalogGroup(GroupId Id, string Protocol, bool IsCreated, I
 
     /// <summary>What decides on the group's views.</summary>
     public ViewAuthority Authority { get; init; }
+
+    /// <summary>False for a group with another state machine, which must get no commands for keys.</summary>
+    internal bool IsKeyValue { get; init; } = true;
 }
 
 /// <summary>The groups of the cluster: those of the configuration, and those that were created while it ran.</summary>
@@ -66,7 +69,7 @@ public interface IGroupCatalog
 }
 
 /// <summary>Stores the created groups in a replicated group of its own, and starts them on this node.</summary>
-internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
+internal sealed class GroupCatalog : IGroupCatalog
 {
     /// <summary>The name of the group that stores the catalog. All names with this prefix are reserved.</summary>
     public const string Name = ReservedGroups.Prefix + "groups";
@@ -74,33 +77,26 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
     private const int MaxValueLength = 256;
     private const int MaxSettings = 64;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(1);       // a node that stops waits at most this long
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(5);
 
-    private readonly Lazy<ReplicationExtension> _replication;
-    private readonly ReplicationOptions _options;
-    private readonly IReadOnlyDictionary<string, Func<IStateMachine>> _stateMachines;
-    private readonly ILogger _log;
-    private readonly ConcurrentDictionary<GroupId, CatalogGroup> _groups = [];
+    private readonly NodeSettings _settings;
+    private readonly ClusterNode _node;
+    private readonly KeyValueClient _entries;
+    private readonly ILoggingAdapter _log;
+    private readonly ConcurrentDictionary<GroupId, IReadOnlyDictionary<string, string>> _created = [];
+    private readonly ConcurrentDictionary<GroupId, bool> _isKeyValue = [];
 
-    public GroupCatalog(Lazy<ReplicationExtension> replication, ReplicationOptions options, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines, ILogger<GroupCatalog> log)
+    public GroupCatalog(ReplicationExtension replication, ILoggingAdapter log)
     {
-        _replication = replication;
-        _options = options;
-        _stateMachines = stateMachines;
-        _log = log;
-        foreach (var group in options.Validated().Groups.Where(group => !ReservedGroups.Contains(group.Id)))
-            _groups[group.Id] = new CatalogGroup(group.Id, GroupMode.Word(group.Protocol), false, new Dictionary<string, string>()) { IsLossy = group.IsLossy, Authority = group.Authority };
+        (_settings, _node, _log) = (replication.Settings, replication.Node, log);
+        var group = replication.AddGroup(new GroupId(Name), () => new KeyValueMachine(), SlowerWhenLarge);
+        _entries = new KeyValueClient(group);
+        _node.Jobs.Repeat("follow the created groups", Pause, stop => new ClusterTable(group).FollowAsync("", Start, stop));
     }
 
-    public IReadOnlyList<CatalogGroup> Groups => [.. _groups.Values.OrderBy(group => group.Id).Select(WithPresentMode)];
+    public IReadOnlyList<CatalogGroup> Groups => [.. _node.Replication.Groups.Select(Describe).OfType<CatalogGroup>()];
 
-    public CatalogGroup? Find(string name) => Membership.Name.IsValid(name) && _groups.TryGetValue(new GroupId(name), out var group) ? WithPresentMode(group) : null;
-
-    private CatalogGroup WithPresentMode(CatalogGroup group) =>
-        _replication.IsValueCreated && _replication.Value.Handle.ChangedModes.TryGetValue(group.Id, out var mode) ? group with { Protocol = GroupMode.Word(mode.Protocol), Authority = mode.Authority } : group;
-
-    private KeyValueClient Entries => new(_replication.Value.Handle.Group(new GroupId(Name)));
+    public CatalogGroup? Find(string name) => Membership.Name.IsValid(name) ? Describe(new GroupId(name)) : null;
 
     public async Task<(GroupCreation Result, string Error)> CreateAsync(string name, IReadOnlyDictionary<string, string> settings)
     {
@@ -114,9 +110,9 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
             return (GroupCreation.Invalid, e.Message.ReplaceLineEndings(" "));
         }
 
-        if (_groups.ContainsKey(group.Id))
+        if (_node.SettingsOf(group.Id) is not null)
             return (GroupCreation.Exists, $"group '{name}' exists already");
-        var written = await Entries.PutAsync(Encoding.UTF8.GetBytes(name), JsonSerializer.SerializeToUtf8Bytes(settings), Precondition.IfMissing).ConfigureAwait(false);
+        var written = await _entries.PutAsync(Encoding.UTF8.GetBytes(name), JsonSerializer.SerializeToUtf8Bytes(settings), Precondition.IfMissing).ConfigureAwait(false);
         switch (written.Outcome)
         {
             case Outcome.Ok when written.ConditionFailed: return (GroupCreation.Exists, $"group '{name}' exists already");
@@ -130,64 +126,41 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
             : (GroupCreation.Waiting, $"group '{name}' begins when all of its members are up: {string.Join(", ", group.InitialMembers)}");
     }
 
-    /// <summary>Starts all groups in the catalog, and then each new one.</summary>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    // Every node is a member, and asks all others in each election time-out until they have started. That would delay a large cluster.
+    private static GroupSettings SlowerWhenLarge(GroupSettings group) => group.InitialMembers.Count <= 16 ? group : group with
     {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            try
-            {
-                await FollowAsync(stoppingToken).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is CompactedException or OperationFailedException)
-            {
-                // Changes came faster than this node read them, or the group was away: read the whole catalog again.
-            }
+        HeartbeatInterval = 10 * group.HeartbeatInterval,
+        ElectionTimeout = 10 * group.ElectionTimeout,
+        KickAfter = 10 * group.KickAfter,
+    };
 
-            await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+    private CatalogGroup? Describe(GroupId id)
+    {
+        if (ReservedGroups.Contains(id) || _node.Replication.IsShard(id) || _node.SettingsOf(id) is not { } group)
+            return null;
+        var given = _created.GetValueOrDefault(id);
+        return new CatalogGroup(id, GroupMode.Word(group.Protocol), given is not null, given ?? ImmutableDictionary<string, string>.Empty)
+        {
+            IsLossy = group.IsLossy,
+            Authority = group.Authority,
+            IsKeyValue = _isKeyValue.GetOrAdd(id, static (_, group) => group.StateMachine() is KeyValueMachine, group),
+        };
     }
 
-    private async Task FollowAsync(CancellationToken stop)
+    private void Start(string name, ReadOnlyMemory<byte> value)
     {
-        long? index = null;
-        ReadOnlyMemory<byte> after = default;
-        do
-        {
-            var page = await Entries.ScanAsync(default, after, mode: ReadMode.Stale, timeout: ReadLimit).ConfigureAwait(false);
-            if (page.Outcome is not Outcome.Ok)
-                return;     // the catalog's group is not founded yet
-            index ??= page.Index;
-            foreach (var entry in page.Entries)
-                Start(entry.Key, entry.Value);
-            after = page.More ? page.Entries[^1].Key : default;
-        }
-        while (!after.IsEmpty);
-
-        await foreach (var change in Entries.WatchAsync(default, index, stop).ConfigureAwait(false))
-        {
-            if (!change.Deleted)
-                Start(change.Key, change.Value);
-        }
-    }
-
-    private void Start(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
-    {
-        var name = Encoding.UTF8.GetString(key.Span);
         try
         {
             var settings = JsonSerializer.Deserialize<Dictionary<string, string>>(value.Span) ?? [];
             var group = Read(name, settings);
-            if (_groups.ContainsKey(group.Id))
+            if (_node.SettingsOf(group.Id) is not null)
                 return;
-
-            // Start the group before listing it, because a caller that finds it in the list may use it at once.
-            _replication.Value.Handle.Add(group);
-            _groups[group.Id] = new CatalogGroup(group.Id, GroupMode.Word(group.Protocol), true, settings) { IsLossy = group.IsLossy, Authority = group.Authority };
+            _created[group.Id] = settings;
+            _node.AddGroup(group);
         }
         catch (Exception e) when (e is ConfigurationException or ArgumentException or JsonException)
         {
-            _log.LogError("created group '{Name}' cannot be started: {Error}", name, e.Message.ReplaceLineEndings(" "));
+            _log.Error("created group '{0}' cannot be started: {1}", name, e.Message.ReplaceLineEndings(" "));
         }
     }
 
@@ -196,7 +169,7 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
     {
         for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < StartLimit;)
         {
-            if (_groups.ContainsKey(id) && (await _replication.Value.Handle.StatusAsync(id, Pause).ConfigureAwait(false)).Any(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head))
+            if (_node.SettingsOf(id) is not null && !(await _node.Connect(id).Operator.LeaderAsync(default).ConfigureAwait(false)).IsNone)
                 return true;
             await Task.Delay(Pause / 10).ConfigureAwait(false);
         }
@@ -210,7 +183,7 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
         var id = new GroupId(name);
         if (ReservedGroups.Contains(id))
             throw new ArgumentException($"group name '{name}' is reserved: choose a name that does not begin with '{ReservedGroups.Prefix}'");
-        if (_options.Validated().Keyspaces.FirstOrDefault(keyspace => keyspace.Owns(id)) is { } owner)
+        if (_settings.Keyspaces.FirstOrDefault(keyspace => keyspace.Owns(id)) is { } owner)
             throw new ArgumentException($"group name '{name}' belongs to keyspace '{owner.Name}': choose another name");
         if (settings.Count > MaxSettings)
             throw new ArgumentException($"{settings.Count} settings are too many: at most {MaxSettings}");
@@ -224,9 +197,8 @@ internal sealed class GroupCatalog : BackgroundService, IGroupCatalog
             block.Append(key).Append(" = ").AppendLine(key == "members" ? $"[{string.Join(", ", value.Split(',').Select(node => $"\"{node.Trim()}\""))}]" : $"\"{value}\"");
         }
 
-        var group = _options.GroupOf(name, ActorsBlock.ReadGroup(name, ConfigurationFactory.ParseString(block.Append('}').ToString()).GetValue("settings"), _stateMachines));
-        if (group.Authority is ViewAuthority.Directory && !_options.Validated().Groups.Any(g => g.Id == GroupSettings.Directory))
-            throw new ArgumentException($"group '{name}': a chain, or a group with authority = directory, needs the directory; it runs only if the configuration also has such a group, or sets actors.directory.members");
-        return group;
+        var hocon = ConfigurationFactory.ParseString(block.Append('}').ToString()).GetValue("settings");
+        var (make, with) = ActorsBlock.ReadGroup(name, hocon, _settings.StateMachines);
+        return _settings.LaterGroup(id, make, with);
     }
 }

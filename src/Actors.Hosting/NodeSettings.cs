@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Actors.Broadcast;
+using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 using Actors.Storage;
+using Akka.Configuration;
 
 namespace Actors.Hosting;
 
@@ -26,6 +28,28 @@ internal sealed record NodeSettings(
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
 
     public TimeSpan ReplaceAfter { get; init; }
+
+    /// <summary>As of <see cref="ReplicationOptions.Zones"/>.</summary>
+    public IReadOnlyDictionary<string, string> Zones { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>As of <see cref="ReplicationOptions.Roles"/>.</summary>
+    public IReadOnlyList<string> Roles { get; init; } = [];
+
+    /// <summary>The folder from which <see cref="Tls"/> was loaded. Empty without TLS.</summary>
+    public string TlsFolder { get; init; } = "";
+
+    public HttpAccess HttpAccess { get; init; } = HttpAccess.Default;
+
+    /// <summary>As of <see cref="ReplicationOptions.Otlp"/>.</summary>
+    public Uri? Otlp { get; init; }
+
+    public double TraceShare { get; init; }
+
+    /// <summary>The application's state machines, by the names that settings use.</summary>
+    public IReadOnlyDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = ImmutableDictionary<string, Func<IStateMachine>>.Empty;
+
+    /// <summary>Null in production.</summary>
+    public IFaults? Faults { get; init; }
 
     public DirectConnectionSettings Direct { get; init; } = new();
 
@@ -63,4 +87,31 @@ internal sealed record NodeSettings(
 
     /// <summary>True when this node may listen on addresses that other machines can reach.</summary>
     public bool MayBeReached => Insecure || HasOwnTls || Tls is not null;
+
+    /// <summary>The checked settings of a group. At first it has all <paramref name="nodes"/> as members.</summary>
+    /// <exception cref="ArgumentException">As of <see cref="GroupSettings.Validated"/>.</exception>
+    /// <exception cref="ConfigurationException">A member is no node.</exception>
+    public static GroupSettings GroupOf(
+        GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with, IReadOnlyList<NodeId> nodes)
+    {
+        var group = with(new GroupSettings { Id = id, InitialMembers = nodes, MinInView = Math.Min(2, nodes.Count), StateMachine = make });
+        if (group.InitialMembers.Except(nodes).ToList() is [var unknown, ..])
+        {
+            var hint = Nearest.Hint(unknown.Value, [.. nodes.Select(node => node.Value)]);
+            throw new ConfigurationException($"actors.groups.{id}.members = '{unknown}' is not one of actors.nodes; {hint}");
+        }
+
+        return group.Validated();
+    }
+
+    /// <summary>As <see cref="GroupOf"/>, for a group that is added while the node runs.</summary>
+    public GroupSettings LaterGroup(GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
+    {
+        var group = GroupOf(id, make, with, [.. Nodes.Keys]);
+        return group.Authority is ViewAuthority.Self || Groups.Any(other => other.Id == GroupSettings.Directory)
+            ? group
+            : throw new ConfigurationException(
+                $"group '{id}': a chain, or a group with authority = directory, needs the directory; it runs only if the configuration "
+                + "also has such a group, or sets actors.directory.members (DirectoryMembers in code)");
+    }
 }

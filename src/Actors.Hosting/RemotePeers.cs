@@ -75,12 +75,8 @@ internal sealed class RemotePeers : IPeers
         };
     }
 
-    /// <summary>True while this node loses all messages to and from others, because a person tries that out.</summary>
-    public bool AreCut
-    {
-        get => _connections.Senders.AreCut;
-        set => _connections.Senders.AreCut = value;
-    }
+    /// <summary>Null unless a person may cut this node off.</summary>
+    public IFaults? Faults { get; init; }
 
     /// <summary>This node. None when the system listens on another address than the node's.</summary>
     public NodeId Self => NodeAt(_provider.DefaultAddress);
@@ -132,7 +128,8 @@ internal sealed class RemotePeers : IPeers
     {
         if (path.Address == _provider.DefaultAddress)
             return new Target(path, null);
-        var remote = new RoutedRef(_connections, _provider.ResolveActorRef(path), path, _provider);
+        IActorRef remote = new RoutedRef(_connections, _provider.ResolveActorRef(path), path, _provider);
+        remote = Faults?.Around(remote) ?? remote;
         return new Target(path, _delayTo?.Invoke(NodeAt(path.Address)) is { Ticks: > 0 } delay ? new DelayedRef(remote, delay, _provider) : remote);
     }
 

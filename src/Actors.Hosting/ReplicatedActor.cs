@@ -16,6 +16,7 @@ public abstract class ReplicatedActor<TCommand, TReply, TEffect>(IReplicatedGrou
 {
     private readonly IValueCodec _codec = LosslessJson.For(codec);
     private EffectRunner? _effects;
+    private Jobs? _jobs;
 
     /// <summary>The client of the group, for queries.</summary>
     protected TypedGroup<TCommand, TReply> Group { get; } = new(group, codec);
@@ -39,7 +40,7 @@ public abstract class ReplicatedActor<TCommand, TReply, TEffect>(IReplicatedGrou
     /// <inheritdoc/>
     public override void AroundPreRestart(Exception cause, object message)
     {
-        _effects?.Stop();
+        StopEffects();
         base.AroundPreRestart(cause, message);
     }
 
@@ -53,7 +54,7 @@ public abstract class ReplicatedActor<TCommand, TReply, TEffect>(IReplicatedGrou
     /// <inheritdoc/>
     public override void AroundPostStop()
     {
-        _effects?.Stop();
+        StopEffects();
         base.AroundPostStop();
     }
 
@@ -77,7 +78,15 @@ public abstract class ReplicatedActor<TCommand, TReply, TEffect>(IReplicatedGrou
             self.Tell(due, ActorRefs.NoSender);
             return due.Done.Task;
         });
-        _ = _effects.RunAsync();
+        var runner = _effects;
+        _jobs = new Jobs(TimeProvider.System, Context.GetLogger());
+        _jobs.Repeat($"carry out the effects of {group.Id}", EffectTimeout, _ => runner.RunAsync());
+    }
+
+    private void StopEffects()
+    {
+        _jobs?.Stop();
+        _effects?.Stop();
     }
 
     private async Task SubmitAsync(TCommand command)

@@ -1,11 +1,11 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Client;
 using Actors.Replication.Operations;
-using Actors.Sharding;
 using Actors.Timing;
 using Actors.Wire;
 using Akka.Actor;
+using Akka.Event;
 
 namespace Actors.Hosting;
 
@@ -30,7 +30,7 @@ public static class ReplicationClient
     public static IReplicatedGroup Connect(ActorSystem system, IReadOnlyDictionary<string, string> nodes, string group, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(group);
-        return Connect(system, PeersOf(system, nodes), new GroupId(group), (settings ?? new ClientSettings()).Validated());
+        return Start(system, nodes, settings).Connect(new GroupId(group));
     }
 
     /// <summary>Starts a client of a keyspace.</summary>
@@ -43,44 +43,10 @@ public static class ReplicationClient
     public static async Task<IKeyspace> ConnectToKeyspaceAsync(ActorSystem system, IReadOnlyDictionary<string, string> nodes, string keyspace, ClientSettings? settings = null)
     {
         ArgumentNullException.ThrowIfNull(keyspace);
-        var (peers, client) = (PeersOf(system, nodes), (settings ?? new ClientSettings()).Validated());
-        var table = new ShardMapTable(Connect(system, peers, ShardMaps.Group, client), keyspace);
-        var map = await table.ReadAsync().ConfigureAwait(false);
-        var shards = new Keyspace(keyspace, map.Order, group => Connect(system, peers, group, client), client.RequestTimeout) { Table = table };
-        var isReading = 0;
-        shards.Refresh = () => _ = RefreshAsync();
-        shards.Open(map);
-        return shards;
-
-        // Many requests may meet an outdated map at the same time. One of them reads the present map.
-        async Task RefreshAsync()
-        {
-            if (Interlocked.Exchange(ref isReading, 1) == 1)
-                return;
-            try
-            {
-                shards.Open(await table.ReadAsync().ConfigureAwait(false));
-            }
-            catch (OperationFailedException)
-            {
-                // The next request that meets the outdated map tries again.
-            }
-            finally
-            {
-                Volatile.Write(ref isReading, 0);
-            }
-        }
+        return await Start(system, nodes, settings).ConnectToKeyspaceAsync(keyspace).ConfigureAwait(false);
     }
 
-    private static GroupHandle Connect(ActorSystem system, (RemotePeers Peers, IReadOnlyList<NodeId> Nodes) cluster, GroupId group, ClientSettings settings)
-    {
-        var client = system.ActorOf(GroupClient.Props(group, cluster.Nodes, default, cluster.Peers, SystemClock.Instance, settings));
-        return new GroupHandle(group, Tell, Tell);
-
-        void Tell(object message) => client.Tell(message, ActorRefs.NoSender);
-    }
-
-    private static (RemotePeers Peers, IReadOnlyList<NodeId> Nodes) PeersOf(ActorSystem system, IReadOnlyDictionary<string, string> nodes)
+    private static ClusterNode Start(ActorSystem system, IReadOnlyDictionary<string, string> nodes, ClientSettings? settings)
     {
         ArgumentNullException.ThrowIfNull(system);
         ArgumentNullException.ThrowIfNull(nodes);
@@ -95,6 +61,19 @@ public static class ReplicationClient
         if (addresses.Count == 0)
             throw new ArgumentException("a client needs the address of at least one node", nameof(nodes));
         RefusedPeers.Survive(system);
-        return (new RemotePeers((ExtendedActorSystem)system, addresses), [.. addresses.Keys]);
+        var node = new ClusterNode(
+            new NodeParts
+            {
+                Nodes = [.. addresses.Keys],
+                Peers = new RemotePeers((ExtendedActorSystem)system, addresses),
+                Clock = SystemClock.Instance,
+                Random = Random.Shared,
+                ActorOf = (props, _) => system.ActorOf(props),      // a system may have several clients of one group
+                Log = Logging.GetLogger(system, typeof(ReplicationClient)),
+                Client = (settings ?? new ClientSettings()).Validated(),
+            },
+            []);
+        system.RegisterOnTermination(node.Jobs.Stop);
+        return node;
     }
 }

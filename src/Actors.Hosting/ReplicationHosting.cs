@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Joining;
 using Actors.Replication;
@@ -54,9 +55,13 @@ public static class ReplicationHosting
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
+        options.HasOwnTls = Listening.HasTls(builder.Configuration.GetOrElse(Config.Empty));
+        return builder.WithReplication(options.Validated());
+    }
+
+    private static AkkaConfigurationBuilder WithReplication(this AkkaConfigurationBuilder builder, NodeSettings settings)
+    {
         var config = builder.Configuration.GetOrElse(Config.Empty);
-        options.HasOwnTls = Listening.HasTls(config);
-        var settings = options.Validated();
         Listening.RequireHostName(config, settings.MayBeReached);
         if (settings.Tls is { } tls)
             builder.AddHocon("akka.remote.dot-netty.tcp.enable-ssl = on", HoconAddMode.Prepend).AddSetup(tls.ToSetup());
@@ -73,7 +78,7 @@ public static class ReplicationHosting
         return builder
             .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
             .AddSetup(setup)
-            .WithActors((system, registry) => registry.Register<IReplication>(ReplicationExtension.Of(system).Node))
+            .WithActors((system, registry) => registry.Register<IReplication>(ReplicationExtension.Of(system).Node.Replicas))
             .WithHealthCheck("replication", (system, _, _) => ReplicationHealth.Ready(system), tags: ReadyTags)
             .WithHealthCheck("replication-live", (system, _, _) => ReplicationHealth.Live(system), tags: LiveTags);
     }
@@ -93,18 +98,20 @@ public static class ReplicationHosting
     public static AkkaConfigurationBuilder WithReplication(this AkkaConfigurationBuilder builder, IReadOnlyDictionary<string, Func<IStateMachine>>? stateMachines = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.WithReplication(ReplicationOptions.Read(builder.Configuration.GetOrElse(Config.Empty), stateMachines));
+        return builder.WithReplication(ReplicationOptions.ReadUnchecked(builder.Configuration.GetOrElse(Config.Empty), stateMachines));
     }
 
     /// <summary>
-    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/> and <see cref="IBroadcast"/> as services of the application. Call it in addition to <c>AddAkka</c> with
-    /// <c>WithReplication</c>.
+    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/>, <see cref="IClusterAdmin"/> and
+    /// <see cref="IGroupCatalog"/> as services of the application. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
     /// </summary>
     /// <remarks>It is a separate call because Akka.Hosting runs its builder when no more services can be registered.</remarks>
     public static IServiceCollection AddReplication(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetReplication());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
+        services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());
+        services.TryAddSingleton(provider => ReplicationExtension.Of(provider.GetRequiredService<ActorSystem>()).Catalog);
         services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
         return services;
     }
@@ -117,6 +124,10 @@ public static class ReplicationHosting
     /// <exception cref="ConfigurationException">It was not.</exception>
     public static IBroadcast GetBroadcast(this ActorSystem system) => ReplicationExtension.Of(system).Broadcast;
 
+    /// <summary>The operations on the cluster of an actor system that was started with <c>WithReplication</c>.</summary>
+    /// <exception cref="ConfigurationException">It was not.</exception>
+    public static IClusterAdmin GetClusterAdmin(this ActorSystem system) => ReplicationExtension.Of(system).Node.Admin;
+
     /// <summary>
     /// Adds a whole node from its configuration: an actor system named after the cluster, on this node's address, in an Akka cluster with all nodes, with
     /// replication. Groups can be created while it runs (<see cref="IGroupCatalog"/>).
@@ -127,11 +138,11 @@ public static class ReplicationHosting
     /// <exception cref="ConfigurationException">A setting is not valid. The message is one line. Errors of the port and the data folder come when the host
     /// starts, as exceptions of <c>WithReplication</c>.</exception>
     public static IServiceCollection AddReplicatedNode(this IServiceCollection services, Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? stateMachines = null)
+        => services.AddCheckedNode(config, ReplicationOptions.ReadUnchecked(config, stateMachines).Validated());
+
+    /// <summary>Adds a whole node, with settings that were read from <paramref name="config"/> before.</summary>
+    internal static IServiceCollection AddCheckedNode(this IServiceCollection services, Config config, NodeSettings node)
     {
-        stateMachines ??= new Dictionary<string, Func<IStateMachine>>();
-        var options = ReplicationOptions.Read(config, stateMachines);
-        options.AddCatalog();
-        var node = options.Validated();
         if (node.NodesFromCluster is [var unknown, ..])
             throw new ConfigurationException($"actors.nodes.{unknown} = {ReplicationOptions.FromCluster} is for an application with its own Akka cluster: a whole node needs an address, such as \"127.0.0.1:4051\"");
         var mapped = Listening.MappedDefaults(config, node.Address);
@@ -139,16 +150,12 @@ public static class ReplicationHosting
             .AddHocon(config, HoconAddMode.Append)
             .AddHocon(mapped?.WithFallback(NodeDefaults) ?? NodeDefaults, HoconAddMode.Append)
             .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
-            .WithReplication(options)
+            .WithReplication(node)
             .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
-            .WithClustering(options.Roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(options.Roles)] })
+            .WithClustering(node.Roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(node.Roles)] })
+            .WithActors((system, registry) => _ = ReplicationExtension.Of(system).Catalog)      // the other nodes need its replica
             .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
         services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
-        services.AddSingleton(provider => new GroupCatalog(
-            new Lazy<ReplicationExtension>(() => ReplicationExtension.Of(provider.GetRequiredService<ActorSystem>())),
-            options, stateMachines, provider.GetRequiredService<ILogger<GroupCatalog>>()));
-        services.AddSingleton<IGroupCatalog>(provider => provider.GetRequiredService<GroupCatalog>());
-        services.AddHostedService(provider => provider.GetRequiredService<GroupCatalog>());
         return services.AddReplication();
     }
 

@@ -21,6 +21,7 @@ public sealed class ReplicationOptions
     private readonly List<(string Name, Func<BroadcastSettings, BroadcastSettings> With)> _broadcastGroups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With)> _groups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With)> _keyspaces = [];
+    private IReadOnlyDictionary<string, Func<IStateMachine>>? _stateMachines;      // null unless the options were read from HOCON
 
     /// <summary>The cluster's name. Nodes of different clusters refuse each other. 1 to 64 characters from a-z, 0-9 and '-', beginning with a letter or digit.</summary>
     public string Cluster { get; set; } = "";
@@ -129,13 +130,35 @@ public sealed class ReplicationOptions
     /// <exception cref="ConfigurationException">A setting is missing, unknown, in the wrong form or out of range. The message is one line that begins with the setting's path.</exception>
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? stateMachines = null)
     {
-        ArgumentNullException.ThrowIfNull(config);
-        var options = ActorsBlock.Read(config, stateMachines ?? new Dictionary<string, Func<IStateMachine>>());
-        options.HasOwnTls = Listening.HasTls(config);
+        var options = ReadUnchecked(config, stateMachines);
         options.Validated();
-        if (options._groups.Count == 0 && options._broadcastGroups.Count == 0 && options._keyspaces.Count == 0)
-            throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
         return options;
+    }
+
+    /// <summary>As <see cref="Read"/>, for a caller that checks the options later with <see cref="Validated"/>.</summary>
+    internal static ReplicationOptions ReadUnchecked(Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? stateMachines)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        stateMachines ??= ImmutableDictionary<string, Func<IStateMachine>>.Empty;
+        var options = ActorsBlock.Read(config, stateMachines);
+        (options.HasOwnTls, options._stateMachines) = (Listening.HasTls(config), stateMachines);
+        return options;
+    }
+
+    /// <summary>Adds a group that a feature needs from the start. The settings of a group with that name in the HOCON win.</summary>
+    internal void AddGroupDefaults(string name, Func<IStateMachine> stateMachine, Func<GroupSettings, GroupSettings> defaults)
+    {
+        var own = _groups.Find(group => group.Name == name).With ?? (same => same);
+        _groups.RemoveAll(group => group.Name == name);
+        AddGroup(name, stateMachine, settings => own(defaults(settings)));
+    }
+
+    /// <summary>As <see cref="AddGroupDefaults"/>, for a broadcast group.</summary>
+    internal void AddBroadcastDefaults(string name, Func<BroadcastSettings, BroadcastSettings> defaults)
+    {
+        var own = _broadcastGroups.Find(group => group.Name == name).With ?? (same => same);
+        _broadcastGroups.RemoveAll(group => group.Name == name);
+        AddBroadcast(name, settings => own(defaults(settings)));
     }
 
     /// <summary>Loads the identity in <see cref="TlsFolder"/>. Null when that is empty.</summary>
@@ -175,6 +198,13 @@ public sealed class ReplicationOptions
                 HasOwnTls = HasOwnTls,
                 Direct = Direct.Validated(),
                 GroupKeys = GroupKeys.ToImmutableDictionary(),
+                Zones = Zones.ToImmutableDictionary(),
+                Roles = Roles,
+                TlsFolder = TlsFolder,
+                HttpAccess = HttpAccess,
+                Otlp = Otlp,
+                TraceShare = TraceShare,
+                StateMachines = _stateMachines ?? ImmutableDictionary<string, Func<IStateMachine>>.Empty,
             };
         }
         catch (ArgumentException e)
@@ -204,7 +234,7 @@ public sealed class ReplicationOptions
             tls?.RequireHost($"actors.nodes.{Node}", nodes[new NodeId(Node)].Host);
         if (nodes.FirstOrDefault(n => n.Value == Http) is { Key.IsNone: false } taken)
             throw new ConfigurationException($"actors.http = {Http} is the address of {taken.Key} in actors.nodes: HTTP needs a port of its own");
-        if (_groups.FirstOrDefault(g => g.Name.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal) && !(HasCatalog && g.Name == GroupCatalog.Name)) is { Name: { } reserved })
+        if (_groups.FirstOrDefault(g => g.Name.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal)) is { Name: { } reserved })
             throw new ConfigurationException($"actors.groups: '{reserved}' is reserved: choose a name that does not begin with '{ReservedGroups.Prefix}'");
         if (_broadcastGroups.GroupBy(g => g.Name).FirstOrDefault(same => same.Count() > 1) is { } broadcast)
             throw new ConfigurationException($"actors.broadcast: {broadcast.Key} appears twice");
@@ -222,7 +252,9 @@ public sealed class ReplicationOptions
             throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
         if (MemoryBudget.Available is var most && Memory > Math.Max(MemoryBudget.Least, most))
             throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
-        var groups = Groups();
+        if (_stateMachines is not null && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
+            throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
+        var groups = Groups([.. nodes.Keys]);
         var keyspaces = Keyspaces(groups);
         var broadcastGroups = _broadcastGroups.ConvertAll(g => BroadcastGroup(g.Name, g.With));
         if (broadcastGroups.Exists(g => g.MayJoin is not null))
@@ -234,9 +266,9 @@ public sealed class ReplicationOptions
     }
 
     /// <summary>The added groups, and the directory's group if one of them needs it or its members are set.</summary>
-    private List<GroupSettings> Groups()
+    private List<GroupSettings> Groups(IReadOnlyList<NodeId> nodes)
     {
-        var groups = _groups.ConvertAll(g => Group(g.Name, g.Make, g.With));
+        var groups = _groups.ConvertAll(g => NodeSettings.GroupOf(new GroupId(g.Name), g.Make, g.With, nodes));
         if (DirectoryMembers.Count == 0 && !groups.Exists(g => g.Authority is ViewAuthority.Directory))
             return groups;
         List<NodeId> members = DirectoryMembers.Count > 0 ? [.. DirectoryMembers.Select(m => new NodeId(m))] : FewNodes();
@@ -301,37 +333,6 @@ public sealed class ReplicationOptions
             RequireKnown($"actors.broadcast.{name}.members", member.Value);
         // A node outside a Byzantine group has no keys for it, and the members check the settings.
         return settings.Spec.IsByzantine && !settings.Includes(new NodeId(Node)) ? settings : settings.Validated();
-    }
-
-    /// <summary>True when groups can be created while the cluster runs.</summary>
-    internal bool HasCatalog { get; private set; }
-
-    /// <summary>Adds the group that stores the groups that are created later.</summary>
-    internal void AddCatalog()
-    {
-        HasCatalog = true;
-        AddGroup(GroupCatalog.Name, () => new Replication.KeyValue.KeyValueMachine(), group => group.InitialMembers.Count <= 16 ? group : Slow(group));
-
-        // Every node is a member, and asks every other node in each election time-out until all have started. In a large cluster, these questions would delay the start.
-        static GroupSettings Slow(GroupSettings group) => group with { HeartbeatInterval = 10 * group.HeartbeatInterval, ElectionTimeout = 10 * group.ElectionTimeout, KickAfter = 10 * group.KickAfter };
-    }
-
-    /// <summary>The checked settings of a group that is created later.</summary>
-    /// <exception cref="ArgumentException">As of <see cref="GroupSettings.Validated"/>.</exception>
-    internal GroupSettings GroupOf(string name, (Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With) group) => Group(name, group.Make, group.With);
-
-    private GroupSettings Group(string name, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
-    {
-        var settings = with(new GroupSettings
-        {
-            Id = new GroupId(name),
-            InitialMembers = [.. Nodes.Keys.Select(n => new NodeId(n))],
-            MinInView = Math.Min(2, Nodes.Count),
-            StateMachine = make,
-        });
-        foreach (var member in settings.InitialMembers)
-            RequireKnown($"actors.groups.{name}.members", member.Value);
-        return settings.Validated();
     }
 
     private NodeAddress Address(string name, string text)

@@ -5,7 +5,6 @@ using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
 using Actors.Hosting.Http.Page;
 using Actors.Hosting.Http.Recording;
-using Actors.Membership;
 using Actors.Node.Network;
 using Actors.Node.Trials;
 using Akka.Configuration;
@@ -29,12 +28,13 @@ internal static class NodeHost
 
     /// <summary>The settings of a node, and those of its delivery network if it has one.</summary>
     /// <exception cref="ConfigurationException">The configuration is not valid. The message is one line.</exception>
-    public static (ReplicationOptions Options, NetworkSettings? Network) Read(Config config)
+    public static (NodeSettings Node, NetworkSettings? Network) Read(Config config)
     {
         if (!config.HasPath(NetworkSettings.Path))
-            return (ReplicationOptions.Read(config), null);
-        var options = ReplicationOptions.Read(NetworkService.WithGroups(config), NetworkService.StateMachines);
-        return (options, NetworkSettings.Read(config, options));
+            return (ReplicationOptions.ReadUnchecked(config, null).Validated(), null);
+        var options = ReplicationOptions.ReadUnchecked(config, NetworkService.StateMachines);
+        NetworkService.AddGroups(options, config);
+        return (options.Validated(), NetworkSettings.Read(config, options));
     }
 
     /// <summary>Builds the host of a node.</summary>
@@ -47,9 +47,8 @@ internal static class NodeHost
             throw new ConfigurationException($"this process may open only {few} files (ulimit -n), but a node needs at least {FileDescriptors.Least}");
         var notices = new List<string>();
         var config = ConfigFile.Read(configFile, notices.Add).WithFallback(Defaults);
-        var (options, network) = Read(config);
-        var http = options.Http ?? throw new ConfigurationException("actors.http.port is missing: the TCP port for HTTP, such as 8081");
-        var identity = options.LoadIdentity();
+        var (settings, network) = Read(config);
+        var http = settings.Http ?? throw new ConfigurationException("actors.http.port is missing: the TCP port for HTTP, such as 8081");
         if (!http.CanListen(out var error))
             throw new ConfigurationException($"actors.http.port = {http.Port}: cannot listen on {http}: {error}");
 
@@ -69,14 +68,15 @@ internal static class NodeHost
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopLimit);
         if (supervised)
             builder.Services.AddSingleton<IHostLifetime, SupervisedLifetime>();
-        builder.Services.AddReplicatedNode(NetworkService.WithGroups(config), network is null ? null : NetworkService.StateMachines);
+        var faults = supervised ? new FaultSwitch() : null;
+        builder.Services.AddCheckedNode(config, settings with { Faults = faults });
         if (network is not null)
             builder.Services.AddSingleton(network).AddSingleton<NetworkService>().AddHostedService(services => services.GetRequiredService<NetworkService>());
-        var node = Describe(options, http, identity, network);
-        builder.AddHttpApi(node, http.EndPoint, identity);
-        builder.Services.AddToolRoutes(node, supervised);
-        if (options.Otlp is { } collector)
-            builder.Services.AddSingleton(_ => Telemetry.CreateTracer(new NodeId(options.Node), collector, options.TraceShare));
+        var node = Describe(settings, network);
+        builder.AddHttpApi(node, http.EndPoint, settings.Tls);
+        builder.Services.AddToolRoutes(node, faults);
+        if (settings.Otlp is { } collector)
+            builder.Services.AddSingleton(_ => Telemetry.CreateTracer(settings.Node, collector, settings.TraceShare));
         var app = builder.Build();
         notices.ForEach(notice => app.Logger.LogWarning("{Notice}", notice));
         // Create them now, so that they record before the replicas start and report their first values.
@@ -84,28 +84,27 @@ internal static class NodeHost
         HttpApi.Prepare(app.Services);
         app.UseHttpApi();
         app.Services.GetRequiredService<RecordingExchange>().Start();
-        app.Lifetime.ApplicationStopping.Register(() => app.Logger.LogInformation("{Node} stops", options.Node));    // this line in the log distinguishes an orderly stop from a kill
+        app.Lifetime.ApplicationStopping.Register(() => app.Logger.LogInformation("{Node} stops", settings.Node));    // this line in the log distinguishes an orderly stop from a kill
         return app;
     }
 
     /// <summary>Adds what only this program has: the routes of the delivery network and of <c>actors up</c>.</summary>
-    public static void AddToolRoutes(this IServiceCollection services, NodeInfo node, bool supervised) => services
+    /// <param name="services">The services of the host.</param>
+    /// <param name="node">This node.</param>
+    /// <param name="faults">Null unless <c>actors up</c> runs this node.</param>
+    public static void AddToolRoutes(this IServiceCollection services, NodeInfo node, FaultSwitch? faults) => services
         .AddSingleton<IApiFeature, NetworkFeature>()
-        .AddSingleton<FaultSwitch>()
-        .AddSingleton(provider => new UpCluster(node, supervised, new Lazy<FaultSwitch>(provider.GetRequiredService<FaultSwitch>)))
+        .AddSingleton(_ => new UpCluster(node, faults))
         .AddSingleton<IUpCluster>(provider => provider.GetRequiredService<UpCluster>())
         .AddSingleton<IApiFeature>(provider => provider.GetRequiredService<UpCluster>());
 
-    private static NodeInfo Describe(ReplicationOptions options, NodeAddress http, NodeIdentity? identity, NetworkSettings? network) => new(
-        new NodeId(options.Node),
-        $"{(options.TlsFolder.Length == 0 ? "http" : "https")}://{http}",
-        [.. options.Nodes.Keys.Select(name => new NodeId(name))],
-        options.DataDirectory)
-    {
-        Zones = options.Zones.ToDictionary(),
-        TlsFolder = options.TlsFolder,
-        Access = options.HttpAccess,
-        Token = identity?.Token ?? "",
-        OwnBroadcastGroups = network is null ? [] : [NetworkService.Name],      // only the control group sends to it
-    };
+    private static NodeInfo Describe(NodeSettings node, NetworkSettings? network) =>
+        new(node.Node, $"{(node.Tls is null ? "http" : "https")}://{node.Http}", [.. node.Nodes.Keys], node.DataDirectory)
+        {
+            Zones = node.Zones,
+            TlsFolder = node.TlsFolder,
+            Access = node.HttpAccess,
+            Token = node.Tls?.Token ?? "",
+            OwnBroadcastGroups = network is null ? [] : [NetworkService.Name],      // only the control group sends to it
+        };
 }

@@ -23,7 +23,6 @@ internal sealed class PersistenceGroups : IExtension
     private readonly ExtendedActorSystem _system;
     private readonly Lazy<IReplicatedGroup> _leases;
     private readonly Lazy<PluginSettings> _settings;
-    private readonly CancellationToken _end;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (IReplicatedGroup Group, string First)> _journals = [];       // First names its journal
     private readonly Dictionary<string, PluginData> _plugins = [];
@@ -35,10 +34,11 @@ internal sealed class PersistenceGroups : IExtension
         _system = system;
         _leases = new Lazy<IReplicatedGroup>(() => Start<LeaseMachine>("leases", nameof(PersistenceHosting.WithReplicatedLease)));
         _settings = new Lazy<PluginSettings>(() => new PluginSettings(system.Settings.Config));
-        _end = ReplicationExtension.EndOf(system);
     }
 
     public IReplicatedGroup Leases => _leases.Value;
+
+    private Jobs Jobs => ReplicationExtension.Of(_system).Node.Jobs;
 
     private PluginSettings Settings => _settings.Value;
 
@@ -64,8 +64,8 @@ internal sealed class PersistenceGroups : IExtension
                 return data;
             if (Settings.IsFixed(id))
                 return _plugins[id] = new PluginData(Own());
-            _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, _end);
-            _ = ReportAsync(id, data);
+            _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, Jobs.Stopping);
+            Jobs.Start($"find the groups of {id}", _ => ReportAsync(id, data));
             return data;
         }
 
@@ -78,7 +78,7 @@ internal sealed class PersistenceGroups : IExtension
         lock (_lock)
         {
             return _news.GetValueOrDefault(group.Id)
-                ?? (_news[group.Id] = new JournalNews(new JournalClient(group, TimeProvider.System, NewsPatience), _end));
+                ?? (_news[group.Id] = new JournalNews(new JournalClient(group, TimeProvider.System, NewsPatience), Jobs));
         }
     }
 

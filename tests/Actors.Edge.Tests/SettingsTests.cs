@@ -81,7 +81,10 @@ public sealed class SettingsTests
             actors.edges { control = [n1], nodes.n1 { viewers = "127.0.0.1:8090", peers = "127.0.0.1:8191" } }
             actors.edges.{{setting}}
             """);
-        return NetworkSettings.Read(config, ReplicationOptions.Read(NetworkService.WithGroups(config), NetworkService.StateMachines));
+        var options = ReplicationOptions.ReadUnchecked(config, NetworkService.StateMachines);
+        NetworkService.AddGroups(options, config);
+        options.Validated();
+        return NetworkSettings.Read(config, options);
     }
 
     private static void AssertRefused(string error, Action read)

@@ -3,7 +3,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.TestKit;
-using Akka.Actor;
 
 namespace Actors.Persistence.Tests;
 
@@ -70,14 +69,12 @@ internal sealed class PersistenceSwarm
     {
         var groups = new[] { Group(Journal, () => new JournalMachine()), Group(Leases, () => new LeaseMachine()) };
         var node = SimGroup.Run(_simulation, context, _nodes, groups, GroupLevel.Newest);
-        context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
+        SimParts.PassHints(context, node);
         var time = new SimTime(context);
         foreach (var id in new[] { "coordinator", "cart" })
-            _ = LiveAsync(id, new JournalClient(Client(Journal), time, TimeSpan.FromSeconds(3)), context, time);
-        _holders[context.Id] = new LeaseHolder(Client(Leases), Lease, context.Id.Value, new UInt128(0, (ulong)context.Random.NextInt64()), Times, time);
+            _ = LiveAsync(id, new JournalClient(node.Connect(Journal), time, TimeSpan.FromSeconds(3)), context, time);
+        _holders[context.Id] = new LeaseHolder(node.Connect(Leases), Lease, context.Id.Value, new UInt128(0, (ulong)context.Random.NextInt64()), Times, time);
         _ = HoldAsync(_holders[context.Id], context, time);
-
-        SimGroupClient Client(GroupId id) => new(id, message => node.Tell(new ForClient(id, message), ActorRefs.NoSender));
     }
 
     private GroupSettings Group(GroupId id, Func<IStateMachine> machine)

@@ -94,7 +94,9 @@ public sealed class QueryCostTests
     {
         using var end = new CancellationTokenSource();
         await WriteAsync("cart", 1, 1, "red");
-        var news = new JournalNews(_journal, end.Token);
+        var jobs = new Jobs(TimeProvider.System, Akka.Event.NoLogger.Instance);
+        using var stop = end.Token.Register(jobs.Stop);
+        var news = new JournalNews(_journal, jobs);
         int[] topics =
             [Topics.OfId("other"), Topics.OfTag("red"), Topics.NewIds, Topics.AllEvents, Topics.OfId("cart"), Topics.OfTag("blue")];
         var next = topics.Select(topic => news.Listen(topic, end.Token).NextAsync()).ToArray();

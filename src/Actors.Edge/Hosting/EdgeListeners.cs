@@ -104,7 +104,7 @@ internal sealed class EdgeListeners : IHostLifetime
     private async Task ServePeerAsync(HttpContext context)
     {
         var (request, header) = (context.Request, context.Request.Headers[PeerRequest.Header]);
-        if (_replication.Peers.AreCut)
+        if (_replication.Settings.Faults is { IsCut: true })
             context.Abort();
         else if (header.Count == 0 || request.Host.Host != _node.Settings.Self!.Peers.Host)
             await new OwnAnswer(403, "This port is for the nodes of the delivery network.").WriteAsync(context);

@@ -54,7 +54,7 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     {
         var delay = _replication.Settings.DelayTo?.Invoke(new(edge.Name)) ?? TimeSpan.Zero;
         await Task.Delay(delay, cancellation);
-        if (_replication.Peers.AreCut)
+        if (_replication.Settings.Faults is { IsCut: true })
             throw new HttpRequestException("this node is cut off");
         var message = request($"{(_replication.Settings.Tls is null ? "http" : "https")}://{edge.Peers}");
         (message.Version, message.VersionPolicy) = (HttpVersion.Version11, HttpVersionPolicy.RequestVersionExact);

@@ -26,7 +26,6 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     private static readonly GroupId Group = new(Name);
 
-    private readonly CancellationTokenSource _end = new();
     private readonly HttpLinks _links;
     private readonly IBroadcastGroup _broadcast;
     private readonly EdgeListeners? _listeners;
@@ -37,7 +36,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         var replication = ReplicationExtension.Of(system);
         (_links, _broadcast) = (new HttpLinks(replication), replication.Broadcast.Group(Group));
         _isControl = replication.Settings.Groups.Single(group => group.Id == Group).InitialMembers.Contains(replication.Settings.Node);
-        Node = new NetworkNode(settings, replication.Replication.Group(Group), _links, new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"), _end.Token);
+        Node = new NetworkNode(settings, replication.Replication.Group(Group), _links, new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
         _listeners = settings.Self is null ? null : new EdgeListeners(Node, replication, loggers);
     }
 
@@ -45,22 +44,28 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     public NetworkNode Node { get; }
 
-    /// <summary>Adds the two groups to a configuration with <c>actors.edges</c>. The configuration may change their settings.</summary>
-    public static Config WithGroups(Config config)
+    /// <summary>Adds the two groups of the block <c>actors.edges</c>. The configuration may change their settings.</summary>
+    public static void AddGroups(ReplicationOptions options, Config config)
     {
-        if (!config.HasPath(NetworkSettings.Path))
-            return config;
         var block = NetworkSettings.BlockOf(config);
         var members = block.Words("control") is [_, ..] control ? control : throw block.Fault("control", "is missing: the nodes of the control group, such as [n1, n2, n3]");
-        if (members.FirstOrDefault(member => config.GetValue("actors.nodes")?.GetObject()?.Items.ContainsKey(member) != true) is { } unknown)
+        if (members.FirstOrDefault(member => !options.Nodes.ContainsKey(member)) is { } unknown)
             throw block.Fault("control", $"names '{unknown}', which is not one of actors.nodes");
-        return config.WithFallback($$"""
-            actors.groups.{{Name}} {
-              state-machine = {{Name}}, members = [{{string.Join(", ", members)}}], min-in-view = {{Math.Min(2, members.Count)}}, commit = majority
-              heartbeat-interval = 250 ms, election-timeout = 1500 ms, kick-after = 10 s
-            }
-            actors.broadcast.{{Name}} { dissemination = {{(block.Block("nodes").Names.Count > FewEdges ? "plumtree" : "direct")}}, delivered-kept = 100 }
-            """);
+        options.AddGroupDefaults(Name, StateMachines[Name], group => group with
+        {
+            InitialMembers = [.. members.Select(member => new NodeId(member))],
+            MinInView = Math.Min(2, members.Count),
+            Commit = CommitRule.Majority,
+            HeartbeatInterval = TimeSpan.FromMilliseconds(250),
+            ElectionTimeout = TimeSpan.FromMilliseconds(1_500),
+            KickAfter = TimeSpan.FromSeconds(10),
+        });
+        var way = new Dissemination(options.Edges.Count > FewEdges ? DisseminationKind.Plumtree : DisseminationKind.Direct, 0);
+        options.AddBroadcastDefaults(Name, group => group with
+        {
+            Spec = new BroadcastSpec(Reliability.Reliable, Ordering.Fifo, FaultModel.Omission, way),
+            DeliveredKept = 100,
+        });
     }
 
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -82,7 +87,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await _end.CancelAsync();
+        Node.Jobs.Stop();
         await (_listeners?.Server.StopAsync(cancellationToken) ?? Task.CompletedTask);
     }
 
@@ -92,7 +97,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        Node.Jobs.Stop();
         await (_listeners?.Server.DisposeAsync() ?? ValueTask.CompletedTask);
         _links.Dispose();
     }
@@ -100,13 +105,13 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     /// <summary>Each member broadcasts each change when it applies it. The primary is the first, and the revision makes the repeats harmless.</summary>
     private async Task PublishAsync()
     {
-        await foreach (var news in Node.Control.Group.WatchAsync(default, null, _end.Token))
+        await foreach (var news in Node.Control.Group.WatchAsync(default, null, Node.Jobs.Stopping))
             await _broadcast.BroadcastAsync(news.Payload);
     }
 
     private async Task ListenAsync()
     {
-        await foreach (var news in _broadcast.ListenAsync(null, _end.Token).Where(message => !message.Payload.IsEmpty))
+        await foreach (var news in _broadcast.ListenAsync(null, Node.Jobs.Stopping).Where(message => !message.Payload.IsEmpty))
             await _listeners!.Edge.Follower.ApplyAsync(Json.Read<News>(news.Payload.Span));
     }
 

@@ -66,6 +66,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         if (nodes.Names.Count == 0)
             throw block.Fault("nodes", "is missing: it names the edges, such as e1 { viewers = \"127.0.0.1:8090\", peers = \"127.0.0.1:8191\" }");
         var defaults = new NetworkSettings(node.Cluster, node.Node, RegionOf(node, node.Node), [.. nodes.Names.Select(name => ReadEdge(nodes, name, node))]);
+        var nodeAddresses = node.Nodes.Values.Select(text => NodeAddress.TryParse(text, out var address, out _) ? address : (NodeAddress?)null);
         var settings = defaults with
         {
             Domain = block.Has("domain") ? Distribution.HostName(block, "domain", block.Text("domain", "")) : defaults.Domain,
@@ -78,7 +79,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
             Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),
-            Listeners = [.. defaults.Edges.SelectMany(edge => new[] { edge.Viewers, edge.Peers, edge.Tls }).Append(node.Http).OfType<NodeAddress>(), .. node.Validated().Nodes.Values],
+            Listeners = [.. defaults.Edges.SelectMany(edge => new[] { edge.Viewers, edge.Peers, edge.Tls }).Append(node.Http).Concat(nodeAddresses).OfType<NodeAddress>()],
         };
         if (settings.Listeners.GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } twice)
             throw block.Fault("nodes", $"uses {twice.Key}, which another listener has too: each listener needs its own address");

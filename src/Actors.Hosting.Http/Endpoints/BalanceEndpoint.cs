@@ -1,4 +1,5 @@
-using Actors.Replication;
+using Actors.Clustering;
+using Actors.Membership;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -11,38 +12,41 @@ internal sealed record BalanceState(bool On, IReadOnlyList<string> Drained);
 /// <summary><c>GET /v1/balance</c> and <c>PUT /v1/balance?on=true</c>: whether the copies of shards move by themselves. <c>PUT</c> and <c>DELETE /v1/balance/drained/{node}</c>: which nodes should hold none.</summary>
 internal static class BalanceEndpoint
 {
-    public static async Task GetAsync(HttpContext context, IReplication replication)
+    public static async Task GetAsync(ApiRequest request)
     {
-        _ = new Query(context);
-        RequireKeyspaces(replication);
-        if (await BalanceSwitch.IsOnAsync(replication) is not { } isOn || await BalanceSwitch.DrainedAsync(replication) is not { } drained)
-            throw new ProblemException(Problem.Of(Outcome.Unavailable, "the group that stores the switch does not answer"));
-        await context.AnswerAsync(new BalanceState(isOn, drained));
+        _ = new Query(request.Context);
+        var (isOn, drained) = await AdminOf(request).GetBalanceAsync(request.Context.RequestAborted);
+        await request.Context.AnswerAsync(new BalanceState(isOn, [.. drained.Select(node => node.Value)]));
     }
 
-    public static async Task PutAsync(HttpContext context, IReplication replication)
+    public static async Task PutAsync(ApiRequest request)
     {
-        var query = new Query(context, "on");
+        var query = new Query(request.Context, "on");
         _ = query.Required("on", "true or false");
-        RequireKeyspaces(replication);
-        KeysEndpoints.ThrowUnlessOk(await BalanceSwitch.SetAsync(replication, query.OneOf("on", "true", "false") == "true"));
-        context.Response.StatusCode = StatusCodes.Status204NoContent;
+        await AdminOf(request).SetBalanceAsync(query.OneOf("on", "true", "false") == "true", request.Context.RequestAborted);
+        request.Context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    public static async Task DrainAsync(HttpContext context, IReplication replication, ShardBalancer? balancer, bool isDrained)
+    public static async Task DrainAsync(ApiRequest request, bool isDrained)
     {
+        var context = request.Context;
         _ = new Query(context);
-        RequireKeyspaces(replication);
-        var node = (string)context.Request.RouteValues["node"]!;
-        if (balancer!.Nodes.All(known => known.Value != node))
-            throw new ProblemException(new Problem(404, "node-not-found", $"node '{node}' may hold no shards anyway: {string.Join(", ", balancer.Nodes.Order())} may"));
-        KeysEndpoints.ThrowUnlessOk(await BalanceSwitch.DrainAsync(replication, node, isDrained));
+        var admin = AdminOf(request);
+        try
+        {
+            var node = new NodeId((string)context.Request.RouteValues["node"]!);
+            await (isDrained ? admin.DrainAsync(node, context.RequestAborted) : admin.UndrainAsync(node, context.RequestAborted));
+        }
+        catch (Exception e) when (e is KeyNotFoundException or ArgumentException)
+        {
+            throw new ProblemException(new Problem(404, "node-not-found", e.Message));
+        }
+
         context.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static void RequireKeyspaces(IReplication replication)
-    {
-        if (replication.Keyspaces.Count == 0)
-            throw new ProblemException(new Problem(404, "keyspace-not-found", "this node's configuration has no keyspaces, so there is nothing to balance"));
-    }
+    private static IClusterAdmin AdminOf(ApiRequest request) => request.Replication.Keyspaces.Count > 0
+        ? request.Admin
+        : throw new ProblemException(
+            new Problem(404, "keyspace-not-found", "this node's configuration has no keyspaces, so there is nothing to balance"));
 }

@@ -1,6 +1,6 @@
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Membership;
-using Actors.Replication;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -17,17 +17,19 @@ internal sealed record BroadcastMembers(string Group, long View, bool IsComplete
 /// <c>PUT</c> and <c>DELETE /v1/groups/{group}/members/{node}</c> and <c>/v1/broadcast/{group}/members/{node}</c>: an operator adds a node to the group, or removes it.
 /// <c>GET /v1/broadcast/{group}/members</c>: the members.
 /// </summary>
-internal sealed class MembersEndpoint(IReplication replication)
+internal sealed class MembersEndpoint(IClusterAdmin admin)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    public Task PutAsync(HttpContext context, GroupId group) => AnswerAsync(context, group, "not-joined", node => replication.JoinAsync(group, node, Patience));
+    public Task PutAsync(HttpContext context, GroupId group) => AnswerAsync(context, group, "not-joined", admin.JoinAsync);
 
-    public Task DeleteAsync(HttpContext context, GroupId group) => AnswerAsync(context, group, "not-removed", node => replication.RemoveAsync(group, node, Patience));
+    public Task DeleteAsync(HttpContext context, GroupId group) => AnswerAsync(context, group, "not-removed", admin.RemoveAsync);
 
-    public static Task PutAsync(HttpContext context, IBroadcastGroup group) => AnswerAsync(context, group.Settings.Id, "not-joined", node => SoonAsync(group.JoinAsync(node)));
+    public Task PutAsync(HttpContext context, IBroadcastGroup group) =>
+        AnswerAsync(context, group.Settings.Id, "not-joined", admin.JoinBroadcastAsync);
 
-    public static Task DeleteAsync(HttpContext context, IBroadcastGroup group) => AnswerAsync(context, group.Settings.Id, "not-removed", node => SoonAsync(group.RemoveAsync(node)));
+    public Task DeleteAsync(HttpContext context, IBroadcastGroup group) =>
+        AnswerAsync(context, group.Settings.Id, "not-removed", admin.RemoveFromBroadcastAsync);
 
     public static async Task GetAsync(HttpContext context, IBroadcastGroup group)
     {
@@ -38,25 +40,11 @@ internal sealed class MembersEndpoint(IReplication replication)
     private static BroadcastMembers Describe(GroupId group, BroadcastView view) =>
         new(group.Value, view.Number, view.IsWhole, [.. view.Members.Select(member => new BroadcastMember(member.Node.Value, member.Incarnation))]);
 
-    private static async Task<string> SoonAsync(Task<string> change)
-    {
-        try
-        {
-            return await change.WaitAsync(Patience);
-        }
-        catch (TimeoutException)
-        {
-            return $"no answer within {Patience.TotalSeconds} s: the change may still happen; look at the members";
-        }
-    }
-
-    private static async Task AnswerAsync(HttpContext context, GroupId group, string kind, Func<NodeId, Task<string>> change)
+    private static async Task AnswerAsync(HttpContext context, GroupId group, string kind, Func<GroupId, NodeId, CancellationToken, Task> change)
     {
         _ = new Query(context);
         var node = Query.NodeNamed("node", (string)context.Request.RouteValues["node"]!);
-        var reason = await change(node);
-        if (reason.Length > 0)
-            throw new ProblemException(new Problem(409, kind, reason));
+        await change(group, node, context.RequestAborted).OrConflict(kind);
         await context.AnswerAsync(new { group = group.Value, node = node.Value });
     }
 }

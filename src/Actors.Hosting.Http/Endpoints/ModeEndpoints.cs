@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Microsoft.AspNetCore.Http;
@@ -22,18 +23,16 @@ internal sealed record LoadDocument(string Node, long Epoch, ModeEntry Mode, IRe
 internal static class ModeEndpoints
 {
     private const int RoundTrips = 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StatusPatience = TimeSpan.FromSeconds(1);
 
-    public static async Task ChangeAsync(HttpContext context, IReplication replication, GroupId group)
+    public static async Task ChangeAsync(HttpContext context, IClusterAdmin admin, GroupId group)
     {
         var query = new Query(context, "protocol", "commit", "authority", "reads");
         var change = new ModeChange(Setting<Protocol>(query, "protocol"), Setting<CommitRule>(query, "commit"), Setting<ViewAuthority>(query, "authority"), Setting<ReadGuard>(query, "reads"));
         if (change == new ModeChange())
             throw new ProblemException(Problem.BadParameter("protocol", "is missing: give at least one of protocol, commit, authority and reads"));
-        if (await replication.ChangeAsync(group, change, Patience) is { Length: > 0 } reason)
-            throw new ProblemException(new Problem(409, "not-changed", reason));
-        var mode = (await replication.StatusAsync(group, StatusPatience)).MaxBy(replica => replica.Epoch)?.Mode
+        await admin.ChangeAsync(group, change, context.RequestAborted).OrConflict("not-changed");
+        var mode = (await admin.StatusAsync(group, context.RequestAborted)).MaxBy(replica => replica.Epoch)?.Mode
             ?? throw new ProblemException(new Problem(504, "no-answer", $"group '{group}' has changed, and no replica has answered since"));
         await context.AnswerAsync(ModeEntry.Of(mode));
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Microsoft.AspNetCore.Http;
@@ -15,18 +16,14 @@ internal sealed record CheckDocument(long Index, bool Agree, IReadOnlyList<Check
 internal sealed record PurgeDocument(IReadOnlyList<string> Groups, IReadOnlyList<string> Nodes, IReadOnlyList<string> Remains);
 
 /// <summary>The operator's requests for a group: <c>GET .../backup</c>, <c>POST .../restore</c>, <c>POST .../verify</c>.</summary>
-internal sealed class OperationEndpoints(IReplication replication, NodeInfo self)
+internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
 {
-    private static readonly TimeSpan CheckLimit = TimeSpan.FromMinutes(10);
-
-    public static readonly TimeSpan PurgeLimit = TimeSpan.FromHours(1);
-
     public async Task BackupAsync(HttpContext context, GroupId group)
     {
         _ = new Query(context);
         context.Response.ContentType = "application/octet-stream";
         if (!HttpMethods.IsHead(context.Request.Method))
-            await RunAsync(() => replication.BackupAsync(group, context.Response.Body, context.RequestAborted));
+            await RunAsync(() => admin.BackupAsync(group, context.Response.Body, context.RequestAborted));
     }
 
     /// <summary>Stores the body in a file and checks all of it first. An incomplete backup must not change anything.</summary>
@@ -38,14 +35,14 @@ internal sealed class OperationEndpoints(IReplication replication, NodeInfo self
         File.Delete(file.Name);     // the open file stays usable, and even a kill frees its space
         await context.Request.Body.CopyToAsync(file, context.RequestAborted);
         file.Position = 0;
-        var info = await RunAsync(() => replication.RestoreAsync(group, file, context.RequestAborted));
+        var info = await RunAsync(() => admin.RestoreAsync(group, file, context.RequestAborted));
         await context.AnswerAsync(new { info.Cluster, Group = info.Group.Value, info.Index, info.Time, info.Keys, info.Bytes });
     }
 
     public async Task VerifyAsync(HttpContext context, GroupId group)
     {
         _ = new Query(context);
-        var check = await RunAsync(() => replication.CheckAsync(group, CheckLimit, context.RequestAborted));
+        var check = await RunAsync(() => admin.VerifyAsync(group, context.RequestAborted));
         var missing = check.Replicas.SelectMany(r => r.Members.Concat(r.Learners)).Distinct().Except(check.Replicas.Select(r => r.Node));
         CheckEntry[] entries =
         [
@@ -58,36 +55,8 @@ internal sealed class OperationEndpoints(IReplication replication, NodeInfo self
     public async Task PurgeAsync(HttpContext context)
     {
         _ = new Query(context);
-        try
-        {
-            var (groups, nodes, remains) = await replication.PurgeAsync(PurgeLimit, context.RequestAborted);
-            var document = new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains);
-            await context.AnswerAsync(document);
-        }
-        catch (Replication.Operations.OperationFailedException e)
-        {
-            throw new ProblemException(new Problem(409, "not-purged", e.Message));
-        }
-    }
-
-    /// <summary>Also works for reserved groups, such as the directory's.</summary>
-    public async Task AcceptLossAsync(HttpContext context, string group)
-    {
-        var query = new Query(context, "epoch", "index");
-        var last = new LogPosition(new Epoch(query.Number("epoch", 1, long.MaxValue, 0)), query.Number("index", 1, long.MaxValue, 0));
-        string refusal;
-        try
-        {
-            refusal = await replication.AcceptLossAsync(new GroupId(group), last);
-        }
-        catch (Exception e) when (e is KeyNotFoundException or ArgumentException)
-        {
-            throw new ProblemException(Problem.NoSuchGroup(e.Message));
-        }
-
-        if (refusal.Length > 0)
-            throw new ProblemException(new Problem(409, "not-accepted", refusal));
-        await context.AnswerAsync(new { group, node = self.Name.Value });
+        var (groups, nodes, remains) = await admin.PurgeAsync(context.RequestAborted).OrConflict("not-purged");
+        await context.AnswerAsync(new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
     }
 
     private static CheckEntry Describe(ReplicaStatus r) => r.Check is { } check

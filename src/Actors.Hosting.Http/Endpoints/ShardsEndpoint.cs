@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Microsoft.AspNetCore.Http;
@@ -13,15 +14,25 @@ internal sealed record ShardPlace(string Shard, string Why);
 /// </summary>
 internal static class ShardsEndpoint
 {
-    public static Task SplitAsync(HttpContext context, IKeyspace keyspace) => ReshapeAsync(context, keyspace, keyspace.SplitAsync);
+    public static Task SplitAsync(HttpContext context, IKeyspace keyspace, IClusterAdmin admin) =>
+        ReshapeAsync(context, keyspace, admin.SplitAsync);
 
-    public static Task MergeAsync(HttpContext context, IKeyspace keyspace) => ReshapeAsync(context, keyspace, keyspace.MergeAsync);
+    public static Task MergeAsync(HttpContext context, IKeyspace keyspace, IClusterAdmin admin) =>
+        ReshapeAsync(context, keyspace, admin.MergeAsync);
 
-    public static async Task WhyAsync(HttpContext context, IKeyspace keyspace, ShardBalancer balancer)
+    public static async Task MoveAsync(HttpContext context, IKeyspace keyspace, IClusterAdmin admin)
+    {
+        var query = new Query(context, "from", "to");
+        var (source, target) = (query.Node("from", "the node that gives its copy away"), query.Node("to", "the node that gets a copy"));
+        await admin.MoveAsync(Find(context, keyspace), source, target, context.RequestAborted);
+        context.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    public static async Task WhyAsync(HttpContext context, IKeyspace keyspace, IClusterAdmin admin)
     {
         _ = new Query(context);
         var shard = Find(context, keyspace);
-        await context.AnswerAsync(new ShardPlace(shard.Value, await balancer.WhyAsync(keyspace.Name, shard)));
+        await context.AnswerAsync(new ShardPlace(shard.Value, await admin.ExplainAsync(shard, context.RequestAborted)));
     }
 
     private static async Task ReshapeAsync(HttpContext context, IKeyspace keyspace, Func<GroupId, CancellationToken, Task> reshape)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Microsoft.AspNetCore.Http;
@@ -75,11 +76,8 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
 internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups);
 
 /// <summary><c>GET /v1/status</c>: the nodes and groups, as far as this node knows them.</summary>
-internal sealed class StatusEndpoint(IReplication replication, IGroupCatalog catalog, NodeInfo self)
+internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin admin, IGroupCatalog catalog, NodeInfo self)
 {
-    /// <summary>How long the other nodes may take to answer. It is short, so that a stopped node does not delay the status.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
-
     private readonly ConcurrentDictionary<NodeId, NodeEntry> _lastSeen = [];
 
     public async Task GetAsync(HttpContext context)
@@ -91,7 +89,7 @@ internal sealed class StatusEndpoint(IReplication replication, IGroupCatalog cat
     /// <summary>The status of all groups, or of <paramref name="one"/>.</summary>
     public async Task<StatusDocument> CollectAsync(GroupId? one)
     {
-        var replicas = one is { } id ? await StatusAsync(id) : await replication.StatusAsync(Patience);
+        var replicas = one is { } id ? await StatusAsync(id) : await admin.StatusAsync();
         var nodes = self.Nodes.Select(node => Node(node, replicas.FirstOrDefault(replica => replica.Node == node)) with { Zone = self.Zones.GetValueOrDefault(node.Value) });
         var byGroup = replicas.ToLookup(replica => replica.Group);
         var shards = replication.Keyspaces.SelectMany(keyspace => replication.Keyspace(keyspace).Shards.Select(shard => (shard, keyspace))).ToDictionary();
@@ -103,7 +101,7 @@ internal sealed class StatusEndpoint(IReplication replication, IGroupCatalog cat
     {
         try
         {
-            return await replication.StatusAsync(group, Patience);
+            return await admin.StatusAsync(group);
         }
         catch (KeyNotFoundException e)
         {

@@ -1,4 +1,5 @@
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -15,6 +16,8 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
     public HttpContext Context => context;
 
     public IReplication Replication => Get<IReplication>();
+
+    public IClusterAdmin Admin => Get<IClusterAdmin>();
 
     /// <summary>The group or keyspace in the path. Null when the path has neither.</summary>
     public Scope? ScopeOfPath => context.Request.RouteValues["keyspace"] is string keyspace ? Scope.Keyspace(keyspace)

@@ -1,6 +1,5 @@
 using Actors.Hosting.Http.Page;
 using Actors.Hosting.Http.Recording;
-using Akka.Actor;
 using static Actors.Hosting.Http.ApiContent;
 using static Actors.Hosting.Http.ApiParameter;
 
@@ -70,7 +69,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         new("POST", Group + "/transfer", Right.Operate, "transfer", "Hands the role of the primary to a node.",
             r => r.Get<TransferEndpoint>().PostAsync(r.Context, r.GroupOrShard)) { Parameters = [Required("to")], Answer = AnyJson },
         new("POST", Group + "/change", Right.Operate, "changeGroup", "Changes the protocol or the rules of a group.",
-            r => ModeEndpoints.ChangeAsync(r.Context, r.Replication, r.GroupOrShard))
+            r => ModeEndpoints.ChangeAsync(r.Context, r.Admin, r.GroupOrShard))
         { Parameters = ["protocol", "commit", "authority", "reads"], Answer = Json<ModeEntry>() },
         new("GET", Group + "/load", Right.Read, "getLoad", "Reports the work of each member.",
             r => ModeEndpoints.LoadAsync(r.Context, r.Replication, r.GroupOrShard)) { Answer = Json<LoadDocument>() },
@@ -84,9 +83,11 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => r.Get<OperationEndpoints>().RestoreAsync(r.Context, r.GroupOrShard)) { Body = Bytes, Answer = AnyJson },
         new("POST", Group + "/verify", Right.Operate, "verify", "Compares the replicas of a group.",
             r => r.Get<OperationEndpoints>().VerifyAsync(r.Context, r.GroupOrShard)) { Answer = Json<CheckDocument>() },
-        new("POST", Group + "/accept-loss", Right.Operate, "acceptLoss", "Continues a group with this node's replica alone.",
-            r => r.Get<OperationEndpoints>().AcceptLossAsync(r.Context, r.GroupName))
-        { Parameters = [Number("epoch"), Number("index")], Answer = AnyJson },
+        new("GET", Group + "/accept-loss", Right.Operate, "planLoss", "Chooses the replica from which a group without a quorum can continue.",
+            r => LossEndpoint.GetAsync(r.Context, r.Admin, r.GroupName)) { Parameters = ["from"], Answer = Json<LossDocument>() },
+        new("POST", Group + "/accept-loss", Right.Operate, "acceptLoss", "Continues a group with one replica alone.",
+            r => LossEndpoint.PostAsync(r.Context, r.Admin, r.GroupName, r.Replication.Node))
+        { Parameters = [Number("epoch"), Number("index"), "from"], Answer = AnyJson },
         new("POST", "/v1/purge", Right.Operate, "purge", "Purges deleted data from the disks of all nodes.",
             r => r.Get<OperationEndpoints>().PurgeAsync(r.Context)) { Answer = Json<PurgeDocument>() },
     ];
@@ -94,19 +95,21 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
     private static ApiRoute[] Shards() =>
     [
         new("POST", Shard + "/split", Right.Operate, "splitShard", "Splits a shard.",
-            r => ShardsEndpoint.SplitAsync(r.Context, r.Keyspace)) { Answer = AnyJson },
+            r => ShardsEndpoint.SplitAsync(r.Context, r.Keyspace, r.Admin)) { Answer = AnyJson },
         new("POST", Shard + "/merge", Right.Operate, "mergeShard", "Merges a shard into another one.",
-            r => ShardsEndpoint.MergeAsync(r.Context, r.Keyspace)) { Answer = AnyJson },
+            r => ShardsEndpoint.MergeAsync(r.Context, r.Keyspace, r.Admin)) { Answer = AnyJson },
+        new("POST", Shard + "/move", Right.Operate, "moveShard", "Moves a copy of a shard to another node.",
+            r => ShardsEndpoint.MoveAsync(r.Context, r.Keyspace, r.Admin)) { Parameters = [Required("from"), Required("to")] },
         new("GET", Shard + "/why", Right.Read, "explainShard", "Says what keeps the copies of a shard where they are.",
-            r => ShardsEndpoint.WhyAsync(r.Context, r.Keyspace, Balancer(r)!)) { Answer = Json<ShardPlace>() },
+            r => ShardsEndpoint.WhyAsync(r.Context, r.Keyspace, r.Admin)) { Answer = Json<ShardPlace>() },
         new("GET", "/v1/balance", Right.Read, "getBalance", "Says whether the copies of shards move by themselves.",
-            r => BalanceEndpoint.GetAsync(r.Context, r.Replication)) { Answer = Json<BalanceState>() },
+            BalanceEndpoint.GetAsync) { Answer = Json<BalanceState>() },
         new("PUT", "/v1/balance", Right.Operate, "setBalance", "Switches the balancer on or off.",
-            r => BalanceEndpoint.PutAsync(r.Context, r.Replication)) { Parameters = [Required("on", "boolean")] },
+            BalanceEndpoint.PutAsync) { Parameters = [Required("on", "boolean")] },
         new("PUT", "/v1/balance/drained/{node}", Right.Operate, "drain", "Moves all copies of shards away from a node.",
-            r => BalanceEndpoint.DrainAsync(r.Context, r.Replication, Balancer(r), isDrained: true)),
+            r => BalanceEndpoint.DrainAsync(r, isDrained: true)),
         new("DELETE", "/v1/balance/drained/{node}", Right.Operate, "undrain", "Lets a node hold shards again.",
-            r => BalanceEndpoint.DrainAsync(r.Context, r.Replication, Balancer(r), isDrained: false)),
+            r => BalanceEndpoint.DrainAsync(r, isDrained: false)),
     ];
 
     private static ApiRoute[] Broadcasts() =>
@@ -119,9 +122,9 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         new("GET", Broadcast + "/members", Right.Read, "getBroadcastMembers", "Lists the members of a broadcast group.",
             r => MembersEndpoint.GetAsync(r.Context, r.BroadcastGroup)) { Answer = Json<BroadcastMembers>() },
         new("PUT", Broadcast + "/members/{node}", Right.Operate, "joinBroadcast", "Adds a node to a broadcast group.",
-            r => MembersEndpoint.PutAsync(r.Context, r.BroadcastGroup)) { Answer = AnyJson },
+            r => r.Get<MembersEndpoint>().PutAsync(r.Context, r.BroadcastGroup)) { Answer = AnyJson },
         new("DELETE", Broadcast + "/members/{node}", Right.Operate, "removeFromBroadcast", "Removes a node from a broadcast group.",
-            r => MembersEndpoint.DeleteAsync(r.Context, r.BroadcastGroup)) { Answer = AnyJson },
+            r => r.Get<MembersEndpoint>().DeleteAsync(r.Context, r.BroadcastGroup)) { Answer = AnyJson },
     ];
 
     private static ApiRoute[] Node() =>
@@ -141,7 +144,4 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         new("GET", "/v1/recording", Right.Read, "getRecording", "Sends what this node has recorded after a second since 1970.",
             r => r.Get<RecordingEndpoint>().GetAsync(r.Context)) { Parameters = [Number("after")], Answer = AnyJson },
     ];
-
-    private static ShardBalancer? Balancer(ApiRequest request) =>
-        request.Replication.Keyspaces.Count == 0 ? null : ReplicationExtension.Of(request.Get<ActorSystem>()).Balancer;
 }

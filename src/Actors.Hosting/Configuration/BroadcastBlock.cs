@@ -69,7 +69,7 @@ internal static class BroadcastBlock
         var keys = block.Has("keys") ? FolderName.Read(block, "keys", "", Directory.Exists, notes) : null;
         options.AddBroadcast(name, defaults => defaults with
         {
-            Spec = spec,
+            Spec = spec(defaults.Spec.Dissemination.Kind),
             Members = members ?? defaults.Members,
             MayJoin = viewsChange ? [.. defaults.Members.Except(members ?? defaults.Members)] : null,
             Keys = keys is null || members?.Contains(new NodeId(options.Node)) is false ? null
@@ -99,22 +99,25 @@ internal static class BroadcastBlock
         }
     }
 
-    private static BroadcastSpec Spec(SettingsBlock block)
+    /// <summary>Reads the words at once. The result takes the dissemination that counts when the block names none.</summary>
+    private static Func<DisseminationKind, BroadcastSpec> Spec(SettingsBlock block)
     {
-        var way = block.Word("dissemination", Ways);
-        try
+        DisseminationKind? named = block.Has("dissemination") ? block.Word("dissemination", Ways) : null;
+        var (reliability, ordering) = (block.Word("reliability", Reliabilities), block.Word("ordering", Orderings));
+        var (faults, acknowledgement) = (block.Word("faults", Faults), block.Word("acknowledgement", Acknowledgements));
+        var orderer = block.Word("ordered-by", Orderers);
+        return usual =>
         {
-            return new BroadcastSpec(
-                block.Word("reliability", Reliabilities),
-                block.Word("ordering", Orderings),
-                block.Word("faults", Faults),
-                new Dissemination(way, way is DisseminationKind.Tree ? block.Count("children", 2) : 0),
-                block.Word("acknowledgement", Acknowledgements),
-                block.Word("ordered-by", Orderers));
-        }
-        catch (ArgumentException e)
-        {
-            throw new ConfigurationException($"{block.Path}: {e.Message}", e);
-        }
+            var way = named ?? usual;
+            try
+            {
+                var dissemination = new Dissemination(way, way is DisseminationKind.Tree ? block.Count("children", 2) : 0);
+                return new BroadcastSpec(reliability, ordering, faults, dissemination, acknowledgement, orderer);
+            }
+            catch (ArgumentException e)
+            {
+                throw new ConfigurationException($"{block.Path}: {e.Message}", e);
+            }
+        };
     }
 }

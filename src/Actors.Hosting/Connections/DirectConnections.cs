@@ -39,10 +39,9 @@ internal sealed class DirectConnections : IExtension
         _log = Logging.GetLogger(system, this);
         var config = system.Settings.Config.GetConfig(Tcp);
         _maxMessageBytes = (int)(config.GetByteSize("maximum-frame-size") ?? 128_000);
-        _settings = system.Settings.Setup.Get<ReplicationSetup>() is { HasValue: true } node
-            ? node.Value.Settings.Direct
-            : DirectBlock.Read(system.Settings.Config).Validated();
-        Senders = new Senders(system);
+        var node = system.Settings.Setup.Get<ReplicationSetup>() is { HasValue: true } setup ? setup.Value.Settings : null;
+        _settings = node?.Direct ?? DirectBlock.Read(system.Settings.Config).Validated();
+        Senders = new Senders(system, node?.Faults);
         var isSecured = config.GetBoolean("enable-ssl");
         if (isSecured && system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } validator } ssl })
             _tls = new ConnectionTls(ssl.Certificate, validator, _log);

@@ -14,8 +14,6 @@ internal sealed class RoutedRef(DirectConnections connections, IActorRef remote,
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (connections.Senders.AreCut)
-            return;
         if (PeerMessage.Has(message))
             _route.Send(_actor, remote, message);
         else

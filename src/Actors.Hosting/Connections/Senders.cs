@@ -5,22 +5,19 @@ using Akka.Actor;
 namespace Actors.Hosting.Connections;
 
 /// <summary>Gives the messages of other processes to the actors of this one, in the order in which they were sent. Thread-safe.</summary>
-internal sealed class Senders(ExtendedActorSystem system)
+internal sealed class Senders(ExtendedActorSystem system, IFaults? faults)
 {
     private const int MaxKnown = 10_000;    // routes and actors that are remembered; with more, the memory is cleared
 
     private readonly ConcurrentDictionary<UInt128, Sender> _senders = [];
     private readonly ConcurrentDictionary<string, IActorRef> _actors = [];
 
-    /// <summary>True while this process loses all messages to and from others, because a person tries that out.</summary>
-    public bool AreCut { get; set; }
-
     /// <summary>The sender that uses <paramref name="route"/>.</summary>
     public Sender Of(UInt128 route)
     {
         if (_senders.Count > MaxKnown)
             _senders.Clear();
-        return _senders.GetOrAdd(route, _ => new Sender(this));
+        return _senders.GetOrAdd(route, _ => new Sender());
     }
 
     /// <summary>The actor with the path <paramref name="actor"/> in this process, or dead letters.</summary>
@@ -34,12 +31,12 @@ internal sealed class Senders(ExtendedActorSystem system)
             return found;       // it may still be started
         if (_actors.Count > MaxKnown)
             _actors.Clear();
-        return _actors[actor.ToString()] = found;
+        return _actors[actor.ToString()] = faults?.Around(found) ?? found;
     }
 }
 
 /// <summary>The messages of one route, as they arrive. The first message of a new path makes all that still come over earlier paths too late.</summary>
-internal sealed class Sender(Senders all)
+internal sealed class Sender
 {
     private readonly Lock _gate = new();
     private long _path;
@@ -52,8 +49,7 @@ internal sealed class Sender(Senders all)
             if (path < _path)
                 return false;
             _path = path;
-            if (!all.AreCut)
-                to.Tell(message, ActorRefs.NoSender);
+            to.Tell(message, ActorRefs.NoSender);
             return true;
         }
     }

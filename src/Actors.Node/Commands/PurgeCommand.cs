@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Actors.Clustering;
 using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
@@ -15,5 +16,5 @@ internal static class PurgeCommand
         foreach (var line in purge.Remains)
             await terminal.Text.WriteLineAsync($"not purged: {line}");
         return ExitCode.Ok;
-    }, hasGroup: false, timeoutSeconds: OperationEndpoints.PurgeLimit.TotalSeconds + 60);
+    }, hasGroup: false, timeoutSeconds: ClusterAdmin.CopyLimit.TotalSeconds + 60);
 }

@@ -26,7 +26,7 @@ internal static class RepairCommand
                 throw new CommandException(ExitCode.Usage, "give either the name of a node of 'actors up', or --config FILE of a stopped node");
             if (file is not null)
             {
-                var folder = NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Options.DataDirectory;
+                var folder = NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Node.DataDirectory;
                 var aside = RocksDbStore.Quarantine(folder);
                 await terminal.Error.WriteLineAsync($"the data of {folder} is now in {aside}; start the node: it joins as an empty machine");
                 return ExitCode.Ok;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting.Http;
 
@@ -10,8 +9,6 @@ internal static class ShardsCommand
 {
     private const double LongestMove = 3_600;       // in seconds; a shard may be large
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
     public static Command Create(Terminal terminal)
     {
         var name = new Argument<string?>("NAME") { Description = "The keyspace [default: all]", DefaultValueFactory = _ => null };
@@ -21,7 +18,7 @@ internal static class ShardsCommand
         {
             if (context.Parsed.GetValue(why) is { } asked)
             {
-                var (group, _) = await FindAsync(context, asked);
+                var group = await FindAsync(context, asked);
                 await terminal.Text.WriteLineAsync($"{group.Name}: {(await context.ReadAsync($"/v1/keyspaces/{group.Keyspace}/shards/{group.Name}/why")).As<ShardPlace>().Why}");
                 return ExitCode.Ok;
             }
@@ -50,7 +47,7 @@ internal static class ShardsCommand
         var shard = Shard;
         return ClientCommand.Create(terminal, name, description, [shard], async context =>
         {
-            var (group, _) = await FindAsync(context, context.Parsed.GetValue(shard)!);
+            var group = await FindAsync(context, context.Parsed.GetValue(shard)!);
             await context.Client.RequireAsync(HttpMethod.Post, $"/v1/keyspaces/{group.Keyspace}/shards/{group.Name}/{name}");
             return ExitCode.Ok;
         }, hasGroup: false, timeoutSeconds: LongestMove);
@@ -61,34 +58,23 @@ internal static class ShardsCommand
         var (shard, from, to) = (Shard, new Argument<string>("FROM") { Description = "The node that gives its copy away" }, new Argument<string>("TO") { Description = "The node that gets a copy" });
         return ClientCommand.Create(terminal, "move", "Moves a copy of a shard to another node", [shard, from, to], async context =>
         {
-            var (source, target) = (context.Parsed.GetValue(from)!, context.Parsed.GetValue(to)!);
-            var (group, members) = await FindAsync(context, context.Parsed.GetValue(shard)!);
-            if (!members.Contains(source))
-                throw new CommandException(ExitCode.Usage, $"{source} has no copy of {group.Name}: {string.Join(", ", members)} have");
-            if (members.Contains(target))
-                throw new CommandException(ExitCode.Usage, $"{target} has a copy of {group.Name} already");
-            if ((await context.ReadAsync("/v1/balance")).As<BalanceState>().On)
-                throw new CommandException(ExitCode.Usage, "the copies of shards move by themselves now, and may move back: run 'actors balance off' first");
-            await context.Client.RequireAsync(HttpMethod.Put, $"/v1/groups/{group.Name}/members/{Uri.EscapeDataString(target)}");
-            for (var start = Stopwatch.GetTimestamp(); !members.Contains(target); (_, members) = await FindAsync(context, group.Name))
-            {
-                if (Stopwatch.GetElapsedTime(start).TotalSeconds > LongestMove)
-                    throw new CommandException(ExitCode.Unavailable, $"{target} has not become a member of {group.Name}, so {source} keeps its copy");
-                await Task.Delay(Pause);
-            }
+            var group = await FindAsync(context, context.Parsed.GetValue(shard)!);
+            var path = $"/v1/keyspaces/{group.Keyspace}/shards/{group.Name}/move?from={Escaped(from)}&to={Escaped(to)}";
+            var answer = await context.Client.SendAsync(path, uri => new HttpRequestMessage(HttpMethod.Post, uri));
+            return answer.IsOk ? ExitCode.Ok
+                : throw (answer.Code == "refused" ? new CommandException(ExitCode.Usage, answer.Member("detail")) : answer.ToException());
 
-            await context.Client.RequireAsync(HttpMethod.Delete, $"/v1/groups/{group.Name}/members/{Uri.EscapeDataString(source)}");
-            return ExitCode.Ok;
+            string Escaped(Argument<string> node) => Uri.EscapeDataString(context.Parsed.GetValue(node)!);
         }, hasGroup: false, timeoutSeconds: LongestMove);
     }
 
-    /// <summary>The shard with this name, with or without that of its keyspace, and the nodes that are members.</summary>
-    private static async Task<(GroupEntry Group, IReadOnlyList<string> Members)> FindAsync(ClientContext context, string shard)
+    /// <summary>The shard with this name, with or without that of its keyspace.</summary>
+    private static async Task<GroupEntry> FindAsync(ClientContext context, string shard)
     {
         var shards = (await context.Client.StatusAsync()).Groups.Where(group => group.Keyspace is not null).ToList();
         return shards.FindAll(group => group.Name == shard || group.Name == $"{group.Keyspace}.{shard}") switch
         {
-            [var found] => (found, [.. found.Members.Where(member => Roles.IsMember(member.Role)).Select(member => member.Node)]),
+            [var found] => found,
             [] => throw new CommandException(ExitCode.Usage, $"there is no shard '{shard}': 'actors shards' prints them"),
             var several => throw new CommandException(ExitCode.Usage, $"several keyspaces have a shard '{shard}': write {string.Join(" or ", several.Select(group => group.Name))}"),
         };

@@ -1,4 +1,5 @@
 using Actors.Hosting;
+using Actors.Storage;
 using Akka.Actor;
 
 namespace Actors.Node.Trials;
@@ -8,16 +9,58 @@ namespace Actors.Node.Trials;
 /// <param name="IsSlow">Each synced write to its disk takes 200 ms longer.</param>
 internal sealed record Trial(bool IsCut, bool IsSlow);
 
-/// <summary>Cuts this node off from the others, or slows its disk.</summary>
-internal sealed class FaultSwitch(ActorSystem system)
+/// <summary>Cuts this node off from the others, or slows its disk. Only the nodes of <c>actors up</c> have one.</summary>
+internal sealed class FaultSwitch : IFaults
 {
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(200);
 
-    private readonly ReplicationExtension _replication = ReplicationExtension.Of(system);
+    private volatile bool _isCut;
+    private volatile bool _isSlow;
 
-    public Trial Present => new(_replication.Peers.AreCut, _replication.Store.Extra > TimeSpan.Zero);
+    public Trial Present => new(_isCut, _isSlow);
 
-    public void Cut(bool on) => _replication.Peers.AreCut = on;
+    public bool IsCut => _isCut;
 
-    public void Slow(bool on) => _replication.Store.Extra = on ? SlowSync : TimeSpan.Zero;
+    public void Cut(bool on) => _isCut = on;
+
+    public void Slow(bool on) => _isSlow = on;
+
+    public IStore Around(IStore store) => new SlowableStore(store, this);
+
+    public IActorRef Around(IActorRef receiver) => new CuttableRef((IInternalActorRef)receiver, this);
+
+    private sealed class CuttableRef(IInternalActorRef receiver, FaultSwitch faults) : MinimalActorRef
+    {
+        public override ActorPath Path => receiver.Path;
+
+        public override IActorRefProvider Provider => receiver.Provider;
+
+        protected override void TellInternal(object message, IActorRef sender)
+        {
+            if (!faults._isCut)
+                receiver.Tell(message, sender);
+        }
+    }
+
+    private sealed class SlowableStore(IStore store, FaultSwitch faults) : IStore
+    {
+        public byte[]? Get(Table table, ReadOnlySpan<byte> key) => store.Get(table, key);
+
+        public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => store.Scan(table, from, to);
+
+        public long EstimateBytes(Table table, byte[] from, byte[] to) => store.EstimateBytes(table, from, to);
+
+        public IStoreSnapshot Snapshot() => store.Snapshot();
+
+        IStoreSnapshot IStore.SnapshotOfState() => store.SnapshotOfState();
+
+        public void Write(WriteSet writes, bool sync)
+        {
+            store.Write(writes, sync);
+            if (sync && faults._isSlow)
+                Thread.Sleep(SlowSync);
+        }
+
+        public void Dispose() => store.Dispose();
+    }
 }

@@ -21,7 +21,7 @@ internal sealed record UpState(IReadOnlyList<UpNode> Nodes, WriterProgress? Writ
 /// All nodes of such a cluster are processes of the same user on this machine. So each node can end and stop the processes of the others. Process ids come from the file of <c>up</c>, never from
 /// a request.
 /// </remarks>
-internal sealed partial class UpCluster(NodeInfo self, bool isSupervised, Lazy<FaultSwitch> faults) : IUpCluster, IApiFeature
+internal sealed partial class UpCluster(NodeInfo self, FaultSwitch? faults) : IUpCluster, IApiFeature
 {
     private const int Stop = 19;
     private const int Continue = 18;
@@ -40,7 +40,7 @@ internal sealed partial class UpCluster(NodeInfo self, bool isSupervised, Lazy<F
     public IReadOnlyList<(string Name, string Http, string Folder)> Nodes =>
         Find() is var (run, _) ? [.. run.Nodes.Select(node => (node.Name, node.Http, node.Folder))] : [];
 
-    public object Trial => faults.Value.Present;
+    public object Trial => faults?.Present ?? new Trial(IsCut: false, IsSlow: false);
 
     public object? State() => Find() is var (run, file)
         ? new UpState([.. run.Nodes.Select(node => new UpNode(node.Name, node.Pid == 0 ? node.Ended : IsStopped(node.Pid) ? "paused" : "running"))], WriterProgress.Read(file))
@@ -62,8 +62,8 @@ internal sealed partial class UpCluster(NodeInfo self, bool isSupervised, Lazy<F
             case "kill": Send(node.Pid, Kill); break;
             case "pause": Send(node.Pid, Stop); break;
             case "resume": Send(node.Pid, Continue); break;
-            case "cut" or "mend" when name == self.Name.Value: faults.Value.Cut(action == "cut"); break;
-            case "slow" or "fast" when name == self.Name.Value: faults.Value.Slow(action == "slow"); break;
+            case "cut" or "mend" when name == self.Name.Value: faults!.Cut(action == "cut"); break;
+            case "slow" or "fast" when name == self.Name.Value: faults!.Slow(action == "slow"); break;
             default: await ForwardAsync(node.Http, $"/v1/up/nodes/{name}?do={action}"); break;
         }
 
@@ -89,7 +89,7 @@ internal sealed partial class UpCluster(NodeInfo self, bool isSupervised, Lazy<F
     }
 
     /// <summary>The cluster, as its <c>up</c> describes it. Null for a node that was started in another way.</summary>
-    private (ClusterRun Run, string File)? Find() => isSupervised ? ClusterRun.Find(ClusterRun.DefaultFolder, new Uri(self.Http)) : null;
+    private (ClusterRun Run, string File)? Find() => faults is null ? null : ClusterRun.Find(ClusterRun.DefaultFolder, new Uri(self.Http));
 
     /// <exception cref="ProblemException">The node refused the request or did not answer.</exception>
     private async Task ForwardAsync(string node, string path)

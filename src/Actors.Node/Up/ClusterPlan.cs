@@ -84,8 +84,8 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
         foreach (var node in Nodes)
         {
             File.WriteAllText(node.ConfigFile, ConfigOf(node, config));
-            (var options, Network) = NodeHost.Read(Hosting.Configuration.ConfigFile.Read(node.ConfigFile, warning => warnings.Add(warning)));
-            if (options.Warning is { } warning)
+            (var settings, Network) = NodeHost.Read(Hosting.Configuration.ConfigFile.Read(node.ConfigFile, warning => warnings.Add(warning)));
+            if (settings.Warning is { } warning)
                 warnings.Add(warning);
         }
 

@@ -127,7 +127,7 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
             {
                 present = left > TimeSpan.Zero ? await SubmitAsync(LeaseCommand.Renew, token, renewal: 0, left).ConfigureAwait(false) : null;
             }
-            catch (OperationFailedException e)
+            catch (Exception e)
             {
                 cause = e;
             }

@@ -1,10 +1,9 @@
 using Actors.Replication;
-using Actors.Replication.Operations;
 
 namespace Actors.Persistence;
 
 /// <summary>Wakes the live queries that a change of the journal concerns. One watch of the group serves all queries of a node.</summary>
-internal sealed class JournalNews(JournalClient journal, CancellationToken end)
+internal sealed class JournalNews(JournalClient journal, Jobs jobs)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -20,7 +19,7 @@ internal sealed class JournalNews(JournalClient journal, CancellationToken end)
         {
             (_listeners.GetValueOrDefault(topic) ?? (_listeners[topic] = [])).Add(listener);
             if (!_isWatching)
-                _ = WatchAsync();
+                jobs.Repeat($"wake the queries of {journal.Group.Id}", Pause, WatchAsync);
             _isWatching = true;
         }
 
@@ -39,28 +38,12 @@ internal sealed class JournalNews(JournalClient journal, CancellationToken end)
         listener.Wake();
     }
 
-    private async Task WatchAsync()
+    private async Task WatchAsync(CancellationToken stop)
     {
-        while (!end.IsCancellationRequested)
-        {
-            try
-            {
-                var seen = await journal.PresentAsync().ConfigureAwait(false);
-                Wake([]);       // waiting queries have perhaps read before this index
-                await foreach (var change in journal.Group.WatchAsync(JournalMachine.News, seen, end).ConfigureAwait(false))
-                    Wake(Topics.Decode(change.Payload));
-            }
-            catch (Exception e) when (e is CompactedException or OperationFailedException)
-            {
-                // The group was away, or changed faster than the watch. Waiting queries read again.
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
-
-            await Task.Delay(Pause, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        var seen = await journal.PresentAsync().ConfigureAwait(false);
+        Wake([]);       // waiting queries have perhaps read before this index
+        await foreach (var change in journal.Group.WatchAsync(JournalMachine.News, seen, stop).ConfigureAwait(false))
+            Wake(Topics.Decode(change.Payload));
     }
 
     private void Wake(List<int> topics)

@@ -1,5 +1,6 @@
 using System.Text;
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -122,21 +123,13 @@ public sealed class SimBroadcast
             return;
         }
 
-        var seed = context.Random.Next();
-        var replicas = StartReplicas(context);
-        var environment = new BroadcastEnvironment
-        {
-            Node = context.Id,
-            Peers = context.Peers,
-            Clock = context.Clock,
-            Seed = seed,
-            Orderer = group => new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), replicas, group.DeliveredKept, group.MaxBufferedBytes),
-            Views = new ReplicatedRegister(replicas, ReplicatedRegister.Views),
-        };
+        var replicated = ReplicatedGroup();
+        var disk = replicated is null ? null : SimParts.DiskOf(_simulation, context);
+        var cluster = new ClusterNode(SimParts.Of(context, Nodes) with { Disk = disk }, replicated is null ? [] : [replicated]);
         var settings = KeepsState ? _settings with { State = () => _states[context.Id] = new ListState(_simulation) } : _settings;
-        var node = context.ActorOf(BroadcastNode.Props(environment, [WithKeys(settings, context.Id, context.Life)]), BroadcastNode.Name);
+        var node = cluster.StartBroadcast([WithKeys(settings, context.Id, context.Life)]);
         if (_settings.Members.Count <= BroadcastSettings.MaxMembers)        // hints cost time for each pair of nodes, so a large group does without them
-            context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
+            SimParts.PassHints(context, cluster);
         var member = Checker.Begin(context.Id, context.Life);
         Listen(node, member, 0);
         _started?.Invoke(this, context);
@@ -150,32 +143,11 @@ public sealed class SimBroadcast
         })),
         ActorRefs.NoSender);
 
-    /// <summary>
-    /// Starts the replicas that the group needs: those of the log that orders it, or of the register that holds its views. Returns nobody when it needs
-    /// neither.
-    /// </summary>
-    private IActorRef StartReplicas(SimNodeContext context)
-    {
-        var group = _settings.Spec.OrderedBy is Orderer.Log ? ReplicatedOrderer.GroupFor(_settings.Id, _settings.Members, _settings.HeartbeatInterval, _settings.ElectionTimeout)
-            : _settings.MayJoin is not null ? ReplicatedRegister.GroupOn(ReplicatedRegister.Views, _settings.Members)
-            : null;
-        if (group is null)
-            return ActorRefs.Nobody;
-        var environment = new ReplicationEnvironment
-        {
-            Cluster = "simulation",
-            Node = context.Id,
-            Nodes = Nodes,
-            Incarnation = Incarnation.Draw(_simulation.RandomFor($"incarnation {context.Id} {context.Node.Disk.Wipes}")),
-            Store = context.OpenStore(),
-            Peers = context.Peers,
-            Clock = context.Clock,
-            Seed = context.Random.Next(),
-        };
-        var replicas = context.ActorOf(ReplicationNode.Props(environment, [group], new ClientSettings()), ReplicationNode.Name);
-        context.OnHint(hint => replicas.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
-        return replicas;
-    }
+    /// <summary>The log that orders the group, or the register that holds its views. Null when it needs neither.</summary>
+    private GroupSettings? ReplicatedGroup() =>
+        _settings.Spec.OrderedBy is Orderer.Log
+            ? ReplicatedOrderer.GroupFor(_settings.Id, _settings.Members, _settings.HeartbeatInterval, _settings.ElectionTimeout)
+            : _settings.MayJoin is null ? null : ReplicatedRegister.GroupOn(ReplicatedRegister.Views, _settings.Members);
 }
 
 /// <summary>Connects a simulation's codec with the broadcast group in it.</summary>

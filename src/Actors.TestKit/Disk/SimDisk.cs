@@ -29,6 +29,9 @@ public sealed class SimDisk
     /// <summary>How the disk behaves from now on.</summary>
     public DiskFaults Faults { get; set; } = new();
 
+    /// <summary>True when the store reports the size of a state. That costs a scan, so only runs that split by size ask for it.</summary>
+    internal bool ReportsSizes { get; set; }
+
     /// <summary>The shortest time of a sync, whatever <see cref="Faults"/> say. Default 0.</summary>
     public TimeSpan SyncsTake { get; set; }
 

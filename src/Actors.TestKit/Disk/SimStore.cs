@@ -23,6 +23,9 @@ internal sealed class SimStore(SimDisk disk, NodeId node) : IStore
         return disk.Scan(table, from, to);
     }
 
+    public long EstimateBytes(Table table, byte[] from, byte[] to) =>
+        disk.ReportsSizes ? Scan(table, from, to).Sum(row => row.Key.Length + row.Value.Length) : 0;
+
     public IStoreSnapshot Snapshot()
     {
         ObjectDisposedException.ThrowIf(_closed, this);

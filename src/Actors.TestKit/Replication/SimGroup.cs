@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
@@ -226,49 +227,27 @@ public sealed class SimGroup
         _invariants.Views?.OnStart(context.Id, machine);
         var node = Run(
             _simulation, context, _nodes, _directory is null ? [machine] : [machine, _directory], _levelKnown(context), _invariants.Views);
-        context.ActorOf(Akka.Actor.Props.Create(() => new Stopper(node)), Stopper.Name);
-        context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
+        context.ActorOf(Akka.Actor.Props.Create(() => new Stopper(node.Replicas)), Stopper.Name);
+        SimParts.PassHints(context, node);
         _started?.Invoke(this, context);
     }
 
     private void StartDirectory(SimNodeContext context) => Run(_simulation, context, _directory!.InitialMembers, [_directory], GroupLevel.Newest);
 
-    // If the disk fails at once, the replicas fail soon too, so the number does not matter.
-    private static long StartOf(IStore store, Timing.IClock clock)
-    {
-        try
-        {
-            return NodeStart.Next(store, clock);
-        }
-        catch (StoreFailedException)
-        {
-            return 0;
-        }
-    }
-
-    /// <summary>Starts the actor that supervises a node's replicas.</summary>
-    internal static IActorRef Run(
+    /// <summary>Starts a node with replicas.</summary>
+    internal static ClusterNode Run(
         Simulation simulation, SimNodeContext context, IReadOnlyList<NodeId> nodes, IReadOnlyList<GroupSettings> groups, int levelKnown,
-        ViewInvariants? views = null)
-    {
-        var store = context.OpenStore();
-        var environment = new ReplicationEnvironment
+        ViewInvariants? views = null) => new(
+        SimParts.Of(context, nodes) with
         {
-            Cluster = "simulation",
-            Node = context.Id,
-            Nodes = nodes,
-            Incarnation = Incarnation.Draw(simulation.RandomFor($"incarnation {context.Id} {context.Node.Disk.Wipes}")),     // stays the same until the disk is wiped
-            Store = store,
-            Start = StartOf(store, context.Clock),
-            LevelKnown = levelKnown,
-            Peers = context.Peers,
-            Clock = context.Clock,
-            Seed = context.Random.Next(),
-            ViewAuthority = client =>
-                views is null ? new DirectoryClient(client) : new WatchedAuthority(new DirectoryClient(client), views),
-        };
-        return context.ActorOf(ReplicationNode.Props(environment, groups, new ClientSettings()), ReplicationNode.Name);
-    }
+            Disk = SimParts.DiskOf(simulation, context),
+            Environment = shipped => shipped with
+            {
+                LevelKnown = levelKnown,
+                ViewAuthority = views is null ? shipped.ViewAuthority : client => new WatchedAuthority(shipped.ViewAuthority!(client), views),
+            },
+        },
+        groups);
 }
 
 /// <summary>Stops a node in the ordinary way, like its program.</summary>

@@ -7,11 +7,11 @@ namespace Actors.TestKit;
 
 /// <summary>What must come true in a keyspace after all faults have ended.</summary>
 /// <param name="simulation">The run.</param>
-/// <param name="outside">A node without shards.</param>
+/// <param name="keyspace">The keyspace on a node without shards.</param>
 /// <param name="history">The true changes.</param>
 /// <param name="load">The work of the clients.</param>
 /// <param name="reader">The client on the same node that reads copies, scans and watches.</param>
-internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, ShardHistory history, KeyValueLoad load, KeyspaceReader reader)
+internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, ShardHistory history, KeyValueLoad load, KeyspaceReader reader)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -20,7 +20,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, Sh
     /// <exception cref="SimulationFailedException">One did not.</exception>
     public void Run()
     {
-        Require("Every Move Ends", async () => (await outside.Table.ReadAsync().ConfigureAwait(false)).Moves.All(move => !move.IsUnderWay));
+        Require("Every Move Ends", async () => (await keyspace.Table!.ReadAsync().ConfigureAwait(false)).Moves.All(move => !move.IsUnderWay));
         Require("Every Operation Ends", () => Task.FromResult(load.IsDone));
         Require("One Owner", ServeAsTheMapSaysAsync);
         Require("Same Reply", AnswerRepeatedWritesAsync);
@@ -50,7 +50,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, Sh
 
     private async Task UntilAsync(Func<Task<bool>> condition)
     {
-        for (var holds = false; !holds; await Task.Delay(holds ? TimeSpan.Zero : Pause, outside.Time).ConfigureAwait(false))
+        for (var holds = false; !holds; await Task.Delay(holds ? TimeSpan.Zero : Pause, keyspace.Time).ConfigureAwait(false))
         {
             try
             {
@@ -66,11 +66,13 @@ internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, Sh
     /// <summary>True when each group serves exactly the places that the map gives it.</summary>
     private async Task<bool> ServeAsTheMapSaysAsync()
     {
-        var map = await outside.Table.ReadAsync().ConfigureAwait(false);
-        outside.Keyspace.Open(map);
+        var map = await keyspace.Table!.ReadAsync().ConfigureAwait(false);
+        keyspace.Refresh();
+        if (keyspace.Map?.Version != map.Version)
+            return false;
         foreach (var group in map.Groups)
         {
-            var (owner, _) = await RangeRead.OwnerAsync(outside.Keyspace.Group(group.Group)).ConfigureAwait(false);
+            var (owner, _) = await RangeRead.OwnerAsync(keyspace.Group(group.Group)).ConfigureAwait(false);
             if (owner.Move is not null || owner.Served != map.RangeOf(group.Group))
                 return false;
         }
@@ -80,7 +82,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, Sh
 
     private async Task<bool> HaveTheirLastValuesAsync()
     {
-        var client = new KeyValueClient(outside.Keyspace.Keys);
+        var client = new KeyValueClient(keyspace.Keys);
         var haveThem = await Task.WhenAll(history.Keys.ToList().Select(async key
             => await client.GetAsync(key).ConfigureAwait(false) is { Outcome: Outcome.Ok } got && got.Revision == history.ChangesOf(key)[^1].Revision)).ConfigureAwait(false);
         return !haveThem.Contains(false);
@@ -91,7 +93,7 @@ internal sealed class KeyspaceEnd(Simulation simulation, OutsideNode outside, Sh
     {
         var replies = await Task.WhenAll(load.Tokens.Select(async write =>
         {
-            var reply = await outside.Keyspace.Keys.SubmitAsync(KeyValueWorkload.Command(write.Operation), write.Token, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
+            var reply = await keyspace.Keys.SubmitAsync(KeyValueWorkload.Command(write.Operation), write.Token, TimeSpan.FromSeconds(2)).ConfigureAwait(false);
             load.OnRepeated(write, reply);
             return reply;
         })).ConfigureAwait(false);

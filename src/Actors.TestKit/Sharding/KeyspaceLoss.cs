@@ -1,8 +1,7 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Actors.Sharding;
-using Akka.Actor;
 
 namespace Actors.TestKit;
 
@@ -10,22 +9,26 @@ namespace Actors.TestKit;
 /// <remarks>The clients have ended their writes before. So the loss takes only the steps of the hand-over, and each key must keep its value.</remarks>
 /// <param name="simulation">The run.</param>
 /// <param name="outside">The operator's node.</param>
+/// <param name="nodes">All nodes.</param>
 /// <param name="history">Reports the steps of the hand-over.</param>
 /// <param name="end">Waits for conditions.</param>
-internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, ShardHistory history, KeyspaceEnd end)
+internal sealed class KeyspaceLoss(
+    Simulation simulation, ClusterNode outside, IReadOnlyDictionary<NodeId, ClusterNode> nodes, ShardHistory history, KeyspaceEnd end)
 {
     /// <summary>An event that a good sweep must see.</summary>
     public const string Forgotten = "a shard lost the decision about its range";
 
     private const string Property = "A Shard Gets Over An Accepted Loss";
 
+    private Keyspace Keyspace => outside.Balancers[0].Keyspace;
+
     /// <summary>Runs until the map has confirmed the range of the shard.</summary>
     /// <exception cref="SimulationFailedException">A step did not succeed.</exception>
     public void Run()
     {
         var random = simulation.RandomFor("loss");
-        var shard = outside.Keyspace.Map!.Shards[random.Next(outside.Keyspace.Map.Shards.Count)].Group;
-        foreach (var other in outside.Keyspace.Groups.Append(ShardMaps.Group))
+        var shard = Keyspace.Map!.Shards[random.Next(Keyspace.Map.Shards.Count)].Group;
+        foreach (var other in Keyspace.Groups.Append(ShardMaps.Group))
             EqualMembersOf(other);
         var members = EqualMembersOf(shard);
         var left = members[random.Next(members.Count)];
@@ -35,7 +38,7 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
         simulation.Reached(Forgotten);
         simulation.RunFor(TimeSpan.FromSeconds(random.NextDouble()));
         cut.End();
-        end.Require(Property, () => ConfirmAsync(shard));
+        end.Require(Property, () => IsConfirmedAsync(shard));
     }
 
     /// <summary>Waits until all nodes of a group are members with the same log. The group then continues without any one of them.</summary>
@@ -44,7 +47,7 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
         IReadOnlyList<NodeId> members = [];
         end.Require("Every Member Comes Back", async () =>
         {
-            var replicas = (await outside.Handle(group).StatusAsync(CopyPlacer.Patience).ConfigureAwait(false)).Where(replica => replica.Role is not ReplicaRole.Outside).ToList();
+            var replicas = (await outside.Admin.StatusAsync(group).ConfigureAwait(false)).Where(replica => replica.Role is not ReplicaRole.Outside).ToList();
             var primary = replicas.Find(replica => replica.Role is ReplicaRole.Primary);
             members = primary?.Members ?? [];
             return members.Count == primary?.Nodes.Count && members.Count == replicas.Count && replicas.DistinctBy(replica => (replica.LastEpoch, replica.LastIndex)).Count() == 1;
@@ -56,11 +59,11 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
     /// <returns>Null when a late order of a node has changed the shard first, and its copy had begun already.</returns>
     private NetworkFault? SplitWithout(NodeId left, GroupId shard, IReadOnlyList<NodeId> members)
     {
-        var (whole, cut) = (outside.Keyspace.Map!.RangeOf(shard), (NetworkFault?)null);
+        var (whole, cut) = (Keyspace.Map!.RangeOf(shard), (NetworkFault?)null);
         history.OnStep += CutAtCopy;
         end.Require(Property, async () =>
         {
-            var map = await outside.Table.ChangeAsync(map => IsMoving(map) || map.RangeOf(shard) != whole ? map : map.Split(shard, outside.Keyspace.Name, members)).ConfigureAwait(false);
+            var map = await Keyspace.Table!.ChangeAsync(map => IsMoving(map) || map.RangeOf(shard) != whole ? map : map.Split(shard, Keyspace.Name, members)).ConfigureAwait(false);
             return !IsMoving(map);
         });
         history.OnStep -= CutAtCopy;
@@ -71,19 +74,15 @@ internal sealed class KeyspaceLoss(Simulation simulation, OutsideNode outside, S
         static bool IsMoving(ShardMap map) => map.Moves.Any(move => move.IsUnderWay);
     }
 
+    // The node that is cut off sees no other replica, so its own is the plan.
     private async Task<bool> AcceptLossAsync(GroupId shard, NodeId left)
     {
-        var (node, refusal) = (simulation.Node(left), new TaskCompletionSource<string>());
-        var order = new AcceptLoss(new LogOnDisk(node, new GroupKeys(shard)).Last.Position, refusal.SetResult);
-        node.Actor(ReplicationNode.Name).Tell(new ForReplica(shard, order), ActorRefs.NoSender);
-        return await refusal.Task.ConfigureAwait(false) is "";
+        var admin = nodes[left].Admin;
+        await admin.AcceptLossAsync(await admin.PlanLossAsync(shard).ConfigureAwait(false)).ConfigureAwait(false);
+        return true;
     }
 
-    /// <summary>Does the work of the balancer, which sees in the status that a shard is in doubt.</summary>
-    private async Task<bool> ConfirmAsync(GroupId shard)
-    {
-        await new RangeMover(outside.Table, outside.Group, outside.Time, simulation.Note).ConfirmAsync(shard).ConfigureAwait(false);
-        var (owner, _) = await RangeRead.OwnerAsync(outside.Group(shard)).ConfigureAwait(false);
-        return owner is { LostAt: > 0, IsInDoubt: false };
-    }
+    /// <summary>The balancer sees in the status that a shard is in doubt, and confirms its range.</summary>
+    private async Task<bool> IsConfirmedAsync(GroupId shard) =>
+        (await RangeRead.OwnerAsync(Keyspace.Group(shard)).ConfigureAwait(false)).Owner is { LostAt: > 0, IsInDoubt: false };
 }

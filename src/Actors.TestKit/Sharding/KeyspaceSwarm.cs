@@ -1,16 +1,15 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
-using Actors.Replication.Operations;
 using Actors.Sharding;
-using Akka.Actor;
 
 namespace Actors.TestKit;
 
 /// <summary>
-/// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. Every node may carry out the hand-overs, often several at a time.
-/// In some runs the copies of the shards move too, or a shard loses a part of its log. The history of every key must be linearizable across the groups that held it.
+/// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. In half of the runs all nodes believe that they lead.
+/// In some runs an operator drains nodes, or a shard loses a part of its log. The history of every key must be linearizable across the groups that held it.
 /// </summary>
 internal sealed class KeyspaceSwarm
 {
@@ -19,6 +18,8 @@ internal sealed class KeyspaceSwarm
     private const string Moved = "a range moved to another shard";
     private const string GivenUp = "a hand-over was given up";
     private const string Emptied = "a shard had no places left";
+    private const string CopyMoved = "a copy of a shard moved to another node";
+    private const string Reshaped = "the balancer split or merged a shard";
     private const string ChangeDuringCopy = "change of a key during its copy";
 
     /// <summary>The node outside. It has users, but no shards.</summary>
@@ -36,7 +37,6 @@ internal sealed class KeyspaceSwarm
     private readonly ShardHistory _history;
     private readonly List<NodeId> _hosts;   // the nodes that also have users
     private readonly int _users;            // on the node outside
-    private readonly int _chunkBytes;
     private readonly TimeSpan _pause;       // between two changes of the shards
     private readonly int _lookMs;           // a node looks for hand-overs within this time
     private readonly double _lateSteps;     // the share of steps of a hand-over that begin late, or whose answer is handled late, because the process is busy
@@ -44,11 +44,13 @@ internal sealed class KeyspaceSwarm
     private readonly bool _hasOutages;      // all nodes restart during copies; the only mover is on the node outside, so that its copy continues
     private readonly bool _isToAndFro;      // the same range leaves a group and comes back, again and again
     private readonly bool _hasSleepyMover;
-    private readonly bool _isBalanced;
+    private readonly bool _isDrained;       // an operator drains one node after the other, and silent nodes are replaced soon
+    private readonly bool _reshapesItself;
+    private readonly bool _allLead;
     private readonly bool _endsWithLoss;
+    private readonly KeyspaceOperator _operator;
+    private readonly Dictionary<NodeId, ClusterNode> _nodes = [];       // the latest run of each
     private bool _isCalm;                   // no new hand-over begins
-    private OutsideNode? _outside;
-    private KeyspaceBalance? _balance;
     private KeyspaceEnd? _end;
 
     private KeyspaceSwarm(Simulation simulation)
@@ -67,17 +69,23 @@ internal sealed class KeyspaceSwarm
         if (_isToAndFro)
             (_settings, _pause, _lookMs, _lateSteps) = (_settings with { Shards = 2 }, TimeSpan.FromMilliseconds(300), 200, 0);
         var more = simulation.RandomFor("operators");
-        (_hasSleepyMover, _isBalanced) = (more.Chance(0.3), more.Chance(0.15));
-        _endsWithLoss = !_isBalanced && _settings.Copies >= 3 && more.Chance(0.15);
+        (_hasSleepyMover, _isDrained) = (more.Chance(0.3), more.Chance(0.15));
+        _endsWithLoss = !_isDrained && _settings.Copies >= 3 && more.Chance(0.15);
+        (_reshapesItself, _allLead) = (!_isDrained && !_endsWithLoss && !_isToAndFro && more.Chance(0.25), more.Chance(0.5));
         _history = new ShardHistory(simulation.World, ShardMap.Found(_settings)) { OnChangeDuringCopy = () => simulation.Moment(ChangeDuringCopy, Client) };
-        _chunkBytes = _load.LongestValue == 0 && random.Chance(0.8) ? 20 + random.Next(200) : 50_000;
+        _settings = WithPace(_settings, _load.LongestValue == 0 && random.Chance(0.8) ? 20 + random.Next(200) : 50_000, more) with
+        {
+            Zones = Outside.ToDictionary(node => node, _ => "near"),
+        };
+        _operator = new KeyspaceOperator(simulation, _settings, () => _isCalm);
         _hosts = [.. _settings.Nodes.Where(_ => random.Chance(0.5))];
         _users = 1 + random.Next(4);
         _load.Think = 0.7 * Duration * (_users + _hosts.Count) / _load.Operations;
         simulation.Sometimes(Moved);
         simulation.Sometimes(GivenUp);
         simulation.Sometimes(Emptied);
-        simulation.Sometimes(KeyspaceBalance.CopyMoved);
+        simulation.Sometimes(CopyMoved);
+        simulation.Sometimes(Reshaped);
         simulation.Sometimes(KeyspaceLoss.Forgotten);
     }
 
@@ -105,7 +113,7 @@ internal sealed class KeyspaceSwarm
             _simulation.AddNode(node.Value, StartNode);
         _simulation.AddNode(Client.Value, StartClient);
         if (_settings.SharesNearCopies)
-            _simulation.AddNode(Neighbour.Value, context => Connect(context));
+            _simulation.AddNode(Neighbour.Value, context => StartOutside(context));
         plan ??= options.Change(DrawPlan(_simulation.RandomFor("plan")));
         try
         {
@@ -116,12 +124,7 @@ internal sealed class KeyspaceSwarm
             _simulation.Heal();
             _isCalm = true;
             _load.Think = TimeSpan.FromMilliseconds(5);
-            _end!.Run();
-            if (_balance is not null)
-                _end.Require("Balancing Ends", _balance.HasEndedAsync);
-            if (_endsWithLoss)
-                new KeyspaceLoss(_simulation, _outside!, _history, _end).Run();
-            _end.RequireAllInPlace();
+            End(_end!, _nodes[Client]);
             var check = Linearizability.Check(new KeyValueModel(), _load.History, MaxStates);
             if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
                 _simulation.Fail("Linearizability", check.Explanation);
@@ -133,6 +136,34 @@ internal sealed class KeyspaceSwarm
         }
 
         SwarmRun Result(SimulationFailedException? failure) => SwarmRun.Of(_simulation, _load.Known, failure, plan);
+    }
+
+    private void End(KeyspaceEnd end, ClusterNode outside)
+    {
+        end.Require("Every Order Ends", () => Task.FromResult(_operator.IsIdle));
+        if (_reshapesItself)
+        {
+            _simulation.RunFor(Duration / 2);       // only idle shards are merged
+            end.Require("Balancing Ends", StopBalancingAsync);
+        }
+
+        end.Run();
+        Note(outside.Balancers[0].Keyspace.Map!);
+        if (_isDrained || _endsWithLoss)
+            end.Require("Balancing Ends", () => _operator.IsBalancedAsync(outside));
+        if (_endsWithLoss)
+        {
+            end.Require("Balancing Ends", StopBalancingAsync);
+            new KeyspaceLoss(_simulation, outside, _nodes, _history, end).Run();
+        }
+
+        end.RequireAllInPlace();
+
+        async Task<bool> StopBalancingAsync()
+        {
+            await outside.Admin.SetBalanceAsync(false).ConfigureAwait(false);
+            return true;
+        }
     }
 
     private FaultPlan DrawPlan(SeededRandom random)
@@ -193,74 +224,64 @@ internal sealed class KeyspaceSwarm
         }.Validated();
     }
 
+    /// <summary>In some runs the balancer also splits and merges by itself, after a second and not after an hour.</summary>
+    private KeyspaceSettings WithPace(KeyspaceSettings settings, int chunkBytes, SeededRandom random)
+    {
+        var pace = new ShardPace { HandOver = TimeSpan.FromMilliseconds(_lookMs / 2), ChunkBytes = chunkBytes };
+        if (_isDrained || _reshapesItself)
+            pace = pace with { Balance = TimeSpan.FromMilliseconds(500) };
+        if (!_reshapesItself)
+            return settings with { Pace = pace };
+        var second = TimeSpan.FromSeconds(1);
+        return settings with
+        {
+            Pace = pace with { MergeAfter = second, RetryAfter = second },
+            SplitAboveBytes = random.Chance(0.6) ? 200 + random.Next(2_000) : settings.SplitAboveBytes,
+        };
+    }
+
     // ---- Nodes ----
 
     private void StartNode(SimNodeContext context)
     {
-        var node = SimGroup.Run(_simulation, context, _settings.Nodes, [ReplicatedRegister.GroupOn(ShardMaps.Group, [.. _settings.Nodes.Take(5)])], GroupLevel.Newest);
-        var time = new SimTime(context);
-        var clients = new Dictionary<GroupId, IReplicatedGroup>();
-        var keyspace = new Keyspace(Name, _settings.Order, Group, TimeSpan.FromSeconds(10)) { Time = time };
-        context.OnHint(hint => node.Tell(new PeerHint(hint.Peer, hint.Suspected), ActorRefs.NoSender));
-        context.ActorOf(ShardMaps.Props(_settings, keyspace, new ReplicatedRegister(node, ShardMaps.Group), StartGroup), "maps");
-        var table = new ShardMapTable(Group(ShardMaps.Group), Name);
-        if (!_hasOutages)
-            Begin(() => MoveAsync(table, id => new LateGroup(keyspace.Group(id), () => DelayMs(context, _lateSteps, 2_000), time), context, time));
-        Begin(() => ReshapeAsync(table, context, time));
+        var busy = new BusyProcess(context, () => 0, () => DelayMs(context, _lateSteps, 2_000));
+        var (node, keyspace) = Start(context, context.Peers, busy.Before, believesItLeads: _hasOutages ? false : _allLead ? true : null);
+        SimParts.PassHints(context, node);
+        context.Node.Disk.ReportsSizes = _reshapesItself;
+        _operator.Reshape(node, context.Random, _pause * _settings.Nodes.Count * (_reshapesItself ? 3 : 1), _isToAndFro, Note);
         if (_hosts.IndexOf(context.Id) is >= 0 and var host)
             KeyValueWorkload.Start(context, _load, 100 + host, Requests(keyspace));
-
-        void StartGroup(GroupSettings group)
-            => node.Tell(new StartGroup(group with { StateMachine = () => _history.Watched(group.Id, group.StateMachine()) }), ActorRefs.NoSender);
-
-        IReplicatedGroup Group(GroupId id) => clients.TryGetValue(id, out var client) ? client
-            : clients[id] = new SimGroupClient(id, message => node.Tell(new ForClient(id, message), ActorRefs.NoSender));
     }
 
-    /// <summary>Carries out the hand-overs, from time to time.</summary>
-    private async Task MoveAsync(ShardMapTable table, Func<GroupId, IReplicatedGroup> group, SimNodeContext context, TimeProvider time)
+    /// <summary>Builds the shipped node. It has a disk, unless it is outside and needs none to share near copies.</summary>
+    private (ClusterNode Node, Keyspace Keyspace) Start(
+        SimNodeContext context, IPeers peers, Func<Action<object>, Action<object>> between, bool? believesItLeads)
     {
-        var mover = new RangeMover(table, group, time, _simulation.Note) { ChunkBytes = _chunkBytes };
-        while (true)
+        var parts = SimParts.Of(context, _settings.SharesNearCopies ? [.. _settings.Nodes, .. Outside] : _settings.Nodes, NoteLine) with
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(context.Random.Next(_lookMs)), time).ConfigureAwait(false);
-            Begin(RunAsync);
-        }
-
-        async Task RunAsync()
-        {
-            try
-            {
-                await mover.RunAsync().ConfigureAwait(false);
-            }
-            catch (OperationFailedException e)
-            {
-                _simulation.Note($"{context.Id} cannot move ranges: {e.Message}");
-            }
-        }
+            Peers = peers,
+            Disk = _settings.SharesNearCopies || context.Id != Client ? SimParts.DiskOf(_simulation, context) : null,
+            Between = send => between(message => send(Watched(message))),
+            Leads = leads => _isCalm ? leads : believesItLeads ?? leads,
+        };
+        var node = _nodes[context.Id] = new ClusterNode(
+            _isDrained ? parts with { ReplaceAfter = TimeSpan.FromSeconds(2) } : parts,
+            [ReplicatedRegister.GroupOn(ShardMaps.Group, _settings.Nodes)]);
+        return (node, node.AddKeyspace(_settings));
     }
 
-    /// <summary>Splits or merges a shard from time to time, until all faults have ended.</summary>
-    private async Task ReshapeAsync(ShardMapTable table, SimNodeContext context, TimeProvider time)
+    private object Watched(object message) => message is StartGroup { Settings: var group }
+        ? new StartGroup(group with { StateMachine = () => _history.Watched(group.Id, group.StateMachine()) })
+        : message;
+
+    private void NoteLine(string line)
     {
-        while (!_isCalm)
-        {
-            await Task.Delay(_pause * (0.5 + context.Random.NextDouble()) * _settings.Nodes.Count, time).ConfigureAwait(false);
-            var (choice, isSplit) = (context.Random.NextDouble(), context.Random.Next(2) == 0);
-            try
-            {
-                await table.ChangeAsync(map =>
-                {
-                    Note(map);
-                    var shard = _isToAndFro ? map.Shards[^1] : map.Shards[(int)(choice * map.Shards.Count)];
-                    return _isCalm ? map : (_isToAndFro ? map.Shards.Count == 1 : isSplit) ? map.Split(shard.Group, Name, shard.Nodes) : map.Merge(shard.Group);
-                }).ConfigureAwait(false);
-            }
-            catch (OperationFailedException e)
-            {
-                _simulation.Note($"{context.Id} changes no shard: {e.Message}");
-            }
-        }
+        if (!line.StartsWith("balance: ", StringComparison.Ordinal) || line.Contains(" later: ", StringComparison.Ordinal))
+            return;
+        if (line.Contains(" leaves ", StringComparison.Ordinal))
+            _simulation.Reached(CopyMoved);
+        else if (line.Contains(" is split ", StringComparison.Ordinal) || line.EndsWith(" is merged", StringComparison.Ordinal))
+            _simulation.Reached(Reshaped);
     }
 
     private void Note(ShardMap map)
@@ -277,37 +298,41 @@ internal sealed class KeyspaceSwarm
     /// <summary>Starts users on a node without replicas.</summary>
     private void StartClient(SimNodeContext context)
     {
-        var outside = _outside = Connect(context);
+        var (node, keyspace) = StartOutside(context);
         for (var user = 1; user <= _users; user++)
-            KeyValueWorkload.Start(context, _load, user, Requests(outside.Keyspace));
-        if (_hasOutages)
-            Begin(() => MoveAsync(outside.Table, id => new LateGroup(outside.Group(id), () => DelayMs(context, share: 1, 100), outside.Time), context, outside.Time));
+            KeyValueWorkload.Start(context, _load, user, Requests(keyspace));
         if (_hasSleepyMover)
-            StartSleepyMover(context, outside);
-        if (_isBalanced)
-            Begin(() => (_balance = new KeyspaceBalance(_simulation, _settings, outside)).RunAsync(() => _isCalm));
-        var reader = new KeyspaceReader(_simulation, _history, outside.Keyspace, _load.KeyNames, context);
+            StartSleepyMover(context, node);
+        if (_isDrained)
+            _operator.Drain(node);
+        var reader = new KeyspaceReader(_simulation, _history, keyspace, _load.KeyNames, context);
         reader.Start(Begin);
-        _end = new KeyspaceEnd(_simulation, outside, _history, _load, reader);
+        _end = new KeyspaceEnd(_simulation, keyspace, _history, _load, reader);
     }
 
-    private void StartSleepyMover(SimNodeContext context, OutsideNode outside)
+    private void StartSleepyMover(SimNodeContext context, ClusterNode node)
     {
         var mover = new SleepyMover(_simulation.RandomFor("sleepy mover"));
         _history.OnStep += mover.Note;
-        _history.OnServesOthers += group => context.After(TimeSpan.Zero, () => mover.Wake(outside.Group(group)));
+        _history.OnServesOthers += group => context.After(TimeSpan.Zero, () =>
+        {
+            if (!_settings.SharesNearCopies || node.SettingsOf(group) is not null)
+                mover.Wake(node.Connect(group));
+        });
     }
 
-    /// <summary>Opens the keyspace on a node without replicas.</summary>
-    private OutsideNode Connect(SimNodeContext context)
+    private (ClusterNode Node, Keyspace Keyspace) StartOutside(SimNodeContext context)
     {
-        var outside = new OutsideNode(_simulation, context, _settings, hasCopies: context.Random.Next(2) == 0 || _settings.SharesNearCopies, () => DelayMs(context, _lateSteps / 4, 500));
-        _history.OnServesOthers += outside.Peers.Echo;
-        outside.Keyspace.Refresh = () => Begin(outside.ReadMapAsync);
-        if (_settings.SharesNearCopies)
-            SimNearHolders.Start(context, outside.Keyspace, Outside);
-        Begin(outside.FollowMapAsync);
-        return outside;
+        var (peers, moves) = (new EchoingPeers(context), _hasOutages && context.Id == Client);
+        _history.OnServesOthers += peers.Echo;
+        var busy = new BusyProcess(context, () => DelayMs(context, _lateSteps / 4, 500), () => DelayMs(context, moves ? 1 : 0, 100))
+        {
+            MapPause = moves || context.Random.Next(4) == 0 ? null : TimeSpan.FromMilliseconds(context.Random.Next(5_000)),
+        };
+        var (node, keyspace) = Start(context, peers, send => busy.Before(message => send(peers.Watched(message))), moves);
+        if (!_settings.SharesNearCopies && context.Random.Next(2) == 0)
+            keyspace.Holds = _ => true;     // as a client that knows only the name of the keyspace, and keeps no copies
+        return (node, keyspace);
     }
 
     /// <summary>How long a busy process leaves a task alone; usually 0.</summary>

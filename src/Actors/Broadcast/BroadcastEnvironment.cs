@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Actors.Membership;
 using Actors.Timing;
 
 namespace Actors.Broadcast;
 
 /// <summary>The surroundings of a participant. Production and simulation supply different ones.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BroadcastEnvironment
 {
     /// <summary>This node.</summary>

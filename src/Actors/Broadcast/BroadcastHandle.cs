@@ -16,10 +16,11 @@ internal sealed class BroadcastHandle : IBroadcast
 
     public IReadOnlyCollection<GroupId> Groups => _groups.Keys;
 
-    /// <summary>Starts the node's actor in <paramref name="system"/>. Returns the handle and the actor's ref.</summary>
-    public static (BroadcastHandle Handle, IActorRef Node) Start(ActorSystem system, BroadcastEnvironment environment, IReadOnlyList<BroadcastSettings> groups)
+    /// <summary>Starts the node's actor. Returns the handle and the actor's ref.</summary>
+    public static (BroadcastHandle Handle, IActorRef Node) Start(
+        Func<Props, string, IActorRef> actorOf, BroadcastEnvironment environment, IReadOnlyList<BroadcastSettings> groups)
     {
-        var node = system.ActorOf(
+        var node = actorOf(
             BroadcastNode.Props(environment, [.. groups.Where(group => group.Includes(environment.Node))]), BroadcastNode.Name);
         var handle = new BroadcastHandle(environment.Node);
         foreach (var group in groups)

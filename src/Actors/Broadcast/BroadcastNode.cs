@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Actors.Membership;
 using Akka.Actor;
 using Akka.Event;
@@ -12,6 +13,7 @@ internal sealed record ForParticipant(GroupId Group, object Message) : INoSerial
 /// Akka's default strategy restarts a participant that throws. Each start is a new incarnation with its own id, so the other members do not confuse it with the
 /// earlier one.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BroadcastNode : UntypedActor
 {
     /// <summary>The name of the top-level actor.</summary>

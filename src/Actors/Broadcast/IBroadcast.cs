@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using Actors.Membership;
 
@@ -38,10 +39,12 @@ public interface IBroadcastGroup
 
     /// <summary>Adds a node to the group, or replaces a member's earlier incarnation after a restart. Only for a group with <see cref="BroadcastSettings.MayJoin"/>.</summary>
     /// <returns>Empty when the node is a member now. Otherwise one line that says why not.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> JoinAsync(NodeId node);
 
     /// <summary>Removes a member from the group: this node or another one, running or not.</summary>
     /// <returns>Empty when the node is no longer a member. Otherwise one line that says why not.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> RemoveAsync(NodeId node);
 }
 

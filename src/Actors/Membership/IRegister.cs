@@ -23,9 +23,6 @@ internal interface IRegister
     /// </summary>
     void Read(GroupId name, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete);
 
-    /// <summary>As <see cref="Read"/>, but the value may be an earlier one. One replica is enough for the answer.</summary>
-    void ReadEarlier(GroupId name, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete);
-
     /// <summary>Writes <paramref name="value"/>, if the present value still has <paramref name="revision"/>.</summary>
     /// <param name="complete">Gets the outcome, and one line that explains it.</param>
     void Write(GroupId name, long revision, ReadOnlyMemory<byte> value, Action<RegisterOutcome, string> complete);

@@ -2,7 +2,7 @@ using Actors.Wire;
 
 namespace Actors.Replication;
 
-/// <summary>The settings of a group that can change while it runs; see <see cref="IReplication.ChangeAsync"/>.</summary>
+/// <summary>The settings of a group that can change while it runs; see <see cref="Clustering.IClusterAdmin.ChangeAsync"/>.</summary>
 /// <param name="Protocol">See <see cref="GroupSettings.Protocol"/>.</param>
 /// <param name="Commit">See <see cref="GroupSettings.Commit"/>.</param>
 /// <param name="Authority">See <see cref="GroupSettings.Authority"/>.</param>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Actors.Membership;
 using Actors.Replication.Operations;
 
@@ -122,6 +123,7 @@ internal sealed record PurgeStatus(long Index, string Failure, bool HasData, lon
 public readonly record struct Loss(LogPosition At, long AtLeast);
 
 /// <summary>The replicated groups of this node, for applications.</summary>
+/// <remarks><see cref="Clustering.IClusterAdmin"/> has all operations of an operator.</remarks>
 public interface IReplication
 {
     /// <summary>This node's name.</summary>
@@ -149,19 +151,23 @@ public interface IReplication
     Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId id, TimeSpan timeout);
 
     /// <summary>Asks the group's primary to hand over to <paramref name="target"/>. Returns an empty text when the primary does so, or else the reason.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> TransferAsync(GroupId id, NodeId target, TimeSpan timeout);
 
     /// <summary>
     /// Takes a node into the group. The node becomes a member when it runs and has caught up. Returns an empty text, or the reason why the node cannot join.
     /// A node that was kicked comes back by itself. This call is for a node that never was a member, or that was removed.
     /// </summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> JoinAsync(GroupId id, NodeId node, TimeSpan timeout);
 
     /// <summary>Removes a node from the group until an operator takes it in again. Returns an empty text when the removal is certain, or the reason why it was refused.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> RemoveAsync(GroupId id, NodeId node, TimeSpan timeout);
 
     /// <summary>Changes the protocol, commit rule, authority or reads of a group while it serves. The cluster needs a directory, and every member must be up.</summary>
     /// <returns>An empty text when the group has the new mode, or else the reason.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> ChangeAsync(GroupId id, ModeChange change, TimeSpan timeout) => Task.FromResult($"{GetType().Name} cannot change a group");
 
     /// <summary>Writes a backup: the state of the group at one index, with every write that was answered before the call. The group serves clients meanwhile.</summary>
@@ -206,5 +212,6 @@ public interface IReplication
     /// <param name="id">The group.</param>
     /// <param name="last">The end of this node's log, as its status showed it. The call is refused when the log has changed since.</param>
     /// <returns>An empty text when the decision is durable, or the reason why it was refused.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     Task<string> AcceptLossAsync(GroupId id, LogPosition last);
 }

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Actors.Membership;
 
 namespace Actors.Replication;
 
 /// <summary>The environment of a node's replicas. A simulation supplies another one than production.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicationEnvironment
 {
     /// <summary>The cluster's name. Nodes of different clusters refuse each other.</summary>
@@ -58,6 +60,9 @@ public sealed record ReplicationEnvironment
 
     /// <summary>Called when a replica starts with a stored mode.</summary>
     internal Action<GroupId, GroupMode>? ModeFound { get; init; }
+
+    /// <summary>Called when a replica of this node has another role.</summary>
+    internal Action<GroupId, ReplicaRole>? RoleFound { get; init; }
 
     /// <summary>For one replica: the directory; null when the cluster has none.</summary>
     internal IViewAuthority? Directory { get; init; }

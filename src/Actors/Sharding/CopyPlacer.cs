@@ -62,19 +62,19 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
             => new(keyspace.CopiesWanted, nodes.Where(up.Contains).ToHashSet(), unused.Concat(held.SelectMany(shard => shard.Nodes).Except(nodes)).ToHashSet(), keyspace.ZoneOf);
     }
 
-    /// <summary>Takes a step. Returns an empty text, or the reason why the group does not change.</summary>
-    public async Task<string> TakeAsync(PlacementStep step)
+    /// <summary>Takes a step.</summary>
+    /// <exception cref="Replication.Operations.OperationFailedException">The group does not change.</exception>
+    public async Task TakeAsync(PlacementStep step)
     {
+        var (operations, joins) = (group(step.Group).Operator, step.Action is PlacementAction.Join);
         if (step.Action is PlacementAction.Lead)
-            return await group(step.Group).TransferAsync(step.Node, StepLimit).ConfigureAwait(false);
-        var refusal = await group(step.Group).ChangeMembersAsync(step.Node, step.Action is PlacementAction.Join, StepLimit).ConfigureAwait(false);
-        if (refusal.Length == 0 && step.Action is PlacementAction.Join)
-        {
-            lock (_lock)
-                _joining[step.Group] = (step.Node, time.GetTimestamp());
-        }
-
-        return refusal;
+            await operations.HandOverAsync(step.Node, StepLimit, default).ConfigureAwait(false);
+        else
+            await operations.ChangeMembersAsync(step.Node, joins, StepLimit, default).ConfigureAwait(false);
+        if (!joins)
+            return;
+        lock (_lock)
+            _joining[step.Group] = (step.Node, time.GetTimestamp());
     }
 
     /// <summary>The nodes that have been silent for so long that other nodes take their place.</summary>

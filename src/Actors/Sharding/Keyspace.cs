@@ -63,7 +63,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     public Action Refresh { get; set; } = () => { };
 
     /// <summary>True when this node may hold shards with this home itself, and needs no copies of their keys.</summary>
-    public Func<string, bool> Holds { get; init; } = _ => true;
+    public Func<string, bool> Holds { get; set; } = _ => true;
 
     /// <summary>Gives a near read and its time-out to <see cref="NearHolders"/>; null when this node keeps copies of its own.</summary>
     public Func<ReadOnlyMemory<byte>, TimeSpan?, Task<GroupReply>>? AskHolder { get; set; }

@@ -98,6 +98,8 @@ public sealed record KeyspaceSettings
     /// <summary>The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</summary>
     internal long NoteBytes { get; init; } = ChangeNotes.MostBytes;
 
+    internal ShardPace Pace { get; init; } = ShardPace.Default;
+
     /// <summary>Where the keys are.</summary>
     internal PlaceOrder Order => new(ShardKeyParts, IsSorted, HasHomes);
 

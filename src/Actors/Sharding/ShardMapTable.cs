@@ -10,7 +10,7 @@ namespace Actors.Sharding;
 /// <param name="keyspace">The name of the keyspace.</param>
 internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
 {
-    private readonly KeyValueClient _maps = new(maps);
+    private readonly ClusterTable _table = new(maps);
 
     private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);
 
@@ -20,32 +20,50 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
 
     /// <summary>Reads the map as it is now.</summary>
     /// <exception cref="OperationFailedException">The group does not answer, or has no such map.</exception>
-    public async Task<ShardMap> ReadAsync() => (await ReadWithRevisionAsync().ConfigureAwait(false)).Map;
+    public async Task<ShardMap> ReadAsync() => Decode(await _table.ReadAsync(keyspace).ConfigureAwait(false));
+
+    /// <summary>Stores the first map, unless there is one. Another node may be first, and its map counts then.</summary>
+    /// <exception cref="OperationFailedException">The group does not answer.</exception>
+    public async Task FoundAsync(KeyspaceSettings settings)
+    {
+        // Any replica that has a map is enough, even if most are down.
+        if (await _table.ReadAsync(keyspace, ReadMode.Stale).ConfigureAwait(false) is null)
+            await _table.ChangeAsync(keyspace, map => map is null ? ShardMap.Found(settings).Encode() : null).ConfigureAwait(false);
+    }
+
+    /// <summary>See <see cref="ClusterTable.FollowAsync"/>.</summary>
+    public Task FollowAsync(Action<ReadOnlyMemory<byte>> report, CancellationToken stop) => _table.FollowAsync(
+        keyspace,
+        (name, map) =>
+        {
+            if (name == keyspace)
+                report(map);
+        },
+        stop);
 
     /// <summary>Changes the map, and returns the result. The change may be computed several times, from later maps each time.</summary>
     /// <param name="change">Returns the changed map, or the same one if there is nothing to change. It must see whether the change was made before.</param>
     /// <exception cref="OperationFailedException">The map would be too large. Or the group does not answer, and the change may have been made.</exception>
     public async Task<ShardMap> ChangeAsync(Func<ShardMap, ShardMap> change)
     {
-        while (true)
+        ShardMap next = null!;
+        await _table.ChangeAsync(keyspace, stored =>
         {
-            var (revision, map) = await ReadWithRevisionAsync().ConfigureAwait(false);
-            var next = change(map);
-            if (ReferenceEquals(next, map))
-                return map;
-            var written = await _maps.PutAsync(keyspace, next.Encode(), Precondition.IfRevision(revision)).ConfigureAwait(false);
-            if (written.Changed)
-                return next;
-            if (written.Outcome is Outcome.TooLarge)
-                throw new OperationFailedException(Outcome.Failed, $"the map of keyspace '{keyspace}' would be over its limit of {KeyValueLimits.MaxValueBytes} bytes: it has too many shards, or its shard keys are too long");
-        }
+            var map = Decode(stored);
+            next = change(map);
+            return ReferenceEquals(next, map) ? null : Encode(next);
+        }).ConfigureAwait(false);
+        return next;
     }
 
-    private async Task<(long Revision, ShardMap Map)> ReadWithRevisionAsync()
-    {
-        var read = await _maps.GetAsync(keyspace).ConfigureAwait(false);
-        return read.Outcome is not Outcome.Ok ? throw new OperationFailedException(read.Outcome, read.Error)
-            : read.Found ? (read.Revision, ShardMap.Decode(keyspace, read.Value))
-            : throw new OperationFailedException(Outcome.Failed, $"the cluster has no keyspace '{keyspace}'");
-    }
+    private byte[] Encode(ShardMap map) => map.Encode() is { Length: <= KeyValueLimits.MaxValueBytes } bytes
+        ? bytes
+        : throw new OperationFailedException(
+            Outcome.Failed,
+            $"the map of keyspace '{keyspace}' would be over its limit of {KeyValueLimits.MaxValueBytes} bytes: "
+            + "it has too many shards, or its shard keys are too long");
+
+    private ShardMap Decode(byte[]? stored) => stored is null
+        ? throw new OperationFailedException(Outcome.Failed, $"the cluster has no keyspace '{keyspace}'")
+        : ShardMap.Decode(keyspace, stored);
 }

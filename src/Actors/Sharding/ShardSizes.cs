@@ -27,19 +27,12 @@ internal enum Reshaping
 /// <param name="settings">The limits. A keyspace is not merged below the shards with which it began.</param>
 internal sealed class ShardSizes(KeyspaceSettings settings)
 {
-    /// <summary>Two shards are merged after they have been small and idle for this long.</summary>
-    public static readonly TimeSpan MergeAfter = TimeSpan.FromHours(1);
-
-    /// <summary>A shard is split after it has been busy for this long.</summary>
-    public static readonly TimeSpan SplitAfter = TimeSpan.FromSeconds(30);
-
-    /// <summary>A step that was tried is not proposed again for this long.</summary>
-    public static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
-
     private const double MostWhenIdle = 1;      // entries per second
     private const double MostOfEvenShare = 1.25;
 
     private readonly Dictionary<(GroupId, Reshaping), TimeSpan> _due = [];      // the steps that the last look asked for, and when each may begin
+
+    private ShardPace Pace => settings.Pace;
 
     /// <summary>The next step; null when the shards should stay as they are.</summary>
     /// <param name="shards">All shards, in the order of their places.</param>
@@ -50,12 +43,15 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
         foreach (var step in _due.Keys.Except(wanted).ToList())
             _due.Remove(step);
         foreach (var step in wanted)
-            _due.TryAdd(step, now + step.How switch { Reshaping.SplitWrites => SplitAfter, Reshaping.Merge => MergeAfter, _ => TimeSpan.Zero });
+            _due.TryAdd(step, now + WaitBefore(step.How));
         return wanted.FindAll(step => _due[step] <= now) is [var next, ..] ? next : null;
     }
 
     /// <summary>Notes that a step was tried. After a success, the shard must be measured again. After a failure, other shards get their turn.</summary>
-    public void PutOff((GroupId Group, Reshaping How) step, TimeSpan now) => _due[step] = now + RetryAfter;
+    public void PutOff((GroupId Group, Reshaping How) step, TimeSpan now) => _due[step] = now + Pace.RetryAfter;
+
+    private TimeSpan WaitBefore(Reshaping how) =>
+        how switch { Reshaping.SplitWrites => Pace.SplitAfter, Reshaping.Merge => Pace.MergeAfter, _ => TimeSpan.Zero };
 
     /// <summary>The steps that the present sizes and loads ask for, among the shards of one home.</summary>
     private IEnumerable<(GroupId Group, Reshaping How)> Wanted(List<ShardSize> shards)

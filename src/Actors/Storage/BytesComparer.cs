@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.IO.Hashing;
 
 namespace Actors.Storage;
 
 /// <summary>Compares byte arrays by content, as unsigned bytes. Every <see cref="Table"/> is sorted in this order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BytesComparer : IComparer<byte[]>, IEqualityComparer<byte[]>
 {
     /// <summary>The one instance.</summary>

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
@@ -49,6 +50,7 @@ public sealed class NodeServer : IAsyncDisposable
         var replication = new FakeReplication();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton<IReplication>(replication);
+        builder.Services.AddSingleton<IClusterAdmin>(new FakeAdmin(replication));
         builder.Services.AddSingleton<IBroadcast>(new NoBroadcast());
         var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", [new NodeId("n1"), new NodeId("n2")], Path.GetTempPath())
         {
@@ -59,7 +61,7 @@ public sealed class NodeServer : IAsyncDisposable
         var catalog = new FakeCatalog();
         builder.Services.AddSingleton<IGroupCatalog>(catalog);
         builder.AddHttpApi(node, new IPEndPoint(IPAddress.Loopback, 0));
-        builder.Services.AddToolRoutes(node, supervised: false);
+        builder.Services.AddToolRoutes(node, faults: null);
         NodeServer? server = null;
         foreach (var tag in (string[])["live", "ready"])
             builder.Services.AddHealthChecks().AddCheck(tag, () => server!.Health[tag], ["replication", tag]);

@@ -141,7 +141,9 @@ public sealed class ChangeStoryTests
         var statuses = story.Statuses(story.Primary).Select(status => status.Node == story.Backup ? status with { HasDirectory = false } : status).ToList();
         var group = new GroupHandle(story.Settings.Id, message => ((CollectStatus)message).Complete(statuses), _ => { });
 
-        Assert.Contains($"{story.Backup} has none: set actors.directory.members", await group.ChangeModeAsync(ToChain, TimeSpan.Zero), StringComparison.Ordinal);
+        var refusal = await Assert.ThrowsAsync<Replication.Operations.OperationFailedException>(
+            () => group.Operator.ChangeModeAsync(ToChain, TimeSpan.Zero, default));
+        Assert.Contains($"{story.Backup} has none: set actors.directory.members", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

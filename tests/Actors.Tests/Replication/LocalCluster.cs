@@ -66,7 +66,10 @@ internal sealed class LocalCluster
 
     public IStore Store(NodeId node) => _stores[node];
 
-    public GroupHandle Client(NodeId node) => ReplicationHandle.GroupOf(_running[node], _settings.Id);
+    public GroupHandle Client(NodeId node) => new(
+        _settings.Id,
+        message => _running[node].Tell(new ForClient(_settings.Id, message), ActorRefs.NoSender),
+        message => _running[node].Tell(new ForReplica(_settings.Id, message), ActorRefs.NoSender));
 
     private sealed class Peers(ActorSystem system, Dictionary<NodeId, IActorRef> running) : IPeers
     {

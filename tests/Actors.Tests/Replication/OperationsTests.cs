@@ -205,14 +205,16 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         await UntilAsync(cluster, left, s => s.Select(r => r.LastIndex).Distinct().Count() == 1);
         var own = await OwnAsync(cluster, left);
         var last = new LogPosition(own.LastEpoch, own.LastIndex);
-        Assert.Contains("has a primary", await Operations(cluster, "n1").AcceptLossAsync(last), StringComparison.Ordinal);
+        var replication = new ReplicationHandle(left, []);
+        var group = replication.Add(cluster.Client(left), isShard: false).Id;
+        Assert.Contains("has a primary", await replication.AcceptLossAsync(group, last), StringComparison.Ordinal);
         await Task.WhenAll(lost.Select(cluster.Kill));
         await UntilAsync(cluster, left, s => s is [{ Role: ReplicaRole.Candidate, Primary.IsNone: true }]);
-        Assert.Contains("look at the status again", await Operations(cluster, "n1").AcceptLossAsync(new LogPosition(last.Epoch, 1)), StringComparison.Ordinal);
+        Assert.Contains("look at the status again", await replication.AcceptLossAsync(group, new(last.Epoch, 1)), StringComparison.Ordinal);
         own = await OwnAsync(cluster, left);
         last = new LogPosition(own.LastEpoch, own.LastIndex);
 
-        Assert.Equal("", await Operations(cluster, "n1").AcceptLossAsync(last));
+        Assert.Equal("", await replication.AcceptLossAsync(group, last));
         await UntilAsync(cluster, left, s => s is [{ Role: ReplicaRole.Primary }]);
         var loss = Assert.Single((await OwnAsync(cluster, left)).Losses);
         Assert.True(loss.At.Epoch > last.Epoch);
@@ -225,7 +227,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         foreach (var node in lost)
             cluster.Start(node);
         await UntilAsync(cluster, left, s => s.Count == 3 && s.All(r => r.Members.Count == 3 && r.Role is ReplicaRole.Primary or ReplicaRole.Backup));
-        Assert.Equal("", await cluster.Client(left).TransferAsync(lost[0], Limit));
+        Assert.Equal("", await replication.TransferAsync(group, lost[0], Limit));
         await OkAsync(() => KeyValue(cluster, "n1").PutAsync("after", "2"));
         await UntilAsync(cluster, left, s => s.Count == 3 && s.All(r => r.Losses.SequenceEqual([loss])));       // under any primary
         Assert.True((await Operations(cluster, "n1").CheckAsync(Limit, default)).Agree);

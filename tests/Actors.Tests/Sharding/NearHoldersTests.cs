@@ -31,9 +31,15 @@ public sealed class NearHoldersTests : IDisposable
         {
             _simulation.AddNode(node.Value, context =>
             {
-                var keyspace = new Keyspace("articles", map.Order, id => new SimGroupClient(id, message => Answer(context, shard, message)), home.Timeout) { Time = new SimTime(context), Holds = _ => false };
+                var keyspace = new Keyspace("articles", map.Order, id => Handle(id, message => Answer(context, shard, message)), home.Timeout)
+                {
+                    Time = new SimTime(context),
+                    Holds = _ => false,
+                };
                 keyspace.Open(map);
-                SimNearHolders.Start(context, keyspace, Region);
+                var holders = context.ActorOf(NearHolders.Props(keyspace, context.Id, Region, context.Peers), ReplicationNode.Name);
+                var holder = Handle(new GroupId(keyspace.Name), message => holders.Tell(message, Akka.Actor.ActorRefs.NoSender));
+                keyspace.AskHolder = (query, timeout) => holder.QueryAsync(query, ReadMode.Near, timeout);
                 _clients[node] = new KeyValueClient(keyspace.Keys);
             });
         }
@@ -74,9 +80,13 @@ public sealed class NearHoldersTests : IDisposable
     public void A_read_ends_at_its_time_out_while_the_holder_still_fetches()
         => Assert.Contains("n2 holds this region's copy of the key, and has not answered in time", Read(Region[0], RoundTrip / 2).Select(got => got.Error));
 
+    private static Replication.Client.GroupHandle Handle(GroupId id, Action<object> send) =>
+        new(id, send, send) { Continuations = TaskCreationOptions.None };
+
     // No key changes, so a watch gets nothing.
     private void Answer(SimNodeContext context, AppliedGroup shard, object message)
     {
+        (message as AskRevision)?.Complete(long.MaxValue);
         if (message is not Replication.Client.Query query)
             return;
         if (query.Content.Span[0] == ShardRequest.InSpace)

@@ -2,17 +2,17 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
-using Akka.Actor;
+using Akka.Event;
 
 namespace Actors.Tests.ShardingTests;
 
-/// <summary>The start of a keyspace on several nodes, with registers that answer at once.</summary>
+/// <summary>The start of a keyspace on several nodes, with a table that answers at once.</summary>
 public sealed class ShardMapsTests : IDisposable
 {
-    private readonly ActorSystem _system = ActorSystem.Create("demo");
-    private readonly Registers _maps = new();
+    private readonly Jobs _jobs = new(TimeProvider.System, NoLogger.Instance);
+    private readonly AppliedGroup _maps = new(new KeyValueMachine());
 
-    public void Dispose() => _system.Dispose();
+    public void Dispose() => _jobs.Stop();
 
     [Fact]
     public async Task All_nodes_use_the_map_of_the_first()
@@ -39,43 +39,22 @@ public sealed class ShardMapsTests : IDisposable
     [Fact]
     public async Task A_request_ends_when_the_map_is_not_known_in_time()
     {
-        _maps.IsSilent = true;
-        var reply = await new KeyValueClient(Start(Settings).Keys).GetAsync("a", timeout: TimeSpan.FromMilliseconds(20));
+        var silent = new Replication.Client.GroupHandle(ShardMaps.Group, _ => { }, _ => { });
+        var reply = await new KeyValueClient(Start(Settings, silent).Keys).GetAsync("a", timeout: TimeSpan.FromMilliseconds(20));
         Assert.Equal((Outcome.Unavailable, "this node has not learned the shards of keyspace 'orders' within 0.02 s: group 'actors.keyspaces' does not answer"), (reply.Outcome, reply.Error));
     }
 
     private static KeyspaceSettings Settings => new() { Name = "orders", Shards = 4, Copies = 2, Nodes = [new NodeId("n1"), new NodeId("n2")], StateMachine = () => new KeyValueMachine() };
 
-    private Keyspace Start(KeyspaceSettings settings)
+    private Keyspace Start(KeyspaceSettings settings, IReplicatedGroup? maps = null)
     {
-        var keyspace = new Keyspace(settings.Name, settings.Order, _ => new AppliedGroup(new ShardMachine(settings.StateMachine(), PlaceRange.All, settings.Order)), TimeSpan.FromSeconds(30));
-        _system.ActorOf(ShardMaps.Props(settings, keyspace, _maps, _ => { }));
+        var keyspace = new Keyspace(settings.Name, settings.Order, _ => Shard(), TimeSpan.FromSeconds(30))
+        {
+            Table = new ShardMapTable(maps ?? _maps, settings.Name),
+        };
+        new ShardMaps(keyspace, settings, _ => { }, NoLogger.Instance).Follow(_jobs);
         return keyspace;
-    }
 
-    private sealed class Registers : IRegister
-    {
-        private readonly Lock _lock = new();
-        private (long Revision, ReadOnlyMemory<byte> Value) _map;
-
-        public bool IsSilent { get; set; }
-
-        public void Read(GroupId name, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete)
-        {
-            lock (_lock)
-                complete(IsSilent ? null : _map);
-        }
-
-        public void ReadEarlier(GroupId name, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete) => Read(name, complete);
-
-        public void Write(GroupId name, long revision, ReadOnlyMemory<byte> value, Action<RegisterOutcome, string> complete)
-        {
-            lock (_lock)
-            {
-                var isNext = revision == _map.Revision;
-                _map = isNext ? (revision + 1, value) : _map;
-                complete(isNext ? RegisterOutcome.Written : RegisterOutcome.TooLate, "");
-            }
-        }
+        AppliedGroup Shard() => new(new ShardMachine(settings.StateMachine(), PlaceRange.All, settings.Order));
     }
 }

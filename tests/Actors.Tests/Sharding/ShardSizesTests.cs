@@ -23,8 +23,8 @@ public sealed class ShardSizesTests
     {
         ShardSize[] shards = [Shard(1, 900), Shard(2, 100), Shard(3, 100)];
         Assert.Null(_sizes.Next(shards, TimeSpan.Zero));
-        Assert.Null(_sizes.Next(shards, ShardSizes.MergeAfter / 2));
-        Assert.Equal((new GroupId("s3"), Reshaping.Merge), _sizes.Next(shards, ShardSizes.MergeAfter));
+        Assert.Null(_sizes.Next(shards, Settings.Pace.MergeAfter / 2));
+        Assert.Equal((new GroupId("s3"), Reshaping.Merge), _sizes.Next(shards, Settings.Pace.MergeAfter));
     }
 
     [Fact]
@@ -32,14 +32,14 @@ public sealed class ShardSizesTests
     {
         _ = _sizes.Next([Shard(1, 900), Shard(2, 100), Shard(3, 100)], TimeSpan.Zero);
         _ = _sizes.Next([Shard(1, 900), Shard(2, 100, entriesPerSecond: 5), Shard(3, 100)], TimeSpan.FromMinutes(50));
-        Assert.Null(_sizes.Next([Shard(1, 900), Shard(2, 100), Shard(3, 100)], ShardSizes.MergeAfter));
+        Assert.Null(_sizes.Next([Shard(1, 900), Shard(2, 100), Shard(3, 100)], Settings.Pace.MergeAfter));
     }
 
     [Fact]
     public void The_shards_with_which_a_keyspace_began_stay()
     {
         _ = _sizes.Next([Shard(1, 0), Shard(2, 0)], TimeSpan.Zero);
-        Assert.Null(_sizes.Next([Shard(1, 0), Shard(2, 0)], 2 * ShardSizes.MergeAfter));
+        Assert.Null(_sizes.Next([Shard(1, 0), Shard(2, 0)], 2 * Settings.Pace.MergeAfter));
     }
 
     [Fact]
@@ -47,8 +47,8 @@ public sealed class ShardSizesTests
     {
         ShardSize[] shards = [Shard(1, 5_000), Shard(2, 2_000)];
         _sizes.PutOff(_sizes.Next(shards, TimeSpan.Zero)!.Value, TimeSpan.Zero);
-        Assert.Equal(shards[1].Group, _sizes.Next(shards, ShardSizes.RetryAfter / 2)?.Group);
-        Assert.Equal(shards[0].Group, _sizes.Next(shards, ShardSizes.RetryAfter)?.Group);
+        Assert.Equal(shards[1].Group, _sizes.Next(shards, Settings.Pace.RetryAfter / 2)?.Group);
+        Assert.Equal(shards[0].Group, _sizes.Next(shards, Settings.Pace.RetryAfter)?.Group);
     }
 
     [Theory]
@@ -61,14 +61,14 @@ public sealed class ShardSizesTests
         var sizes = new ShardSizes(Settings with { SplitAboveWrites = limit });
         ShardSize[] shards = [Shard(1, 0, ofOthers), Shard(2, 0, writes), Shard(3, 0, ofOthers)];
         Assert.Null(sizes.Next(shards, TimeSpan.Zero));
-        Assert.Equal(isSplit ? (shards[1].Group, Reshaping.SplitWrites) : null, sizes.Next(shards, ShardSizes.SplitAfter));
+        Assert.Equal(isSplit ? (shards[1].Group, Reshaping.SplitWrites) : null, sizes.Next(shards, Settings.Pace.SplitAfter));
     }
 
     [Fact]
     public void Short_bursts_of_writes_split_no_shard()
     {
         for (var i = 0; i < 10; i++)
-            Assert.Null(_sizes.Next([Shard(1, 0, i % 2 * 5_000), Shard(2, 0)], i * ShardSizes.SplitAfter));
+            Assert.Null(_sizes.Next([Shard(1, 0, i % 2 * 5_000), Shard(2, 0)], i * Settings.Pace.SplitAfter));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ShardSizesTests
         var (sizes, shards) = (new ShardSizes(Settings), loads.Select((load, i) => Shard(i, 0, load)).ToList());
         for (var look = 0; look < 50; look++)
         {
-            if (sizes.Next(shards, look * ShardSizes.SplitAfter) is not var (group, _))
+            if (sizes.Next(shards, look * Settings.Pace.SplitAfter) is not var (group, _))
                 continue;
             var i = shards.FindIndex(shard => shard.Group == group);
             shards.Insert(i + 1, Shard(shards.Count, 0, (1 - share) * shards[i].EntriesPerSecond));

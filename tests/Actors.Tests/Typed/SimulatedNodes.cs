@@ -14,6 +14,8 @@ internal sealed class SimulatedNodes : IDisposable
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly GroupId Id = new("own");
 
+    private readonly Dictionary<NodeId, IReplicatedGroup> _clients = [];
+
     public SimulatedNodes(int seed, Protocol protocol, Func<NodeId, IStateMachine> machine, Action<SimNodeContext, IReplicatedGroup>? started = null)
     {
         Simulation = new Simulation(seed, new SimGroupOptions().Apply() with { FailOn = [] });      // a replica may refuse a level
@@ -24,15 +26,15 @@ internal sealed class SimulatedNodes : IDisposable
             GroupSettings[] groups = protocol is Protocol.Chain ? [group with { Protocol = protocol, Authority = ViewAuthority.Directory }, DirectoryMachine.Group(Names)] : [group];
             Simulation.AddNode(name.Value, context =>
             {
-                var node = SimGroup.Run(Simulation, context, Names, groups, GroupLevel.Newest);
-                started?.Invoke(context, ClientOf(node));
+                _clients[name] = SimGroup.Run(Simulation, context, Names, groups, GroupLevel.Newest).Connect(Id);
+                started?.Invoke(context, _clients[name]);
             });
         }
     }
 
     public Simulation Simulation { get; }
 
-    public IReplicatedGroup Client(NodeId node) => ClientOf(Simulation.Node(node).Actor(ReplicationNode.Name));
+    public IReplicatedGroup Client(NodeId node) => _clients[node];
 
     public ReplicaStatus Status(NodeId node)
     {
@@ -49,6 +51,4 @@ internal sealed class SimulatedNodes : IDisposable
     }
 
     public void Dispose() => Simulation.Dispose();
-
-    private static SimGroupClient ClientOf(IActorRef node) => new(Id, message => node.Tell(new ForClient(Id, message), ActorRefs.NoSender));
 }

@@ -27,6 +27,9 @@ internal sealed record ChangeMembers(NodeId Primary, NodeId Node, bool Join, Act
 /// <summary>Local → client: ask <paramref name="Leader"/> to change the group's mode. Completes with an empty text when the directory has activated the change, or with the refusal.</summary>
 internal sealed record ChangeMode(NodeId Leader, ModeChange Change, Action<string> Complete) : INoSerializationVerificationNeeded;
 
+/// <summary>Local → client: ask <paramref name="Node"/> to accept a loss. Completes with an empty text, or with the refusal.</summary>
+internal sealed record ContinueFrom(NodeId Node, LogPosition Last, Action<string> Complete) : INoSerializationVerificationNeeded;
+
 /// <summary>Node → client: the client's node has a replica of the group from now on, or none any more.</summary>
 internal sealed record HomeChanged(NodeId Home) : INoSerializationVerificationNeeded;
 

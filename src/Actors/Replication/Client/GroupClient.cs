@@ -97,6 +97,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             case Transfer m: AskPrimary(m.Primary, m.Complete, number => new HandOverRequest(_group, _address, number, m.Target)); break;
             case ChangeMembers m: AskPrimary(m.Primary, m.Complete, number => new MembersRequest(_group, _address, number, m.Node, m.Join)); break;
             case ChangeMode m: AskPrimary(m.Leader, m.Complete, number => new ModeRequest(_group, _address, number, m.Change)); break;
+            case ContinueFrom m: AskPrimary(m.Node, m.Complete, number => new LossRequest(_group, _address, number, m.Last)); break;
             case OperatorReply m: OnOperatorReply(m); break;
             case HomeChanged m: OnHomeChanged(m); break;
             case Subscribe m: Context.ActorOf(RemoteWatch.Props(_group, _nodes, m, _peers)); break;

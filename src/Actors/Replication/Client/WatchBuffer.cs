@@ -5,12 +5,16 @@ namespace Actors.Replication.Client;
 
 /// <summary>The changes that wait for one watcher. It refuses a change when it is full, which ends the watch.</summary>
 /// <param name="maxBytes">When the waiting changes have more, they are dropped. So a watcher that stands still keeps no memory.</param>
-internal sealed class WatchBuffer(long maxBytes) : ChannelWriter<GroupEvent>
+/// <param name="continuesAtOnce">True in a simulation, where the watcher runs on the only thread.</param>
+internal sealed class WatchBuffer(long maxBytes, bool continuesAtOnce = false) : ChannelWriter<GroupEvent>
 {
     /// <summary>The number of changes that may wait for a slow watcher.</summary>
     private const int MaxChanges = 10_000;
 
-    private readonly Channel<GroupEvent> _changes = Channel.CreateBounded<GroupEvent>(MaxChanges);
+    private readonly Channel<GroupEvent> _changes =
+        Channel.CreateUnbounded<GroupEvent>(new UnboundedChannelOptions { AllowSynchronousContinuations = continuesAtOnce });
+
+    private int _count;
     private long _bytes;
     private volatile bool _isDropped;
 
@@ -26,10 +30,11 @@ internal sealed class WatchBuffer(long maxBytes) : ChannelWriter<GroupEvent>
             return false;
         }
 
-        if (!_changes.Writer.TryWrite(item))
+        if (Volatile.Read(ref _count) >= MaxChanges)
             return false;
+        Interlocked.Increment(ref _count);
         Interlocked.Add(ref _bytes, EventRing.BytesOf(item));
-        return true;
+        return _changes.Writer.TryWrite(item);
     }
 
     public override bool TryComplete(Exception? error = null) => _changes.Writer.TryComplete(error);
@@ -42,6 +47,7 @@ internal sealed class WatchBuffer(long maxBytes) : ChannelWriter<GroupEvent>
     {
         await foreach (var change in _changes.Reader.ReadAllAsync(cancellation).ConfigureAwait(false))
         {
+            Interlocked.Decrement(ref _count);
             Interlocked.Add(ref _bytes, -EventRing.BytesOf(change));
             if (!_isDropped)
                 yield return change;

@@ -26,15 +26,8 @@ internal sealed class ReplicatedRegister(IActorRef node, GroupId group) : IRegis
 
     public void Read(GroupId name, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete)
     {
-        Read(name, ReadMode.Linearizable, complete);
-    }
-
-    public void ReadEarlier(GroupId name, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete) => Read(name, ReadMode.Stale, complete);
-
-    private void Read(GroupId name, ReadMode mode, Action<(long Revision, ReadOnlyMemory<byte> Value)?> complete)
-    {
         var query = KeyValueCodec.WriteQuery(new KeyValueQuery { Op = KeyValueOp.Get, Key = KeyOf(name) });
-        Client(new Query(query, mode, ReadTimeout, reply =>
+        Client(new Query(query, ReadMode.Linearizable, ReadTimeout, reply =>
         {
             var read = KeyValueResult.From(reply, Outcome.Failed, r => new GetResult(r), KeyValueCodec.ReadGetReply);
             complete(read.Outcome is not Outcome.Ok ? null : read.Found ? (read.Revision, read.Value) : (0, default));

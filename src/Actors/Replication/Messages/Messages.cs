@@ -298,6 +298,9 @@ internal sealed record MembersRequest(GroupId Group, string ReplyTo, long Number
 /// <summary>Client → primary or head: change the group's mode.</summary>
 internal sealed record ModeRequest(GroupId Group, string ReplyTo, long Number, ModeChange Change) : ReplicationMessage(Group);
 
+/// <summary>Operator → node: let the group continue from your replica alone, if its log still ends at <paramref name="Last"/>.</summary>
+internal sealed record LossRequest(GroupId Group, string ReplyTo, long Number, LogPosition Last) : ReplicationMessage(Group);
+
 /// <summary>Replica → replica: the directory has activated this change.</summary>
 internal sealed record ModeChanged(GroupId Group, ModeRecord Change) : ReplicationMessage(Group);
 

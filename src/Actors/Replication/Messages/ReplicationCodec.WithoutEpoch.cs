@@ -103,6 +103,11 @@ internal static partial class ReplicationCodec
                 w.Int64(m.Number);
                 m.Change.Write(w);
                 break;
+            case LossRequest m:
+                w.Text(m.ReplyTo);
+                w.Int64(m.Number);
+                Fields.WritePosition(w, m.Last);
+                break;
             case ModeChanged m:
                 m.Change.Write(w);
                 break;
@@ -151,6 +156,7 @@ internal static partial class ReplicationCodec
         "T" => new HandOverRequest(group, r.Text(), r.Int64(), Fields.ReadNode(ref r)),
         "M" => new MembersRequest(group, r.Text(), r.Int64(), Fields.ReadNode(ref r), r.Bool()),
         "Y" => new ModeRequest(group, r.Text(), r.Int64(), ModeChange.Read(ref r)),
+        "L" => new LossRequest(group, r.Text(), r.Int64(), CheckedPosition(ref r)),
         "y" => new ModeChanged(group, ModeRecord.Read(ref r)),
         "u" => new OperatorReply(group, r.Int64(), r.Text()),
         "G" => new AskChanges(group, r.Text(), r.Int64(), r.Block(), EventCursor(ref r)),

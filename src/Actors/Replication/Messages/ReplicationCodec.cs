@@ -46,6 +46,7 @@ internal static partial class ReplicationCodec
         OperatorReply => "u",
         MembersRequest => "M",
         ModeRequest => "Y",
+        LossRequest => "L",
         ModeChanged => "y",
         AskChanges => "G",
         Changes => "g",

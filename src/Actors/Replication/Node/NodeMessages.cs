@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Actors.Membership;
 using Akka.Actor;
 
@@ -28,6 +29,7 @@ internal sealed record StartGroup(GroupSettings Settings) : INoSerializationVeri
 internal sealed record ServeRequests(GroupId Name, IActorRef Server) : INoSerializationVerificationNeeded;
 
 /// <summary>Asks a node's replicas to hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/> when they have done so, or when that has taken too long.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PrepareToStop : INoSerializationVerificationNeeded
 {
     /// <summary>The one instance.</summary>
@@ -35,6 +37,7 @@ public sealed class PrepareToStop : INoSerializationVerificationNeeded
 }
 
 /// <summary>The node leads no group any more, or has waited long enough for the hand-over.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadyToStop : INoSerializationVerificationNeeded
 {
     /// <summary>The one instance.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.IO.Hashing;
 using System.Text;
 using Actors.Membership;
@@ -17,6 +18,7 @@ namespace Actors.Replication;
 /// or a broken invariant takes the replica out of service instead. A new run would only fail again, or cause more harm.
 /// <para>A replica asks its group whether the node belongs to it, and ends if not; see <see cref="GroupsElsewhere"/>.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 {
     private const int MaxKeptMessages = 2048;
@@ -78,8 +80,12 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         _writer = Context.ActorOf(StoreWriter.Props(_environment.Store, _environment.Clock).WithDispatcher(ActorsConfig.StoreDispatcher), "store");
         foreach (var id in _groups.Keys.ToList())
             Begin(id);
+        LookForDoubts();
+    }
 
-        if (HasDirectory && _groups.Count > 1)
+    private void LookForDoubts()
+    {
+        if (HasDirectory && _groups.Count > 1 && !Timers.IsTimerActive(DoubtTick.Instance))
             Timers.StartPeriodicTimer(DoubtTick.Instance, DoubtTick.Instance, DoubtInterval);
     }
 
@@ -87,6 +93,18 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         if (_groups.TryAdd(group.Id, group))
             Begin(group.Id);
+        LookForDoubts();
+    }
+
+    private void OnLossRequest(LossRequest m)
+    {
+        var asker = _environment.Peers.Client(m.ReplyTo);
+        if (_groups.ContainsKey(m.Group))
+            OnReceive(new ForReplica(m.Group, new Operations.AcceptLoss(m.Last, Answer)));
+        else
+            Answer($"{_environment.Node} does not know group '{m.Group}'");
+
+        void Answer(string refusal) => asker.Tell(new OperatorReply(m.Group, m.Number, refusal), ActorRefs.NoSender);
     }
 
     private void Begin(GroupId group)
@@ -120,6 +138,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         switch (message)
         {
             case NodeBeat m: OnNodeBeat(m); break;
+            case LossRequest m: OnLossRequest(m); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
@@ -248,12 +267,18 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         if (m.Role is not ReplicaRole.Primary && _roles.GetValueOrDefault(m.Group) is ReplicaRole.Primary)
             _run++;
-        _roles[m.Group] = m.Role;
+        NoteRole(m.Group, m.Role);
         NoteWhetherHere(m.Group, m.Role);
         ShareMemory();
         if (m.Role is ReplicaRole.Primary or ReplicaRole.Backup or ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail)
             _pauses.Remove(m.Group);        // the replica works again
         StopWhenNothingIsLed();
+    }
+
+    private void NoteRole(GroupId group, ReplicaRole role)
+    {
+        _roles[group] = role;
+        _environment.RoleFound?.Invoke(group, role);
     }
 
     private void OnTerminated(IActorRef child)
@@ -302,7 +327,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
         var pause = _pauses.GetValueOrDefault(group, FirstPause);
         _pauses[group] = pause * 2 < LongestPause ? pause * 2 : LongestPause;
-        _roles[group] = ReplicaRole.Joining;
+        NoteRole(group, ReplicaRole.Joining);
         _replicas.Remove(group);        // until the next run, the client serves watches
         if (failure is SupersededException)
             _logger.Warning("[{0}] {1}; it forgets its data and joins again in {2} ms", group, failure.Message, pause.TotalMilliseconds);
@@ -314,7 +339,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     private void Retire(GroupId group, string fault)
     {
         _logger.Error("[{0}] replica out of service: {1}", group, fault);
-        _roles[group] = ReplicaRole.OutOfService;
+        NoteRole(group, ReplicaRole.OutOfService);
         if (_environment.Nodes is [var only])
             _hopeless[group] = new GroupReply(Outcome.Unavailable, default, 0, default, $"{only} is out of service: {fault}");
         _replicas[group] = Context.ActorOf(RetiredReplica.Props(_environment, group, fault), ReplicaName(group));

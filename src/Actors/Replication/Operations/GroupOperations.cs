@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using Actors.Membership;
 using Actors.Replication.Client;
 
 namespace Actors.Replication.Operations;
@@ -15,6 +13,8 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
+    private TimeProvider Time => group.Time;
+
     /// <summary>An index above all writes that were answered before the call.</summary>
     public async Task<long> PointAsync(CancellationToken cancellation) => (await OperateAsync(new Operation(OperationKind.Point, 0, 0, default), cancellation).ConfigureAwait(false)).Index;
 
@@ -22,14 +22,14 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     public async Task<BackupInfo> BackupAsync(Stream to, CancellationToken cancellation)
     {
         var point = await PointAsync(cancellation).ConfigureAwait(false);
-        var frozen = new TaskCompletionSource<(FrozenState State, BackupInfo Info)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var frozen = new TaskCompletionSource<(FrozenState State, BackupInfo Info)>(group.Continuations);
         replica(new Freeze(point, (state, info) =>
         {
             if (!frozen.TrySetResult((state, info)))
                 state.Dispose();
         })
         { Refuse = why => frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, why)) });
-        if (await Task.WhenAny(frozen.Task, Task.Delay(Patience, cancellation)).ConfigureAwait(false) != frozen.Task)
+        if (await Task.WhenAny(frozen.Task, Task.Delay(Patience, Time, cancellation)).ConfigureAwait(false) != frozen.Task)
             frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, $"the replica on this node has not reached index {point} of group '{group.Id}'; ask another node"));
         var (state, info) = await frozen.Task.ConfigureAwait(false);
         using (state)
@@ -78,13 +78,13 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     public async Task<GroupCheck> CheckAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         var index = (await OperateAsync(new Operation(OperationKind.Check, 0, 0, default), cancellation).ConfigureAwait(false)).Index;
-        for (var start = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
         {
             var all = await group.StatusAsync(TimeSpan.FromMilliseconds(500)).ConfigureAwait(false);
             List<ReplicaStatus> replicas = [.. all.Where(r => r.Role is not ReplicaRole.Outside)];
             var isComplete = replicas.SelectMany(r => r.Members.Concat(r.Learners)).All(node => replicas.Any(r => r.Node == node));
             var haveLooked = replicas.All(r => r.Role is ReplicaRole.OutOfService or ReplicaRole.Joining || r.Check?.Index >= index);
-            var elapsed = Stopwatch.GetElapsedTime(start);
+            var elapsed = Time.GetElapsedTime(start);
             if ((haveLooked && (isComplete || elapsed > AbsenceLimit)) || elapsed > timeout)
                 return new GroupCheck(index, replicas);
         }
@@ -103,27 +103,17 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         return step.Point.Value.Index;
     }
 
-    /// <summary>Lets the group go on from this node's replica alone. Returns an empty text, or the reason why not.</summary>
-    public async Task<string> AcceptLossAsync(LogPosition last)
-    {
-        var done = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica(new AcceptLoss(last, refusal => done.TrySetResult(refusal)));
-        return await Task.WhenAny(done.Task, Task.Delay(AbsenceLimit)).ConfigureAwait(false) == done.Task
-            ? await done.Task.ConfigureAwait(false)
-            : $"the replica on this node has not answered within {AbsenceLimit.TotalSeconds} s";
-    }
-
     // A step may be repeated without harm, so a step with an unknown result is sent again.
     private async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
     {
-        for (var start = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
         {
-            var done = new TaskCompletionSource<GroupReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var done = new TaskCompletionSource<GroupReply>(group.Continuations);
             client(new Submit(operation.Encode(), default, null, reply => done.TrySetResult(reply), IsOperation: true));
             var reply = await done.Task.WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
-            if (reply.Outcome is Outcome.Failed or Outcome.TooLarge || Stopwatch.GetElapsedTime(start) > (patience ?? Patience))
+            if (reply.Outcome is Outcome.Failed or Outcome.TooLarge || Time.GetElapsedTime(start) > (patience ?? Patience))
                 throw new OperationFailedException(reply.Outcome, reply.Error);
         }
     }

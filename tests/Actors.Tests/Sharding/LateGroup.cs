@@ -1,9 +1,9 @@
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.TestKit;
+namespace Actors.Tests.ShardingTests;
 
-/// <summary>A client of a group whose process is busy now and then, so that a request leaves late, or its answer is handled late.</summary>
+/// <summary>A client of a group in a busy process. A request leaves late, or its answer is handled late.</summary>
 /// <param name="inner">The client.</param>
 /// <param name="delayMs">Draws the next delay.</param>
 /// <param name="time">Measures the delay.</param>
@@ -11,7 +11,8 @@ internal sealed class LateGroup(IReplicatedGroup inner, Func<int> delayMs, TimeP
 {
     public GroupId Id => inner.Id;
 
-    public async Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
+    public async Task<GroupReply> SubmitAsync(
+        ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         await PauseAsync().ConfigureAwait(false);
         var reply = await inner.SubmitAsync(command, token, timeout).ConfigureAwait(false);
@@ -27,9 +28,12 @@ internal sealed class LateGroup(IReplicatedGroup inner, Func<int> delayMs, TimeP
         return reply;
     }
 
-    public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) => inner.WatchAsync(prefix, after, cancellation);
+    public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
+        inner.WatchAsync(prefix, after, cancellation);
 
-    public IAsyncEnumerable<GroupEvent> WatchWithPositionsAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) => inner.WatchWithPositionsAsync(prefix, after, cancellation);
+    public IAsyncEnumerable<GroupEvent> WatchWithPositionsAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
+        inner.WatchWithPositionsAsync(prefix, after, cancellation);
 
-    private Task PauseAsync() => delayMs() is > 0 and var delay ? Task.Delay(TimeSpan.FromMilliseconds(delay), time) : Task.CompletedTask;
+    private Task PauseAsync() =>
+        delayMs() is > 0 and var delay ? Task.Delay(TimeSpan.FromMilliseconds(delay), time) : Task.CompletedTask;
 }

@@ -1,0 +1,44 @@
+using Actors.Clustering;
+using Actors.Membership;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Hosting.Http;
+
+/// <summary>The answer of <c>GET /v1/groups/{group}/accept-loss</c>: see <see cref="LossPlan"/>.</summary>
+internal sealed record LossDocument(string Group, string Node, long Epoch, long Index, string Warning);
+
+/// <summary>Plans and accepts a loss. Also works for reserved groups, such as the directory's.</summary>
+internal static class LossEndpoint
+{
+    public static async Task GetAsync(HttpContext context, IClusterAdmin admin, string group)
+    {
+        var query = new Query(context, "from");
+        NodeId? from = query.Has("from") ? query.Node("from", "") : null;
+        var plan = await InGroupAsync(group, id => admin.PlanLossAsync(id, from, context.RequestAborted));
+        await context.AnswerAsync(new LossDocument(group, plan.Node.Value, plan.Last.Epoch.Value, plan.Last.Index, plan.Warning));
+    }
+
+    public static async Task PostAsync(HttpContext context, IClusterAdmin admin, string group, NodeId self)
+    {
+        var query = new Query(context, "epoch", "index", "from");
+        var last = new LogPosition(new Epoch(query.Number("epoch", 1, long.MaxValue, 0)), query.Number("index", 1, long.MaxValue, 0));
+        var node = query.Has("from") ? query.Node("from", "") : self;
+        await context.AnswerAsync(await InGroupAsync(group, async id =>
+        {
+            await admin.AcceptLossAsync(new LossPlan(id, node, last), context.RequestAborted);
+            return new { group, node = node.Value };
+        }));
+    }
+
+    private static async Task<T> InGroupAsync<T>(string group, Func<GroupId, Task<T>> operation)
+    {
+        try
+        {
+            return await operation(new GroupId(group)).OrConflict("not-accepted");
+        }
+        catch (Exception e) when (e is KeyNotFoundException or ArgumentException)
+        {
+            throw new ProblemException(Problem.NoSuchGroup(e.Message));
+        }
+    }
+}

@@ -1,0 +1,172 @@
+using Actors.Broadcast;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Sharding;
+using static Actors.Replication.Operations.GroupOperator;
+
+namespace Actors.Clustering;
+
+/// <summary>The operations of a cluster at one node, with their safety rules and time limits.</summary>
+internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
+{
+    /// <summary>How long a purge or a move may take. Both copy all data.</summary>
+    public static readonly TimeSpan CopyLimit = TimeSpan.FromHours(1);
+
+    /// <summary>How long a group may take to have a leader after an accepted loss.</summary>
+    public static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);      // a stopped node must not delay the status
+    private static readonly TimeSpan ChangeLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan VerifyLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private ReplicationHandle Groups => self.Replication;
+
+    public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation = default) =>
+        Groups.StatusAsync(StatusLimit).WaitAsync(cancellation);
+
+    public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation = default) =>
+        Groups.StatusAsync(group, StatusLimit).WaitAsync(cancellation);
+
+    public Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
+        Groups.Find(group).Operator.HandOverAsync(node, ChangeLimit, cancellation);
+
+    public Task JoinAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
+        Groups.Find(group).Operator.ChangeMembersAsync(node, join: true, ChangeLimit, cancellation);
+
+    public Task RemoveAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
+        Groups.Find(group).Operator.ChangeMembersAsync(node, join: false, ChangeLimit, cancellation);
+
+    public Task JoinBroadcastAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
+        ChangeBroadcastAsync(group, members => members.JoinAsync(node), cancellation);
+
+    public Task RemoveFromBroadcastAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
+        ChangeBroadcastAsync(group, members => members.RemoveAsync(node), cancellation);
+
+    public Task ChangeAsync(GroupId group, ModeChange change, CancellationToken cancellation = default) =>
+        Groups.ChangeAsync(group, change, ChangeLimit, cancellation);
+
+    public Task<BackupInfo> BackupAsync(GroupId group, Stream destination, CancellationToken cancellation = default) =>
+        Groups.BackupAsync(group, destination, cancellation);
+
+    public Task<BackupInfo> RestoreAsync(GroupId group, Stream source, CancellationToken cancellation = default) =>
+        Groups.RestoreAsync(group, source, cancellation);
+
+    public Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default) =>
+        Groups.CheckAsync(group, VerifyLimit, cancellation);
+
+    public Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default) => Groups.PurgeAsync(CopyLimit, cancellation);
+
+    public Task SplitAsync(GroupId shard, CancellationToken cancellation = default) =>
+        BalancerOf(shard, cancellation).Keyspace.SplitAsync(shard, cancellation).WaitAsync(cancellation);
+
+    public Task MergeAsync(GroupId shard, CancellationToken cancellation = default) =>
+        BalancerOf(shard, cancellation).Keyspace.MergeAsync(shard, cancellation).WaitAsync(cancellation);
+
+    public async Task MoveAsync(GroupId shard, NodeId source, NodeId target, CancellationToken cancellation = default)
+    {
+        _ = BalancerOf(shard, cancellation);
+        var members = await MembersAsync(shard, cancellation).ConfigureAwait(false)
+            ?? throw new OperationFailedException(Outcome.Unavailable, $"{shard} has no primary now");
+        if (!members.Contains(source))
+            throw Refused($"{source} has no copy of {shard}: {string.Join(", ", members)} have");
+        if (members.Contains(target))
+            throw Refused($"{target} has a copy of {shard} already");
+        if ((await GetBalanceAsync(cancellation).ConfigureAwait(false)).IsOn)
+            throw Refused("the copies of shards move by themselves now, and may move back: run 'actors balance off' first");
+        await JoinAsync(shard, target, cancellation).ConfigureAwait(false);
+        await UntilAsync(
+            async () => (await MembersAsync(shard, cancellation).ConfigureAwait(false))?.Contains(target) is true,
+            CopyLimit,
+            $"{target} has not become a member of {shard}, so {source} keeps its copy",
+            cancellation).ConfigureAwait(false);
+        await RemoveAsync(shard, source, cancellation).ConfigureAwait(false);
+    }
+
+    public Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default) =>
+        BalancerOf(shard, cancellation).WhyAsync(shard).WaitAsync(cancellation);
+
+    public async Task<BalanceStatus> GetBalanceAsync(CancellationToken cancellation = default) => new(
+        await Balance(cancellation).IsOnAsync().WaitAsync(cancellation).ConfigureAwait(false),
+        await Balance(cancellation).DrainedAsync().WaitAsync(cancellation).ConfigureAwait(false));
+
+    public Task SetBalanceAsync(bool isOn, CancellationToken cancellation = default) =>
+        Balance(cancellation).SetAsync(isOn).WaitAsync(cancellation);
+
+    public Task DrainAsync(NodeId node, CancellationToken cancellation = default) => DrainAsync(node, isDrained: true, cancellation);
+
+    public Task UndrainAsync(NodeId node, CancellationToken cancellation = default) => DrainAsync(node, isDrained: false, cancellation);
+
+    public async Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default)
+    {
+        var answers = await StatusAsync(group, cancellation).ConfigureAwait(false);
+        return LossPlan.Choose(group, self.SettingsOf(group)?.Authority ?? ViewAuthority.Self, answers, from);
+    }
+
+    public async Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        var group = Groups.Find(plan.Group).Operator;
+        await group.AcceptLossAsync(plan.Node, plan.Last, cancellation).ConfigureAwait(false);
+        await UntilAsync(
+            async () => !(await group.LeaderAsync(cancellation).ConfigureAwait(false)).IsNone,
+            LeaderLimit,
+            $"{plan.Node} accepted the loss, but is not the primary or head {LeaderLimit.TotalSeconds} s later: see its log",
+            cancellation).ConfigureAwait(false);
+    }
+
+    private async Task ChangeBroadcastAsync(GroupId id, Func<IBroadcastGroup, Task<string>> change, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var group = self.Broadcast?.Group(id) ?? throw new KeyNotFoundException($"no broadcast group '{id}' is configured on {self.Id}");
+        try
+        {
+            if (await change(group).WaitAsync(ChangeLimit, self.Time, cancellation).ConfigureAwait(false) is { Length: > 0 } refusal)
+                throw Refused(refusal);
+        }
+        catch (TimeoutException)
+        {
+            throw new OperationFailedException(
+                Outcome.Unknown, $"no answer within {ChangeLimit.TotalSeconds} s: the change may still happen; look at the members");
+        }
+    }
+
+    private Task DrainAsync(NodeId node, bool isDrained, CancellationToken cancellation)
+    {
+        var balance = Balance(cancellation);
+        List<NodeId> nodes = [.. self.Balancers.SelectMany(balancer => balancer.Settings.Nodes).Distinct().Order()];
+        return nodes.Contains(node)
+            ? balance.DrainAsync(node, isDrained).WaitAsync(cancellation)
+            : throw new KeyNotFoundException($"node '{node}' may hold no shards anyway: {string.Join(", ", nodes)} may");
+    }
+
+    private BalanceSwitch Balance(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        return self.Balancers.Count > 0 ? self.Balance : throw Refused("this node's configuration has no keyspaces, so there is nothing to balance");
+    }
+
+    private ShardBalancer BalancerOf(GroupId shard, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        return self.Balancers.FirstOrDefault(balancer => balancer.Keyspace.Shards.Contains(shard))
+            ?? throw new KeyNotFoundException($"no keyspace on {self.Id} has a shard '{shard}'");
+    }
+
+    /// <summary>The members in the view of the primary; null without a primary.</summary>
+    private async Task<IReadOnlyList<NodeId>?> MembersAsync(GroupId shard, CancellationToken cancellation) =>
+        (await StatusAsync(shard, cancellation).ConfigureAwait(false))
+            .Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch)?.Members;
+
+    private async Task UntilAsync(Func<Task<bool>> condition, TimeSpan limit, string late, CancellationToken cancellation)
+    {
+        var start = self.Time.GetTimestamp();
+        while (!await condition().ConfigureAwait(false))
+        {
+            if (self.Time.GetElapsedTime(start) > limit)
+                throw new OperationFailedException(Outcome.Unknown, late);
+            await Task.Delay(Pause, self.Time, cancellation).ConfigureAwait(false);
+        }
+    }
+}

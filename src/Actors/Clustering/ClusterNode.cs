@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using Actors.Broadcast;
+using Actors.GroupDirectory;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Client;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Order;
+using Actors.Sharding;
+using Akka.Actor;
+
+namespace Actors.Clustering;
+
+/// <summary>One node: its groups, keyspaces, broadcast groups and jobs. Applications, clients and the simulator all build it.</summary>
+internal sealed class ClusterNode
+{
+    private readonly NodeParts _parts;
+    private readonly Action<object> _send;
+    private readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];
+    private readonly ConcurrentDictionary<GroupId, GroupMode> _modes = [];      // of the groups that were changed
+    private readonly ConcurrentDictionary<GroupId, ReplicaRole> _roles = [];
+    private volatile IReadOnlyList<ShardBalancer> _balancers = [];
+    private IActorRef _participants = ActorRefs.Nobody;
+
+    /// <summary>Starts the node.</summary>
+    /// <param name="parts">What it is built from.</param>
+    /// <param name="groups">The groups of the configuration. Others may follow by <see cref="AddGroup"/>, except the directory.</param>
+    public ClusterNode(NodeParts parts, IReadOnlyList<GroupSettings> groups)
+    {
+        _parts = parts;
+        Jobs = new Jobs(parts.Time, parts.Log);
+        Replication = new ReplicationHandle(parts.Node, parts.Nodes);
+        Admin = new ClusterAdmin(this);
+        if (parts.Disk is { } disk)
+            Replicas = parts.ActorOf(ReplicationNode.Props(EnvironmentOf(disk), groups, parts.Client), ReplicationNode.Name);
+        _send = parts.Between(parts.Disk is null ? new GroupClients(parts).Tell : message => Replicas.Tell(message, ActorRefs.NoSender));
+        foreach (var group in groups)
+            Know(group, isShard: false);
+    }
+
+    public NodeId Id => _parts.Node;
+
+    public TimeProvider Time => _parts.Time;
+
+    public Jobs Jobs { get; }
+
+    public ReplicationHandle Replication { get; }
+
+    public IClusterAdmin Admin { get; }
+
+    /// <summary>The actor that supervises the replicas; nobody on a node without a disk.</summary>
+    public IActorRef Replicas { get; } = ActorRefs.Nobody;
+
+    /// <summary>Null before <see cref="StartBroadcast"/>.</summary>
+    public IBroadcast? Broadcast { get; private set; }
+
+    /// <summary>One for each keyspace of <see cref="AddKeyspace"/>.</summary>
+    public IReadOnlyList<ShardBalancer> Balancers => _balancers;
+
+    /// <summary>The operator's wishes for all keyspaces.</summary>
+    public BalanceSwitch Balance => new(new ClusterTable(Connect(ShardMaps.Group)));
+
+    /// <summary>Starts another group. Nothing changes if the node has it already.</summary>
+    public GroupHandle AddGroup(GroupSettings group) => Start(group, isShard: false);
+
+    /// <summary>The client of a group that this node has, or that a node without replicas knows only by its name.</summary>
+    public GroupHandle Connect(GroupId group) => _parts.Disk is null ? HandleOf(group, _send) : Replication.Find(group);
+
+    /// <summary>The settings of a group, with its present mode as far as this node knows it. Null for an unknown group.</summary>
+    public GroupSettings? SettingsOf(GroupId group) =>
+        _settings.TryGetValue(group, out var settings) ? _modes.GetValueOrDefault(group)?.ApplyTo(settings) ?? settings : null;
+
+    /// <summary>Starts a keyspace. The groups of the node must include <see cref="ShardMaps.Group"/>.</summary>
+    public Keyspace AddKeyspace(KeyspaceSettings settings)
+    {
+        var keyspace = KeyspaceOf(settings.Name, settings.Order);
+        keyspace.Holds = home => settings.NodesOf(home).Contains(Id);
+        if (settings.SharesNearCopies)
+            ShareNearCopies(keyspace, settings.RegionAround(Id));
+        Replication.AddKeyspace(keyspace);
+        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log).Follow(Jobs);
+
+        var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, Jobs, _parts.Log);
+        _balancers = [.. _balancers, balancer];
+        RepeatAsLeader(ShardMaps.Group, $"balance {settings.Name}", settings.Pace.Balance, balancer.BalanceAsync, balancer.Rest);
+        RepeatAsLeader(ShardMaps.Group, $"look for hand-overs in {settings.Name}", settings.Pace.HandOver, _ =>
+        {
+            balancer.HandOver();
+            return Task.CompletedTask;
+        });
+        return keyspace;
+    }
+
+    /// <summary>Opens a keyspace that a node without replicas knows only by its name.</summary>
+    /// <exception cref="Replication.Operations.OperationFailedException">The nodes do not answer, or know no such keyspace.</exception>
+    public async Task<Keyspace> ConnectToKeyspaceAsync(string name)
+    {
+        var map = await new ShardMapTable(Connect(ShardMaps.Group), name).ReadAsync().ConfigureAwait(false);
+        var keyspace = KeyspaceOf(name, map.Order);
+        keyspace.Open(map);
+        new ShardMaps(keyspace, null, _ => { }, _parts.Log).Follow(Jobs);
+        return keyspace;
+    }
+
+    /// <summary>Starts the participants. The groups of the node must include those that hold their order and their views.</summary>
+    public IActorRef StartBroadcast(IReadOnlyList<BroadcastSettings> groups)
+    {
+        var environment = new BroadcastEnvironment
+        {
+            Start = _parts.Disk?.Start ?? 0,
+            Node = Id,
+            Peers = _parts.Peers,
+            Clock = _parts.Clock,
+            Seed = _parts.Random.Next(),
+            Orderer = group => new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), Replicas, group.DeliveredKept, group.MaxBufferedBytes),
+            Views = new ReplicatedRegister(Replicas, ReplicatedRegister.Views),
+        };
+        (Broadcast, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);
+        return _participants;
+    }
+
+    /// <summary>Repeats a job while this node believes that it leads a group. Two nodes may believe that at the same time.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="name">See <see cref="Jobs.Repeat"/>.</param>
+    /// <param name="pause">The pause between two rounds.</param>
+    /// <param name="work">One round.</param>
+    /// <param name="rest">Called in place of a round while this node does not lead.</param>
+    public void RepeatAsLeader(GroupId group, string name, TimeSpan pause, Func<CancellationToken, Task> work, Action? rest = null) =>
+        Jobs.Repeat(name, pause, stop =>
+        {
+            if (_parts.Leads(_roles.GetValueOrDefault(group) is ReplicaRole.Primary or ReplicaRole.Head))
+                return work(stop);
+            rest?.Invoke();
+            return Task.CompletedTask;
+        });
+
+    /// <summary>Passes on what the membership service believes about another node.</summary>
+    public void Hint(NodeId peer, bool isSuspected)
+    {
+        Replicas.Tell(new PeerHint(peer, isSuspected), ActorRefs.NoSender);
+        _participants.Tell(new PeerHint(peer, isSuspected), ActorRefs.NoSender);
+    }
+
+    private ReplicationEnvironment EnvironmentOf(NodeDisk disk) => _parts.Environment(new ReplicationEnvironment
+    {
+        Cluster = disk.Cluster,
+        Node = Id,
+        Nodes = _parts.Nodes,
+        Incarnation = disk.Incarnation,
+        Store = disk.Store,
+        Start = disk.Start,
+        Memory = disk.Memory,
+        Peers = _parts.Peers,
+        Clock = _parts.Clock,
+        Seed = _parts.Random.Next(),
+        ViewAuthority = client => new DirectoryClient(client),
+        ModeFound = (group, mode) => _modes[group] = mode,
+        RoleFound = (group, role) => _roles[group] = role,
+    });
+
+    // The actor hears of the group first, because a caller that finds it may use it at once.
+    private GroupHandle Start(GroupSettings group, bool isShard)
+    {
+        _send(new StartGroup(group.Validated()));
+        return Know(group, isShard);
+    }
+
+    private GroupHandle Know(GroupSettings group, bool isShard)
+    {
+        var handle = Replication.Add(HandleOf(group.Id, _send), isShard);
+        _settings.TryAdd(group.Id, group);
+        return handle;
+    }
+
+    private GroupHandle HandleOf(GroupId group, Action<object> send) =>
+        new(group, message => send(new ForClient(group, message)), message => send(new ForReplica(group, message)))
+        {
+            Time = Time,
+            Continuations = _parts.Continuations,
+            WatchBytes = _parts.Disk?.Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
+        };
+
+    private Keyspace KeyspaceOf(string name, PlaceOrder order) =>
+        new(name, order, Connect, _parts.Client.RequestTimeout) { Time = Time, Table = new ShardMapTable(Connect(ShardMaps.Group), name) };
+
+    private void ShareNearCopies(Keyspace keyspace, IReadOnlyList<NodeId> region)
+    {
+        var holders = _parts.ActorOf(NearHolders.Props(keyspace, Id, region, _parts.Peers), $"replication-near-{keyspace.Name}");
+        _send(new ServeRequests(new GroupId(keyspace.Name), holders));
+        keyspace.AskHolder = async (query, timeout) =>
+        {
+            var done = new TaskCompletionSource<GroupReply>(_parts.Continuations);
+            using var stop = Jobs.Stopping.Register(() => done.TrySetResult(NearHolders.Stopped));
+            holders.Tell(new Query(query, ReadMode.Near, timeout, reply => done.TrySetResult(reply)), ActorRefs.NoSender);
+            return await done.Task.ConfigureAwait(false);
+        };
+    }
+}

@@ -1,0 +1,90 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+
+namespace Actors.Clustering;
+
+/// <summary>All that an operator can do with a cluster. The HTTP API and the commands of <c>actors</c> use this interface.</summary>
+/// <remarks>
+/// An operation that fails throws an <see cref="OperationFailedException"/> with one line for a person. Its outcome is <c>Failed</c> for a
+/// refusal, <c>Unavailable</c> when nothing was done and a later try may work, and <c>Unknown</c> when it may still happen. A group that
+/// this node does not know causes a <see cref="KeyNotFoundException"/>. A cancellation ends the waiting, and takes nothing back.
+/// </remarks>
+public interface IClusterAdmin
+{
+    /// <summary>The replicas of all groups and shards. Nodes that do not answer within half a second are missing.</summary>
+    Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation = default);
+
+    /// <summary>The replicas of one group. It may also be a group of the cluster itself, such as the directory.</summary>
+    Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation = default);
+
+    /// <summary>Makes a member the primary, and waits until it serves.</summary>
+    Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Takes a node into a group. The node becomes a member when it runs and has caught up.</summary>
+    Task JoinAsync(GroupId group, NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Removes a node from a group, until an operator takes it in again.</summary>
+    Task RemoveAsync(GroupId group, NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Takes a node into a broadcast group with agreed views.</summary>
+    Task JoinBroadcastAsync(GroupId group, NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Removes a member from a broadcast group with agreed views.</summary>
+    Task RemoveFromBroadcastAsync(GroupId group, NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Changes the protocol, commit rule, authority or reads of a group while it serves. Every member must be up.</summary>
+    Task ChangeAsync(GroupId group, ModeChange change, CancellationToken cancellation = default);
+
+    /// <summary>Writes the state of a group, with every write that was answered before the call. This node needs a replica.</summary>
+    Task<BackupInfo> BackupAsync(GroupId group, Stream destination, CancellationToken cancellation = default);
+
+    /// <summary>Puts a backup into an empty group. The stream must be able to seek. A restore that was interrupted continues.</summary>
+    /// <exception cref="InvalidDataException">The stream is no backup, or the backup is cut or altered. Nothing was changed.</exception>
+    Task<BackupInfo> RestoreAsync(GroupId group, Stream source, CancellationToken cancellation = default);
+
+    /// <summary>Lets every replica check its log and hash its state, all at one index. Waits at most ten minutes.</summary>
+    Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default);
+
+    /// <summary>Removes all deleted and overwritten data from the files of all members. Waits at most an hour.</summary>
+    Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default);
+
+    /// <summary>Hands the upper half of a shard's places to another shard, and waits for that.</summary>
+    Task SplitAsync(GroupId shard, CancellationToken cancellation = default);
+
+    /// <summary>Hands all places of a shard to the shard before it, and waits for that.</summary>
+    Task MergeAsync(GroupId shard, CancellationToken cancellation = default);
+
+    /// <summary>Moves a copy of a shard to another node. The old copy leaves when the new one is a member. Balancing must be off.</summary>
+    Task MoveAsync(GroupId shard, NodeId source, NodeId target, CancellationToken cancellation = default);
+
+    /// <summary>One line about what happens to the copies of a shard next, or what keeps them where they are.</summary>
+    Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default);
+
+    /// <summary>Whether the copies of shards move by themselves, and which nodes are drained.</summary>
+    Task<BalanceStatus> GetBalanceAsync(CancellationToken cancellation = default);
+
+    /// <summary>Lets the copies of shards move by themselves, or keeps them where they are.</summary>
+    Task SetBalanceAsync(bool isOn, CancellationToken cancellation = default);
+
+    /// <summary>Lets the balancer move all copies of shards away from a node. It does not wait for that.</summary>
+    Task DrainAsync(NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Lets a drained node hold shards again.</summary>
+    Task UndrainAsync(NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Chooses the replica from which a group that has lost its quorum can continue. Changes nothing.</summary>
+    /// <param name="group">The group. The call is refused while a replica of it serves.</param>
+    /// <param name="from">Null for the most up-to-date replica. Needed when earlier losses have left two versions of the group.</param>
+    /// <param name="cancellation">Ends the waiting.</param>
+    Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default);
+
+    /// <summary>Lets the group continue from the planned replica alone, and waits until it has a leader. All other writes are lost.</summary>
+    /// <remarks>The call is refused when the log of that replica has changed since the plan was made.</remarks>
+    Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation = default);
+}
+
+/// <summary>The operator's wishes for the copies of shards.</summary>
+/// <param name="IsOn">True when the copies move by themselves.</param>
+/// <param name="Drained">The nodes that should hold none.</param>
+public sealed record BalanceStatus(bool IsOn, IReadOnlyList<NodeId> Drained);

@@ -58,7 +58,9 @@ internal static class HttpApi
         _ = services.GetRequiredService<Recorder>();
     }
 
-    /// <summary>Adds a server at <paramref name="endPoint"/> and the services. It uses TLS when it has an <paramref name="identity"/>.</summary>
+    /// <summary>
+    /// Adds a server at <paramref name="endPoint"/> and the services. It uses TLS when it has an <paramref name="identity"/>.
+    /// </summary>
     public static void AddHttpApi(this WebApplicationBuilder builder, NodeInfo node, IPEndPoint endPoint, NodeIdentity? identity = null)
     {
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>

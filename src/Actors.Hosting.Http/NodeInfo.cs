@@ -1,4 +1,7 @@
 using Actors.Membership;
+using Actors.Replication.KeyValue;
+using Akka.Actor;
+using Akka.Configuration;
 
 namespace Actors.Hosting.Http;
 
@@ -9,6 +12,11 @@ namespace Actors.Hosting.Http;
 /// <param name="DataDirectory">The data folder of this node, for temporary files.</param>
 internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> Nodes, string DataDirectory)
 {
+    private const int MaxUrlLength = 256;       // the status carries it as a label
+
+    /// <summary>In the server of an application, it gets its port and prefix when that server listens.</summary>
+    public string Http { get; set; } = Http;
+
     /// <summary>The region and zone of each node, such as <c>eu/a</c>. Empty when the configuration has no regions.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = new Dictionary<string, string>();
 
@@ -22,4 +30,40 @@ internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> 
 
     /// <summary>The broadcast groups that only the node itself may send to. The API does not show them.</summary>
     public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];
+
+    /// <summary>The keyspaces with another state machine than the key-value map.</summary>
+    public IReadOnlyList<string> KeyspacesWithoutKeys { get; init; } = [];
+
+    /// <summary>Describes a node that serves at <paramref name="url"/>, unless the options name another URL.</summary>
+    /// <exception cref="ConfigurationException">An option is not valid.</exception>
+    public static NodeInfo Of(NodeSettings settings, string url, ReplicationApiOptions options)
+    {
+        var added = HttpAccess.Of(options.Hosts, options.Origins, (name, why) => new ConfigurationException($"the option {name} {why}"));
+        url = options.Url is null ? url : Checked(options.Url);
+        return new NodeInfo(settings.Node, url, [.. settings.Nodes.Keys], settings.DataDirectory)
+        {
+            Zones = settings.Zones,
+            KeyspacesWithoutKeys =
+                [.. settings.Keyspaces.Where(each => each.StateMachine() is not KeyValueMachine).Select(each => each.Name)],
+            TlsFolder = settings.TlsFolder,
+            Token = settings.Tls?.Token ?? "",
+            Access = new HttpAccess([.. settings.HttpAccess.Hosts, .. added.Hosts], [.. settings.HttpAccess.Origins, .. added.Origins])
+            {
+                TokensFile = options.TokensFile ?? settings.HttpAccess.TokensFile,
+            },
+        };
+    }
+
+    /// <summary>The host under which other nodes reach this one.</summary>
+    public static string HostOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress.Host ?? "127.0.0.1";
+
+    /// <summary>The URL of a server. One that listens on all addresses gets the host of the node.</summary>
+    public static string UrlOf(ActorSystem system, string scheme, NodeAddress address) =>
+        $"{scheme}://{(address.IsWildcard || address.Host is "*" or "+" ? address with { Host = HostOf(system) } : address)}";
+
+    private static string Checked(Uri url) =>
+        url is { IsAbsoluteUri: true, Scheme: "http" or "https", Query: "", Fragment: "", UserInfo: "" }
+            && url.AbsoluteUri.Length <= MaxUrlLength
+            ? url.AbsoluteUri.TrimEnd('/')
+            : throw new ConfigurationException($"the option Url = {url} is not a base URL: write such as https://n1.shop.example/actors");
 }

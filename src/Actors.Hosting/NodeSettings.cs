@@ -38,6 +38,9 @@ internal sealed record NodeSettings(
     /// <summary>The folder from which <see cref="Tls"/> was loaded. Empty without TLS.</summary>
     public string TlsFolder { get; init; } = "";
 
+    /// <summary>True in the node program, which serves HTTP at <see cref="Http"/>.</summary>
+    public bool ServesHttp { get; init; }
+
     public HttpAccess HttpAccess { get; init; } = HttpAccess.Default;
 
     /// <summary>As of <see cref="ReplicationOptions.Otlp"/>.</summary>

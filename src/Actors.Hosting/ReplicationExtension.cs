@@ -42,6 +42,7 @@ internal sealed class ReplicationExtension : IExtension
 
         Settings = setup.Value.Settings;
         Prepare(system);
+        PrepareHttp(system);
         Peers = new RemotePeers(system, Settings.Nodes, Settings.DelayTo) { Faults = Settings.Faults };
         Peers.Move(Settings.Node, system.Provider.DefaultAddress);
         if (Settings.NodesFromCluster.Count > 0)
@@ -115,6 +116,14 @@ internal sealed class ReplicationExtension : IExtension
         ShortDurations.Warn(system, ShortDurations.Timers(Settings));
     }
 
+    private void PrepareHttp(ExtendedActorSystem system)
+    {
+        if (system.Settings.Setup.Get<HttpServerSetup>() is { HasValue: true } server)
+            server.Value.Prepare(system, Settings);
+        else if (Settings is { Http: { } http, ServesHttp: false })
+            system.Log.Warning("actors.http = {0} opens no port by itself: call WithReplicationApi() of Actors.Hosting.Http", http);
+    }
+
     private NodeParts PartsOf(ExtendedActorSystem system, RocksDbStore store) => new()
     {
         Node = Settings.Node,
@@ -161,7 +170,7 @@ internal sealed class ReplicationExtension : IExtension
             ["detours"] = "",       // these change, but the number of labels must not: a message may be written at that moment
             ["log-bytes"] = "",
             [Purge.QuarantinesLabel] = "",
-            ["http"] = settings.Http is { } http ? $"{(settings.Tls is null ? "http" : "https")}://{http}" : "",
+            ["http"] = settings is { Http: { } http, ServesHttp: true } ? $"{(settings.Tls is null ? "http" : "https")}://{http}" : "",
         };
         if (settings.Tls is { } tls)
             labels["certificate-until"] = tls.Until.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);

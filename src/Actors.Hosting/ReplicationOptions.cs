@@ -72,7 +72,7 @@ public sealed class ReplicationOptions
     /// <summary>The port for the connections that carry the messages between nodes, or that there are none.</summary>
     public DirectConnectionSettings Direct { get; set; } = new();
 
-    /// <summary>The address where the node program serves HTTP. Null for none. An application that embeds replication does not need it.</summary>
+    /// <summary>Where <c>WithReplicationApi</c> and the node program serve HTTP. Null for none. It opens no port by itself.</summary>
     public NodeAddress? Http { get; set; }
 
     /// <summary>The URL to which the node program sends traces by OTLP over HTTP, such as <c>http://127.0.0.1:4318</c>. Null for none. An embedding application adds the source <c>Actors</c> to its own tracing.</summary>
@@ -228,8 +228,9 @@ public sealed class ReplicationOptions
         RequireKnown("actors.node", Node);
         if (string.IsNullOrWhiteSpace(DataDirectory))
             throw new ConfigurationException("actors.data-directory is missing: the folder of this node's log and state, such as data/n1");
+        var isSecured = tls is not null && (tls.Token.Length > 0 || File.Exists(HttpAccess.TokensIn(TlsFolder)));
         if (Http is { } http)
-            Listening.RequireAllowed("actors.http", http.ToString(), http.Host, Insecure || tls is { Token.Length: > 0 });
+            Listening.RequireAllowed("actors.http", http.ToString(), http.Host, Insecure || isSecured);
         if (Nodes[Node] != FromCluster)
             tls?.RequireHost($"actors.nodes.{Node}", nodes[new NodeId(Node)].Host);
         if (nodes.FirstOrDefault(n => n.Value == Http) is { Key.IsNone: false } taken)

@@ -69,10 +69,13 @@ internal static class NodeHost
         if (supervised)
             builder.Services.AddSingleton<IHostLifetime, SupervisedLifetime>();
         var faults = supervised ? new FaultSwitch() : null;
-        builder.Services.AddCheckedNode(config, settings with { Faults = faults });
+        builder.Services.AddCheckedNode(config, settings with { Faults = faults, ServesHttp = true });
         if (network is not null)
             builder.Services.AddSingleton(network).AddSingleton<NetworkService>().AddHostedService(services => services.GetRequiredService<NetworkService>());
-        var node = Describe(settings, network);
+        var node = NodeInfo.Of(settings, $"{(settings.Tls is null ? "http" : "https")}://{http}", new ReplicationApiOptions()) with
+        {
+            OwnBroadcastGroups = network is null ? [] : [NetworkService.Name],      // only the control group sends to it
+        };
         builder.AddHttpApi(node, http.EndPoint, settings.Tls);
         builder.Services.AddToolRoutes(node, faults);
         if (settings.Otlp is { } collector)
@@ -97,14 +100,4 @@ internal static class NodeHost
         .AddSingleton(_ => new UpCluster(node, faults))
         .AddSingleton<IUpCluster>(provider => provider.GetRequiredService<UpCluster>())
         .AddSingleton<IApiFeature>(provider => provider.GetRequiredService<UpCluster>());
-
-    private static NodeInfo Describe(NodeSettings node, NetworkSettings? network) =>
-        new(node.Node, $"{(node.Tls is null ? "http" : "https")}://{node.Http}", [.. node.Nodes.Keys], node.DataDirectory)
-        {
-            Zones = node.Zones,
-            TlsFolder = node.TlsFolder,
-            Access = node.HttpAccess,
-            Token = node.Tls?.Token ?? "",
-            OwnBroadcastGroups = network is null ? [] : [NetworkService.Name],      // only the control group sends to it
-        };
 }

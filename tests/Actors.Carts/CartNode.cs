@@ -1,5 +1,6 @@
 using System.Globalization;
 using Actors.Hosting;
+using Actors.Hosting.Http;
 using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -27,14 +28,14 @@ public static class CartNode
 
     /// <summary>Runs the node until its input ends.</summary>
     /// <param name="node">n1, n2 or n3.</param>
-    /// <param name="ports">The ports of the three nodes.</param>
+    /// <param name="ports">The ports of the three nodes. On a fourth one, this node serves the page and the commands.</param>
     /// <param name="folder">The folder that holds a folder for each node.</param>
     public static async Task RunAsync(string node, IReadOnlyList<int> ports, string folder)
     {
-        var addresses = ports.Index().ToDictionary(port => $"n{port.Index + 1}", port => $"127.0.0.1:{port.Item}");
+        var addresses = ports.Take(3).Index().ToDictionary(port => $"n{port.Index + 1}", port => $"127.0.0.1:{port.Item}");
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders().AddSimpleConsole(console => console.SingleLine = true).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        builder.Services.AddAkka("shop", akka => akka
+        builder.Services.AddAkka("shop", akka => WithApi(akka, ports)
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .AddHocon("akka.cluster.retry-unsuccessful-join-after = 1 s", HoconAddMode.Prepend)      // a restarted node is refused until its old member is removed
             .WithRemoting("127.0.0.1", ports[node[1] - '1'])
@@ -53,6 +54,9 @@ public static class CartNode
         while (await Console.In.ReadLineAsync() is { } line)
             await Console.Out.WriteLineAsync(await AnswerAsync(carts, line.Split(' ')));
     }
+
+    private static AkkaConfigurationBuilder WithApi(AkkaConfigurationBuilder akka, IReadOnlyList<int> ports) =>
+        ports is [_, _, _, var port] ? akka.WithReplicationApi(port) : akka;
 
     private static async Task<string> AnswerAsync(IActorRef carts, string[] command)
     {

@@ -18,6 +18,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [InlineData("Actors", "lib/net10.0/Actors.xml")]
     [InlineData("Actors.Storage.RocksDb", "lib/net10.0/Actors.Storage.RocksDb.xml")]
     [InlineData("Actors.Hosting", "lib/net10.0/Actors.Hosting.xml")]
+    [InlineData("Actors.Hosting.Http", "lib/net10.0/Actors.Hosting.Http.xml")]
     [InlineData("Actors.Persistence", "lib/net10.0/Actors.Persistence.xml")]
     [InlineData("Actors.TestKit", "lib/net10.0/Actors.TestKit.xml")]
     [InlineData("Actors.Node", "tools/net10.0/any/config/primary-backup.conf")]
@@ -36,6 +37,9 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.All(
             metadata.Descendants().Where(e => e.Name.LocalName == "dependency" && (string)e.Attribute("id")! is "Akka" or "Akka.Remote"),
             dependency => Assert.EndsWith(", 1.6.0-0)", (string)dependency.Attribute("version")!, StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            metadata.Descendants().Where(e => e.Name.LocalName == "dependency").Select(e => (string)e.Attribute("version")!),
+            version => version.Split(',')[0].Contains('-', StringComparison.Ordinal));      // a stable package needs no prerelease
 
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
     }
@@ -60,23 +64,30 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [LongFact]
     public async Task The_sample_application_builds_and_runs_on_the_packages_alone()
     {
-        var sample = Path.Combine(SourceTree.Root, "tests", "Actors.Sample");
-        var copy = Directory.CreateDirectory(_scratch.File("tests/Actors.Sample")).FullName;
+        var program = await BuildFromPackagesAsync("Actors.Sample");
+        Assert.Equal(["actors", "actors.hosting", "actors.storage.rocksdb"], Directory.EnumerateDirectories(_scratch.File("packages")).Select(Path.GetFileName).Where(name => name!.StartsWith("actors", StringComparison.Ordinal)).Order());
+        Assert.All(Directory.GetFiles(_scratch.File("bin/runtimes"), "*rocksdb*", SearchOption.AllDirectories), file => Assert.Contains("/linux-x64/", file, StringComparison.Ordinal));
+
+        var story = await RequireAsync([NodeProgram.DotNet, "exec", program, FormattableString.Invariant($"{Ports.FreeInARow(3)}")], _scratch.Path);
+        Assert.Contains("is back, reserved 6 apples: True", story.Output, StringComparison.Ordinal);
+    }
+
+    /// <summary>Builds a copy of a sample outside the checkout. Returns its program.</summary>
+    private async Task<string> BuildFromPackagesAsync(string name)
+    {
+        var sample = Path.Combine(SourceTree.Root, "tests", name);
+        var copy = Directory.CreateDirectory(_scratch.File($"tests/{name}")).FullName;
         foreach (var file in Directory.EnumerateFiles(sample, "*.cs"))
             File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
         foreach (var file in Directory.EnumerateFiles(SourceTree.Root, "Directory.*.props"))
             File.Copy(file, _scratch.File(Path.GetFileName(file)));
-        var project = await File.ReadAllTextAsync(Path.Combine(sample, "Actors.Sample.csproj"));
-        await File.WriteAllTextAsync(Path.Combine(copy, "Actors.Sample.csproj"), ProjectOfOurs().Replace(project, $"""<PackageReference Include="$1" VersionOverride="{packages.Version}" />"""));
+        var project = await File.ReadAllTextAsync(Path.Combine(sample, $"{name}.csproj"));
+        await File.WriteAllTextAsync(Path.Combine(copy, $"{name}.csproj"), ProjectOfOurs().Replace(project, $"""<PackageReference Include="$1" VersionOverride="{packages.Version}" />"""));
 
         // Packages of others come from the cache of this build. The project's own packages must be those made for this test, not installed ones.
         string[] restore = [$"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}", $"-p:RestoreFallbackFolders={Packages.Cache}"];
         await RequireAsync([NodeProgram.DotNet, "build", copy, "--output", _scratch.File("bin"), .. restore, .. NothingStays], _scratch.Path);
-        Assert.Equal(["actors", "actors.hosting", "actors.storage.rocksdb"], Directory.EnumerateDirectories(_scratch.File("packages")).Select(Path.GetFileName).Where(name => name!.StartsWith("actors", StringComparison.Ordinal)).Order());
-        Assert.All(Directory.GetFiles(_scratch.File("bin/runtimes"), "*rocksdb*", SearchOption.AllDirectories), file => Assert.Contains("/linux-x64/", file, StringComparison.Ordinal));
-
-        var story = await RequireAsync([NodeProgram.DotNet, "exec", _scratch.File("bin/Actors.Sample.dll"), FormattableString.Invariant($"{Ports.FreeInARow(3)}")], _scratch.Path);
-        Assert.Contains("is back, reserved 6 apples: True", story.Output, StringComparison.Ordinal);
+        return _scratch.File($"bin/{name}.dll");
     }
 
     private async Task<CommandResult> RequireAsync(string[] commandLine, string folder)

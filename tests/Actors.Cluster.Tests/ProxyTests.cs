@@ -1,5 +1,11 @@
 using System.Net;
 using System.Net.ServerSentEvents;
+using Actors.Hosting;
+using Actors.Hosting.Http;
+using Akka.Configuration;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
+using Microsoft.Playwright;
 
 namespace Actors.Cluster.Tests;
 
@@ -51,7 +57,42 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
         });
     }
 
-    private string Configure(int port, string node, string settings)
+    [SkippableFact]
+    public async Task The_page_of_an_application_works_behind_a_proxy_with_another_prefix()
+    {
+        Needs.Nginx();
+        Needs.Chromium();
+        var ports = Ports.Free(3);
+        var tokens = _scratch.File("tokens");
+        var token = (await NodeProgram.RunAsync(_scratch.Path, "token", "new", tokens, "ann", "--right", "write").SucceedsAsync()).Output;
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.Services.AddReplicationApi(options => options.TokensFile = tokens).AddReplicatedNode(ConfigurationFactory.ParseString($$"""
+            actors { cluster = shop, node = n1, data-directory = "{{_scratch.File("n1")}}", nodes.n1 = "127.0.0.1:{{ports[0]}}" }
+            actors.groups.default.commit = all
+            """));
+        await using var app = builder.Build();
+        app.Urls.Add($"http://127.0.0.1:{ports[1]}");
+        app.MapReplication("/actors");
+        await app.StartAsync();
+        var config = Configure(ports[2], $"http://127.0.0.1:{ports[1]}/actors/", "", location: "/ops/shop/");
+        using var nginx = new LoggedProcess(["nginx", "-p", _scratch.Path, "-c", config], _scratch.File("nginx.log"), _scratch.Path);
+        nginx.Start();
+        string[] at = ["--at", $"http://127.0.0.1:{ports[2]}/ops/shop", "--token", token];
+        await RealCluster.UntilAsync("a write through nginx", async () =>
+            await NodeProgram.RunAsync(_scratch.Path, ["put", "a", "hello", .. at]) is { ExitCode: 0 } written ? written : null);
+
+        await using var browser = await Browser.StartAsync();
+        var page = await browser.OpenAsync(at[1], output);
+        await page.FillAsync("#token", token.Trim());
+        await page.ClickAsync("#ask-token button");
+
+        await Assertions.Expect(page.Locator("#health")).ToHaveAttributeAsync("data-tone", "good");
+        await Assertions.Expect(page.Locator("#keys tbody td").First).ToHaveTextAsync("hello");
+        await app.StopAsync();
+    }
+
+    private string Configure(int port, string node, string settings, string location = "/")
     {
         var file = _scratch.File("nginx.conf");
         File.WriteAllText(file, $$"""
@@ -70,7 +111,7 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
                 {{settings}}
                 server {
                     listen 127.0.0.1:{{port}};
-                    location / { proxy_pass {{node}}; }
+                    location {{location}} { proxy_pass {{node}}; }
                 }
             }
             """);

@@ -6,14 +6,16 @@ namespace Actors.Hosting.Http;
 
 /// <summary>Decides whether a request may use a route: by its host name, the page that sent it, and its token.</summary>
 /// <remarks>ASP.NET Core has checked the authorization policy of an endpoint before. Such an endpoint needs no token.</remarks>
-internal sealed class ApiGuard(NodeInfo node, TokenStore tokens, ForeignPages pages, IEnumerable<IApiFeature> features, ILogger<ApiGuard> log)
+internal sealed class ApiGuard(
+    NodeInfo node, TokenStore tokens, ForeignPages pages, IEnumerable<IApiFeature> features, ILogger<ApiGuard> log)
 {
     private const string Scheme = "Bearer ";
 
     private readonly IApiFeature[] _features = [.. features];
 
     public static bool HasPolicy(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null
-        && (endpoint.Metadata.GetMetadata<IAuthorizeData>() is not null || endpoint.Metadata.GetMetadata<AuthorizationPolicy>() is not null);
+        && (endpoint.Metadata.GetMetadata<IAuthorizeData>() is not null
+            || endpoint.Metadata.GetMetadata<AuthorizationPolicy>() is not null);
 
     /// <inheritdoc cref="ForeignPages.AnswersPreflight"/>
     public bool AnswersPreflight(HttpContext context) => pages.AnswersPreflight(context);
@@ -45,7 +47,8 @@ internal sealed class ApiGuard(NodeInfo node, TokenStore tokens, ForeignPages pa
         var token = TokenOf(context, needsToken);
         if (token is not null && Refusal(token, request, route) is { } refusal)
             throw new ProblemException(new Problem(403, "forbidden", refusal) { Parameter = "Authorization" });
-        Log(context, route, token);
+        request.Token = token;
+        Log(request, route);
         return token is not null && route.Answers[0].Content == ApiContent.Events ? new Stream(tokens, request, route) : null;
     }
 
@@ -87,17 +90,14 @@ internal sealed class ApiGuard(NodeInfo node, TokenStore tokens, ForeignPages pa
         throw new ProblemException(new Problem(401, "no-token", detail) { Parameter = "Authorization" });
     }
 
-    private void Log(HttpContext context, ApiRoute route, Token? token)
+    private void Log(ApiRequest request, ApiRoute route)
     {
         var level = route.Right is Right.Operate ? LogLevel.Information : LogLevel.Debug;
         if (!log.IsEnabled(level))
             return;
-        var caller = token is not null ? $"token '{token.Name}'"
-            : context.User.Identity is { IsAuthenticated: true } user ? $"user '{user.Name?.ReplaceLineEndings(" ")}'"
-            : "a client without a token";
-        var (request, address) = (context.Request, context.Connection.RemoteIpAddress);
-        var target = request.Path + request.QueryString;
-        log.Log(level, "{Caller} at {Address} requests {Method} {Target}", caller, address, request.Method, target);
+        var (http, address) = (request.Context.Request, request.Context.Connection.RemoteIpAddress);
+        var target = http.PathBase + http.Path + http.QueryString;
+        log.Log(level, "{Caller} at {Address} requests {Method} {Target}", request.Caller, address, http.Method, target);
     }
 
     /// <summary>Ends an event stream when its token loses the right to it.</summary>

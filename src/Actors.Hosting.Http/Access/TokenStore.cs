@@ -4,12 +4,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The tokens that a node accepts: the one of the file <c>token</c>, and the named ones, which it reads again every second.</summary>
+/// <summary>
+/// The tokens that a node accepts: the one of the file <c>token</c>, and the named ones, which it reads again every second.
+/// </summary>
 internal sealed class TokenStore : IDisposable
 {
-    /// <summary>The name of the file with the named tokens in the TLS folder.</summary>
-    public const string FileName = "tokens";
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock _reading = new();
@@ -25,11 +24,11 @@ internal sealed class TokenStore : IDisposable
     public TokenStore(NodeInfo node, ILogger<TokenStore> log)
     {
         _log = log;
-        _file = node.Access.TokensFile ?? (node.TlsFolder.Length > 0 ? Path.Combine(node.TlsFolder, FileName) : "");
+        _file = node.Access.TokensIn(node.TlsFolder) ?? "";
         _tokens = _first = node.Token.Length > 0 ? [new Token(NodeIdentity.TokenFile, Right.Operate, Token.HashOf(node.Token), [])] : [];
         _isRequired = _first.Length > 0;
         if (node.Access.TokensFile is not null && !File.Exists(_file))
-            throw new ConfigurationException($"actors.http.tokens = {_file}: there is no such file; 'actors token new' creates it");
+            throw new ConfigurationException($"the tokens file {_file} does not exist: 'actors token new' creates it");
         if (_file.Length == 0)
             return;
         Read(fault => throw new ConfigurationException(fault));
@@ -42,7 +41,9 @@ internal sealed class TokenStore : IDisposable
     /// <summary>True once the node has had a token or a tokens file. Deleting the file does not open the node.</summary>
     public bool IsRequired => _isRequired;
 
-    /// <summary>Reads the lines of a tokens file. Wrong lines are left out, so that a mistake does not keep a revoked token alive.</summary>
+    /// <summary>
+    /// Reads the lines of a tokens file. Wrong lines are left out, so that a mistake does not keep a revoked token alive.
+    /// </summary>
     public static IReadOnlyList<Token> Parse(string text, string file, Action<string> onFault)
     {
         var tokens = new List<Token>();

@@ -9,7 +9,10 @@ namespace Actors.Hosting.Http;
 /// <param name="Drained">The nodes that should hold no shards.</param>
 internal sealed record BalanceState(bool On, IReadOnlyList<string> Drained);
 
-/// <summary><c>GET /v1/balance</c> and <c>PUT /v1/balance?on=true</c>: whether the copies of shards move by themselves. <c>PUT</c> and <c>DELETE /v1/balance/drained/{node}</c>: which nodes should hold none.</summary>
+/// <summary>
+/// <c>GET /v1/balance</c> and <c>PUT /v1/balance?on=true</c>: whether the copies of shards move by themselves. <c>PUT</c> and <c>DELETE
+/// /v1/balance/drained/{node}</c>: which nodes should hold none.
+/// </summary>
 internal static class BalanceEndpoint
 {
     public static async Task GetAsync(ApiRequest request)

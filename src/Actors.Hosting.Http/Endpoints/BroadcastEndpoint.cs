@@ -11,7 +11,9 @@ namespace Actors.Hosting.Http;
 /// <summary>The id of a message that was broadcast.</summary>
 internal sealed record BroadcastAnswer(string Origin, long Incarnation, long Sequence);
 
-/// <summary><c>/v1/broadcast/{group}</c>: POST broadcasts the body's bytes, GET sends what this node delivers as server-sent events.</summary>
+/// <summary>
+/// <c>/v1/broadcast/{group}</c>: POST broadcasts the body's bytes, GET sends what this node delivers as server-sent events.
+/// </summary>
 internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
 {
     /// <summary>How long to wait until this node has delivered the message. That may need a majority.</summary>

@@ -5,7 +5,9 @@ using Microsoft.Net.Http.Headers;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The conditions of a request on the revision of its key: <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110, section 13.1).</summary>
+/// <summary>
+/// The conditions of a request on the revision of its key: <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110, section 13.1).
+/// </summary>
 internal sealed class Conditions
 {
     private readonly IList<EntityTagHeaderValue> _match;
@@ -21,7 +23,9 @@ internal sealed class Conditions
 
     public bool HasMatch => _match.Count > 0;
 
-    /// <summary>Both headers as one condition, which the group checks while it applies a write. Null when one condition cannot express them.</summary>
+    /// <summary>
+    /// Both headers as one condition, which the group checks while it applies a write. Null when one condition cannot express them.
+    /// </summary>
     public Precondition? Single => (_match, _noneMatch) switch
     {
         ([], []) => Precondition.None,
@@ -34,10 +38,16 @@ internal sealed class Conditions
     /// <summary>The entity tag of a revision.</summary>
     public static string TagOf(long revision) => string.Create(CultureInfo.InvariantCulture, $"\"{revision}\"");
 
-    /// <summary>True when <c>If-None-Match</c> names the revision, so the client already has the value. The comparison is weak, because a proxy that compresses makes a tag weak.</summary>
+    /// <summary>
+    /// True when <c>If-None-Match</c> names the revision, so the client already has the value. The comparison is weak, because a proxy that
+    /// compresses makes a tag weak.
+    /// </summary>
     public bool IsKnown(long revision) => Names(_noneMatch, revision, strongly: false);
 
-    /// <summary>Requires that <c>If-Match</c> names the revision (0 for a missing key). The comparison is strong. Without the header, every revision is accepted.</summary>
+    /// <summary>
+    /// Requires that <c>If-Match</c> names the revision (0 for a missing key). The comparison is strong. Without the header, every revision
+    /// is accepted.
+    /// </summary>
     /// <exception cref="ProblemException">The header names another revision.</exception>
     public void RequireMatch(long revision)
     {

@@ -4,18 +4,25 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>Sends items with a position as server-sent events. The event id is the position, and <c>Last-Event-ID</c> resumes after it.</summary>
+/// <summary>
+/// Sends items with a position as server-sent events. The event id is the position, and <c>Last-Event-ID</c> resumes after it.
+/// </summary>
 internal static class EventStream
 {
     /// <summary>How often an empty event or a comment is sent, so that both sides notice a broken connection.</summary>
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long to wait for an error about events that are no longer kept. After that the answer begins with status 200, and the error comes as an event.</summary>
+    /// <summary>
+    /// How long to wait for an error about events that are no longer kept. After that the answer begins with status 200, and the error
+    /// comes as an event.
+    /// </summary>
     private static readonly TimeSpan RefusalNotice = TimeSpan.FromMilliseconds(250);
 
     private const int MaxPacketBytes = 64 << 10;
 
-    /// <summary>Writes the events as they come. Events that are ready at the same time share a packet. When none comes, it writes a heartbeat.</summary>
+    /// <summary>
+    /// Writes the events as they come. Events that are ready at the same time share a packet. When none comes, it writes a heartbeat.
+    /// </summary>
     /// <param name="place">The present position, for events without content. Null while there is none.</param>
     /// <param name="write">Writes an event.</param>
     /// <param name="isResumed">True when the client resumes. The events may then no longer be kept, and an early error is thrown before the answer begins.</param>
@@ -70,7 +77,10 @@ internal static class EventStream
         await response.Body.FlushAsync(end);
     }
 
-    /// <summary>The position in <c>Last-Event-ID</c>, which a reconnecting client sends, or in the parameter <c>after</c>. Null when the request has neither.</summary>
+    /// <summary>
+    /// The position in <c>Last-Event-ID</c>, which a reconnecting client sends, or in the parameter <c>after</c>. Null when the request has
+    /// neither.
+    /// </summary>
     public static long? ResumeAfter(HttpRequest request, Query query)
     {
         var header = request.Headers["Last-Event-ID"].ToString();

@@ -64,7 +64,7 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
         }
 
         context.Response.StatusCode = 201;
-        context.Response.Headers.Location = ApiMount.PathOf(context, $"/v1/groups/{name}");
+        context.Response.Headers.Location = $"{(context.Request.PathBase + context.Request.Path).ToString().TrimEnd('/')}/{name}";
     }
 
     private static CatalogEntry Entry(CatalogGroup group) => new(group.Id.Value, group.Protocol, group.IsCreated, group.Settings);

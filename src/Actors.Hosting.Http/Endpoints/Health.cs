@@ -3,7 +3,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The health checks: <c>/healthz/live</c> runs those of replication with the tag <c>live</c>, <c>/healthz/ready</c> those with the tag <c>ready</c>.</summary>
+/// <summary>
+/// The health checks: <c>/healthz/live</c> runs those of replication with the tag <c>live</c>, <c>/healthz/ready</c> those with the tag
+/// <c>ready</c>.
+/// </summary>
 internal sealed class Health(HealthCheckService checks)
 {
     public Task LiveAsync(HttpContext context) => AnswerAsync(context, "live");
@@ -14,7 +17,8 @@ internal sealed class Health(HealthCheckService checks)
     {
         _ = new Query(context);
         // The checks of the application are left out: this answer needs no login, and shows the reasons.
-        var report = await checks.CheckHealthAsync(check => check.Tags.Contains("replication") && check.Tags.Contains(tag), context.RequestAborted);
+        var report = await checks.CheckHealthAsync(
+            check => check.Tags.Contains("replication") && check.Tags.Contains(tag), context.RequestAborted);
         if (report.Status is not HealthStatus.Healthy || report.Entries.Count == 0)
         {
             var reasons = report.Entries.Values.Where(entry => entry.Status is not HealthStatus.Healthy).Select(entry => entry.Description ?? entry.Exception?.Message);

@@ -12,7 +12,9 @@ internal static class KeysEndpoints
 {
     public const int MaxTokenBytes = 128;
 
-    /// <summary>The longest JSON document of a compare-and-set. It has two values, and escapes can make each byte six characters long.</summary>
+    /// <summary>
+    /// The longest JSON document of a compare-and-set. It has two values, and escapes can make each byte six characters long.
+    /// </summary>
     private const int MaxCasDocumentBytes = 1024 + 6 * KeyValueLimits.MaxValueBytes;
 
     public static async Task GetAsync(HttpContext context, KeyValueClient group)

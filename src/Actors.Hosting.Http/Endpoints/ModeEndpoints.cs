@@ -16,7 +16,9 @@ internal sealed record ModeEntry(string Protocol, string Commit, string Authorit
 /// <summary>The work of one member since its replica started, and the round trip to it.</summary>
 internal sealed record MemberLoad(string Node, double RoundTripMs, long AppliedIndex, long EntryBytes, long Reads, long Syncs, double SyncMs);
 
-/// <summary>The answer of <c>GET /v1/groups/{group}/load</c>. Round trips begin at <paramref name="Node"/>. The leader is the first member.</summary>
+/// <summary>
+/// The answer of <c>GET /v1/groups/{group}/load</c>. Round trips begin at <paramref name="Node"/>. The leader is the first member.
+/// </summary>
 internal sealed record LoadDocument(string Node, long Epoch, ModeEntry Mode, IReadOnlyList<MemberLoad> Members);
 
 /// <summary>Changes the mode of a group, and reports the load by which an operator chooses one.</summary>

@@ -75,7 +75,9 @@ internal sealed record Problem(int Status, string Code, string Detail)
             Count.Add(0, new KeyValuePair<string, object?>("code", code));
     }
 
-    /// <summary>Writes this as a problem document (RFC 9457) with the additional members <c>write</c>, <c>parameter</c> and <c>presentValue</c>.</summary>
+    /// <summary>
+    /// Writes this as a problem document (RFC 9457) with the additional members <c>write</c>, <c>parameter</c> and <c>presentValue</c>.
+    /// </summary>
     public async Task WriteAsync(HttpContext context)
     {
         Count.Add(1, new KeyValuePair<string, object?>("code", Code));

@@ -5,7 +5,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The query parameters of a request. A parameter that is unknown, repeated or out of range causes an answer with status 400.</summary>
+/// <summary>
+/// The query parameters of a request. A parameter that is unknown, repeated or out of range causes an answer with status 400.
+/// </summary>
 internal sealed class Query
 {
     private readonly Dictionary<string, byte[]> _values = [];
@@ -29,7 +31,9 @@ internal sealed class Query
     /// <summary>The bytes of a parameter. Empty when it is missing.</summary>
     public byte[] Bytes(string name) => _values.GetValueOrDefault(name, []);
 
-    /// <summary>A whole number from <paramref name="min"/> to <paramref name="max"/>; <paramref name="absent"/> when it is missing.</summary>
+    /// <summary>
+    /// A whole number from <paramref name="min"/> to <paramref name="max"/>; <paramref name="absent"/> when it is missing.
+    /// </summary>
     public long Number(string name, long min, long max, long absent)
     {
         if (!_values.TryGetValue(name, out var value))

@@ -5,7 +5,10 @@ namespace Actors.Hosting.Http;
 /// <summary>Reads bodies of limited size.</summary>
 internal static class RequestBody
 {
-    /// <summary>The whole body. A body of more than <paramref name="limit"/> bytes is refused with status 413. The error calls it <paramref name="name"/>.</summary>
+    /// <summary>
+    /// The whole body. A body of more than <paramref name="limit"/> bytes is refused with status 413. The error calls it
+    /// <paramref name="name"/>.
+    /// </summary>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int limit, string name)
     {
         RequireWhole(request);
@@ -19,7 +22,9 @@ internal static class RequestBody
         ProblemException TooLarge(string what) => new(Problem.TooLarge($"{what} is over the limit of {limit} bytes"));
     }
 
-    /// <summary>Refuses a partial body (RFC 9110, section 14.5), and a body with a compressed transfer encoding (RFC 9112, section 6.1).</summary>
+    /// <summary>
+    /// Refuses a partial body (RFC 9110, section 14.5), and a body with a compressed transfer encoding (RFC 9112, section 6.1).
+    /// </summary>
     private static void RequireWhole(HttpRequest request)
     {
         if (request.Headers.ContentRange.Count > 0)

@@ -8,7 +8,8 @@ namespace Actors.Hosting.Http;
 /// <summary>Gets the exact bytes of a key that a client percent-encoded in its request target.</summary>
 /// <remarks>
 /// The server's own decoding does not work for keys. It leaves <c>%2F</c> unchanged, so <c>a%2Fb</c> and <c>a%252Fb</c> would be the same key. It also resolves
-/// <c>..</c> and turns bytes into text. So the key is taken from the raw target before routing, and the route gets a fixed word in place of an odd key.
+/// <c>..</c> and turns bytes into text. So the key is taken from the raw target before routing,
+/// and the route gets a fixed word in place of an odd key.
 /// </remarks>
 internal static class RequestTarget
 {
@@ -17,7 +18,8 @@ internal static class RequestTarget
     /// <param name="prefixes">Where the API is mapped. The path may have more in front of a prefix, such as a path base.</param>
     public static void TakeKey(HttpContext context, IReadOnlyList<string> prefixes)
     {
-        var path = RawPath(context.Features.Get<IHttpRequestFeature>()?.RawTarget is { Length: > 0 } raw ? raw : context.Request.Path.ToString());
+        var raw = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
+        var path = RawPath(string.IsNullOrEmpty(raw) ? context.Request.Path.ToString() : raw);
         if (!path.Contains('%') && !path.Contains("/keys/", StringComparison.OrdinalIgnoreCase))
             return;
         var parts = path.Split('/');
@@ -39,7 +41,9 @@ internal static class RequestTarget
     }
 
     /// <summary>The key that <see cref="TakeKey"/> found, decoded.</summary>
-    /// <exception cref="ProblemException">The key is malformed, or the path became that of a key only after the server resolved <c>.</c> or <c>..</c>.</exception>
+    /// <exception cref="ProblemException">
+    /// The key is malformed, or the path became that of a key only after the server resolved <c>.</c> or <c>..</c>.
+    /// </exception>
     public static byte[] Key(HttpContext context) => context.Features.Get<KeyFeature>() is { } key
         ? Decode(key.Encoded, plusIsSpace: false, "key")
         : throw new ProblemException(Problem.BadParameter("key", "must follow /v1/groups/GROUP/keys/ or /v1/keyspaces/NAME/keys/, without '.' or '..' before it"));

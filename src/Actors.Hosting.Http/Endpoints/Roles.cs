@@ -5,7 +5,10 @@ namespace Actors.Hosting.Http;
 /// <summary>The names of replicas' roles in the status.</summary>
 internal static class Roles
 {
-    /// <summary>The role of a replica that counts itself a member, but is not in the newest view. It has not heard of that view yet, and will join again.</summary>
+    /// <summary>
+    /// The role of a replica that counts itself a member, but is not in the newest view. It has not heard of that view yet, and will join
+    /// again.
+    /// </summary>
     public const string LeftOut = "left-out";
 
     public static string NameOf(ReplicaRole role) => role switch

@@ -10,7 +10,10 @@ internal sealed record KeyEntry(string? Key, byte[]? KeyBase64, long Revision, s
 /// <summary>The form of a page, for the OpenAPI document.</summary>
 internal sealed record KeyPage(long Index, IReadOnlyList<KeyEntry> Entries, string? Next);
 
-/// <summary><c>GET .../keys?prefix=&amp;after=&amp;limit=&amp;values=&amp;read=</c>: one page of entries, sorted by key. Each page is linearizable, but several pages together are not.</summary>
+/// <summary>
+/// <c>GET .../keys?prefix=&amp;after=&amp;limit=&amp;values=&amp;read=</c>: one page of entries, sorted by key. Each page is linearizable,
+/// but several pages together are not.
+/// </summary>
 internal static class ScanEndpoint
 {
     private const int DefaultLimit = 100;

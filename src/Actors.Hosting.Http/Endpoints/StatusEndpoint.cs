@@ -15,7 +15,10 @@ internal sealed record NodeEntry(string Name, int Pid, string Http, bool Reachab
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? CertificateUntil { get; init; }
 
-    /// <summary>The nodes to which this one sends by Akka.Remote, because they refuse direct connections, with the reasons. Left out when there are none.</summary>
+    /// <summary>
+    /// The nodes to which this one sends by Akka.Remote, because they refuse direct connections, with the reasons. Left out when there are
+    /// none.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detours { get; init; }
 
@@ -35,7 +38,10 @@ internal sealed record MemberEntry(string Node, string Role, long Epoch, long Co
     public long LastEpoch { get; init; }
 }
 
-/// <summary>The position at which the group continued after a loss. An operator accepted it, or a failover of a lossy group caused it. <c>atLeast</c> counts the entries that are known to be lost.</summary>
+/// <summary>
+/// The position at which the group continued after a loss. An operator accepted it, or a failover of a lossy group caused it.
+/// <c>atLeast</c> counts the entries that are known to be lost.
+/// </summary>
 internal sealed record LossEntry(long Epoch, long Index, long AtLeast);
 
 /// <summary>One group, as its most up-to-date replica knows it. <c>primary</c> is empty while none is known.</summary>
@@ -46,6 +52,9 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
 
     /// <summary>True when acknowledged writes may be lost (durability = memory).</summary>
     public bool Lossy { get; init; }
+
+    /// <summary>False when its state machine is not the key-value map.</summary>
+    public bool KeyValue { get; init; }
 
     /// <summary>What decides on the group's views: self or directory.</summary>
     public string Authority { get; init; } = "";
@@ -151,6 +160,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             Lossy = newest?.IsLossy ?? false,
             Nodes = [.. (newest?.Nodes ?? []).Select(node => node.Value)],
             Keyspace = keyspace,
+            KeyValue = known?.IsKeyValue ?? (keyspace is not null && !self.KeyspacesWithoutKeys.Contains(keyspace)),
             StateBytes = newest?.StateBytes ?? 0,
             EntriesPerSecond = Math.Round(newest?.EntriesPerSecond ?? 0, 1),
             Authority = mode?.Authority ?? GroupMode.Word(known?.Authority ?? ViewAuthority.Self),
@@ -162,7 +172,10 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
     private static MemberEntry Describe(ReplicaStatus r, ReplicaStatus? newest) =>
         new(r.Node.Value, RoleOf(r, newest), r.Epoch.Value, r.CommitIndex, r.AppliedIndex, r.LastIndex, r.Fault.Length > 0 ? r.Fault : r.Condition) { LastEpoch = r.LastEpoch.Value };
 
-    /// <summary>The role that the replica reports, unless it counts itself a member of an old view. A restarted node does so until it hears that it was removed.</summary>
+    /// <summary>
+    /// The role that the replica reports, unless it counts itself a member of an old view. A restarted node does so until it hears that it
+    /// was removed.
+    /// </summary>
     private static string RoleOf(ReplicaStatus r, ReplicaStatus? newest) =>
         Roles.NameOf(r.Role) is var role && Roles.IsMember(role) && newest?.Members.Contains(r.Node) == false ? Roles.LeftOut : role;
 

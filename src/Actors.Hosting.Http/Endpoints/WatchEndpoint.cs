@@ -11,10 +11,15 @@ using Microsoft.Extensions.Hosting;
 
 namespace Actors.Hosting.Http;
 
-/// <summary><c>GET .../watch?prefix=&amp;after=</c> of a group or keyspace: the changes as server-sent events. The event id is the position, and <c>Last-Event-ID</c> resumes after it.</summary>
+/// <summary>
+/// <c>GET .../watch?prefix=&amp;after=</c> of a group or keyspace: the changes as server-sent events. The event id is the position, and
+/// <c>Last-Event-ID</c> resumes after it.
+/// </summary>
 internal sealed class WatchEndpoint(IHostApplicationLifetime lifetime)
 {
-    /// <summary>The header of a client that can resume at another node. Any other watch waits until its node reaches the group again.</summary>
+    /// <summary>
+    /// The header of a client that can resume at another node. Any other watch waits until its node reaches the group again.
+    /// </summary>
     public const string RequireLeader = "Actors-Require-Leader";
 
     public async Task GetAsync(HttpContext context, KeyValueClient group)

@@ -17,7 +17,9 @@ internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList
 internal sealed record ClusterPicture(
     StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, object> Trials, object? Up);
 
-/// <summary>Looks at the whole cluster for the pages that are open at this node. All of them share what it sees. Without a page it does nothing.</summary>
+/// <summary>
+/// Looks at the whole cluster for the pages that are open at this node. All of them share what it sees. Without a page it does nothing.
+/// </summary>
 internal sealed class ClusterWatch(
     StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others, IUpCluster? up = null)
     : IDisposable

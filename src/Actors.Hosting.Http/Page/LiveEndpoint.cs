@@ -6,7 +6,8 @@ using Microsoft.Extensions.Hosting;
 namespace Actors.Hosting.Http.Page;
 
 /// <summary><c>GET /v1/live</c>: the state of the cluster and its changes, as server-sent events for the page.</summary>
-internal sealed class LiveEndpoint(StatusEndpoint status, ClusterWatch watch, IHostApplicationLifetime lifetime, IEnumerable<IApiFeature> features)
+internal sealed class LiveEndpoint(
+    StatusEndpoint status, ClusterWatch watch, IHostApplicationLifetime lifetime, IEnumerable<IApiFeature> features)
 {
     /// <summary>A change of roles should be seen as it happens.</summary>
     private static readonly TimeSpan DuringChange = TimeSpan.FromMilliseconds(200);

@@ -4,7 +4,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http.Page;
 
-/// <summary><c>GET /</c> and <c>GET /page/{file}</c>: the page that shows the cluster. Its files are part of the program and contain no data, so they need no token.</summary>
+/// <summary>
+/// <c>GET /</c> and <c>GET /page/{file}</c>: the page that shows the cluster. Its files are part of the program and contain no data, so
+/// they need no token.
+/// </summary>
 internal sealed class PageFiles(IUpCluster? up = null)
 {
     private const string Folder = "Actors.Hosting.Http.Page.";

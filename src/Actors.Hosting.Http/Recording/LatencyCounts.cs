@@ -12,7 +12,9 @@ internal static class LatencyCounts
     /// <summary>The step that counts a duration.</summary>
     public static int StepOf(double seconds) => seconds <= First ? 0 : Math.Min(Steps - 1, (int)Math.Ceiling(Math.Log(seconds / First) / Math.Log(Growth)));
 
-    /// <summary>The duration below which the share <paramref name="share"/> of all counted ones is, in milliseconds. Null when nothing was counted.</summary>
+    /// <summary>
+    /// The duration below which the share <paramref name="share"/> of all counted ones is, in milliseconds. Null when nothing was counted.
+    /// </summary>
     public static double? Milliseconds(ReadOnlySpan<int> counts, double share)
     {
         long all = 0;

@@ -2,7 +2,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Actors.Hosting.Http.Recording;
 
-/// <summary>The samples of the last 15 minutes in a file of 238 kB. They survive a crash of the process. A second always has the same place in the file, so each sample replaces the one of 15 minutes before.</summary>
+/// <summary>
+/// The samples of the last 15 minutes in a file of 238 kB. They survive a crash of the process. A second always has the same place in the
+/// file, so each sample replaces the one of 15 minutes before.
+/// </summary>
 /// <remarks>The file is never synced: after a crash of the machine the samples may be gone, and nothing else depends on them. Another process may read it at any time.</remarks>
 internal sealed class SampleFile(string path) : IDisposable
 {
@@ -30,7 +33,10 @@ internal sealed class SampleFile(string path) : IDisposable
         }
     }
 
-    /// <summary>The samples after the second <paramref name="after"/> that are not older than 15 minutes at <paramref name="now"/>, in order. Empty when there is no file.</summary>
+    /// <summary>
+    /// The samples after the second <paramref name="after"/> that are not older than 15 minutes at <paramref name="now"/>, in order. Empty
+    /// when there is no file.
+    /// </summary>
     public static IReadOnlyList<Sample> Read(string path, long after, long now)
     {
         after = Math.Max(after, now - Seconds);

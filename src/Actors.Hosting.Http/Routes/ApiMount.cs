@@ -10,21 +10,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The routes below one prefix. Each endpoint checks its request and answers its errors, so the host needs no middleware.</summary>
+/// <summary>
+/// The routes below one prefix. Each endpoint checks its request and answers its errors, so the host needs no middleware.
+/// </summary>
 /// <param name="prefix">Such as <c>/actors</c>. Empty for the root.</param>
 /// <param name="services">The services of the host.</param>
 internal sealed class ApiMount(string prefix, IServiceProvider services)
 {
     private readonly ILogger _log = services.GetRequiredService<ILogger<ApiMount>>();
 
-    public string Prefix => prefix;
-
     /// <summary>True when the routes may answer without tokens and without a policy.</summary>
     public bool MayBeOpen { get; init; }
-
-    /// <summary>The path at which the client of <paramref name="context"/> finds a path of the API.</summary>
-    public static string PathOf(HttpContext context, string path) =>
-        context.Request.PathBase + new PathString(context.GetEndpoint()!.Metadata.GetRequiredMetadata<ApiMount>().Prefix) + path;
 
     /// <summary>Maps all routes. Returns those that a policy may guard.</summary>
     /// <param name="endpoints">The routes of the host.</param>
@@ -32,7 +28,7 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
     public RouteGroupBuilder Map(IEndpointRouteBuilder endpoints, bool ownsPrefix)
     {
         // The limits and caches of an application do not fit event streams, backups and answers that depend on a token.
-        object[] metadata = [this, new DisableRequestTimeoutAttribute(), new OutputCacheAttribute { NoStore = true }];
+        object[] metadata = [new DisableRequestTimeoutAttribute(), new OutputCacheAttribute { NoStore = true }];
         var guarded = endpoints.MapGroup(prefix).WithMetadata(metadata).ExcludeFromDescription();
         var open = endpoints.MapGroup(prefix).WithMetadata(metadata).ExcludeFromDescription().AllowAnonymous();
         foreach (var path in services.GetRequiredService<RouteTable>().Routes.GroupBy(route => route.Path))
@@ -52,12 +48,14 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
             open.MapMethods(path.Key, [HttpMethods.Options], refusal);      // a browser sends no login with a preflight request
         }
 
-        var unknown = new ApiRoute("GET", "", Right.Any, "", "", request => throw new ProblemException(Problem.NoSuchPath(request.Context)));
+        var unknown = new ApiRoute(
+            "GET", "", Right.Any, "", "", request => throw new ProblemException(Problem.NoSuchPath(request.Context)));
         guarded.Map(ownsPrefix ? "/{**rest}" : "/v1/{**rest}", Serve(unknown));
         return guarded;
     }
 
-    private static string[] MethodsOf(ApiRoute route) => route.Method == HttpMethods.Get ? [route.Method, HttpMethods.Head] : [route.Method];
+    private static string[] MethodsOf(ApiRoute route) =>
+        route.Method == HttpMethods.Get ? [route.Method, HttpMethods.Head] : [route.Method];
 
     private static Task RefuseMethod(HttpContext context, IEnumerable<ApiRoute> routes)
     {

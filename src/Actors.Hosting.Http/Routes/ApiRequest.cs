@@ -15,6 +15,14 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
 
     public HttpContext Context => context;
 
+    /// <summary>The token with which the request was admitted. Null for none.</summary>
+    public Token? Token { get; set; }
+
+    /// <summary>Who has sent the request, in words for a log.</summary>
+    public string Caller => Token is not null ? $"token '{Token.Name}'"
+        : context.User.Identity is { IsAuthenticated: true } user ? $"user '{user.Name?.ReplaceLineEndings(" ")}'"
+        : "a client without a token";
+
     public IReplication Replication => Get<IReplication>();
 
     public IClusterAdmin Admin => Get<IClusterAdmin>();
@@ -41,8 +49,14 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
         }
     }
 
-    /// <summary>The keys of the group or keyspace.</summary>
-    public KeyValueClient Keys => new(context.Request.RouteValues.ContainsKey("keyspace") ? Keyspace.Keys : Replication.Group(Group.Id));
+    /// <summary>The keys of the group or keyspace. Another state machine would take their commands for its own.</summary>
+    public KeyValueClient Keys => new(context.Request.RouteValues.ContainsKey("keyspace") ? KeyspaceWithKeys.Keys
+        : Group is { IsKeyValue: true } group ? Replication.Group(group.Id)
+        : throw NoKeys($"group '{GroupName}'"));
+
+    public IKeyspace KeyspaceWithKeys => Keyspace is var keyspace && Get<NodeInfo>().KeyspacesWithoutKeys.Contains(keyspace.Name)
+        ? throw NoKeys($"keyspace '{keyspace.Name}'")
+        : keyspace;
 
     public IKeyspace Keyspace
     {
@@ -74,6 +88,9 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
     /// <summary>The keyspace that has a shard with this name. Null for none.</summary>
     public string? KeyspaceOfShard(string name) =>
         Replication.Keyspaces.FirstOrDefault(keyspace => Replication.Keyspace(keyspace).Shards.Any(shard => shard.Value == name));
+
+    private static ProblemException NoKeys(string subject) => new(
+        new Problem(400, "not-key-value", $"{subject} has a state machine of its own, and no keys: name one with the key-value map"));
 
     private static string Listed(IReadOnlyCollection<string> names) =>
         names.Count == 0 ? "this node's configuration has none" : $"there are {string.Join(", ", names)}";

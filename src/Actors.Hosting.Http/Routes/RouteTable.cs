@@ -42,7 +42,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             new("GET", path + "/watch", Right.Read, "watchKeys" + suffix, "Sends the changes of keys as they happen.",
                 r => path == Group
                     ? r.Get<WatchEndpoint>().GetAsync(r.Context, r.Keys)
-                    : r.Get<WatchEndpoint>().GetAsync(r.Context, r.Keyspace))
+                    : r.Get<WatchEndpoint>().GetAsync(r.Context, r.KeyspaceWithKeys))
             { Parameters = ["prefix", "after", Header("Last-Event-ID"), Header(WatchEndpoint.RequireLeader)], Answer = Events },
         ];
     }
@@ -135,6 +135,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => r.Get<Health>().ReadyAsync(r.Context)) { Answer = Text, IsHealthCheck = true },
         new("GET", "/metrics", Right.Read, "getMetrics", "Reports the metrics for Prometheus.",
             r => r.Get<PrometheusMetrics>().GetAsync(r.Context)) { Answer = Text, TakesAnyMethod = true },
+        new("GET", OpenApiDocument.Path, Right.Any, "getOpenApi", "Sends this document.", OpenApiDocument.GetAsync) { Answer = AnyJson },
         new("GET", "/", Right.None, "getPage", "Sends the page that shows the cluster.",
             r => r.Get<PageFiles>().GetAsync(r.Context)) { Answer = new("text/html") },
         new("GET", "/page/{file}", Right.None, "getPageFile", "Sends a file of the page.",

@@ -7,7 +7,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>Accepts health checks without a <c>Host</c> header. Some load balancers send them as HTTP/1.1, and the server would refuse them. So this reader changes the request to HTTP/1.0, which needs no such header.</summary>
+/// <summary>
+/// Accepts health checks without a <c>Host</c> header. Some load balancers send them as HTTP/1.1, and the server would refuse them. So this
+/// reader changes the request to HTTP/1.0, which needs no such header.
+/// </summary>
 internal sealed partial class HostlessHealthChecks : PipeReader
 {
     private readonly PipeReader _connection;
@@ -15,7 +18,10 @@ internal sealed partial class HostlessHealthChecks : PipeReader
 
     private HostlessHealthChecks(PipeReader connection) => _connection = connection;
 
-    /// <summary>Adds this to <paramref name="listen"/>. Such a check is the first and only request of its connection, because an HTTP/1.0 answer ends it.</summary>
+    /// <summary>
+    /// Adds this to <paramref name="listen"/>. Such a check is the first and only request of its connection, because an HTTP/1.0 answer
+    /// ends it.
+    /// </summary>
     public static void Serve(ListenOptions listen) => listen.Use((connection, next) =>
     {
         connection.Transport = new Duplex(new HostlessHealthChecks(connection.Transport.Input), connection.Transport.Output);

@@ -30,9 +30,11 @@ internal static class ActorsBlock
             DirectoryMembers = actors.Has("directory") ? actors.Block("directory", "members").List("members") : [],
             Direct = DirectBlock.Read(config),
         };
-        var http = actors.Block("http", "host", "port", "hosts", "origins");
-        if (actors.Has("http"))
-            (options.Http, options.HttpAccess) = (Http(http), HttpAccess.Read(http));
+        var http = actors.Block("http", "host", "port", "hosts", "origins", "tokens");
+        options.HttpAccess = HttpAccess.Read(http);
+        // Routes in the server of an application need no port.
+        var isOnlyAccess = !http.Has("host") && !http.Has("port") && (http.Has("hosts") || http.Has("origins") || http.Has("tokens"));
+        options.Http = actors.Has("http") && !isOnlyAccess ? Http(http) : null;
         options.Memory = actors.Bytes("memory", options.Memory);
         options.RegionDelay = actors.Duration("region-delay", options.RegionDelay);
         options.ReplaceAfter = actors.Block("balance", "replace-after").Duration("replace-after", options.ReplaceAfter);

@@ -64,6 +64,14 @@ internal sealed record Answer(HttpStatusCode Status, HttpResponseHeaders Headers
         }
     }
 
+    /// <summary>What to do when an application has answered, and not its node.</summary>
+    private string Advice => (int)Status switch
+    {
+        302 or 401 or 403 => ": the application requires a login; give a --token that it accepts",
+        404 => ": check --at, which needs the prefix of an application, such as http://127.0.0.1:5000/actors",
+        _ => "",
+    };
+
     /// <summary>The exception that ends a command after this answer.</summary>
     public CommandException ToException()
     {
@@ -74,7 +82,7 @@ internal sealed record Answer(HttpStatusCode Status, HttpResponseHeaders Headers
             >= 400 and < 500 and not 429 => ExitCode.Usage,
             _ => ExitCode.Unavailable,
         };
-        var detail = Member("detail") is { Length: > 0 } text ? text : IsOk ? NotOfANode : $"the answer was {(int)Status}";
+        var detail = Member("detail") is { Length: > 0 } text ? text : IsOk ? NotOfANode : $"the answer was {(int)Status}{Advice}";
         var present = Member("presentValue") is { Length: > 0 } value ? $"; its value is '{EscapedText.Escape(value)}'" : "";
         return new CommandException(exitCode, detail + present + Member("write") switch
         {

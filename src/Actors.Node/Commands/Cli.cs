@@ -87,6 +87,7 @@ internal static class Cli
         UpCommand.Create(terminal),
         NodeCommand.Create(terminal),
         CertsCommand.Create(terminal),
+        TokenCommand.Create(terminal),
         PutCommand.Create(terminal),
         GetCommand.Create(terminal),
         DeleteCommand.Create(terminal),

@@ -16,7 +16,7 @@ internal static class ClientCommand
     {
         var group = new Option<string>("--group") { Description = "The replicated group", DefaultValueFactory = _ => DefaultGroup, HelpName = "NAME" };
         var keyspace = new Option<string?>("--keyspace") { Description = "The keyspace, instead of a group", HelpName = "NAME" };
-        var at = AtOption($"Base URLs of nodes, separated by commas; the first one that answers is used [default: {DefaultNode} and the other nodes of its 'actors up']");
+        var at = AtOption($"Base URLs of nodes, with the prefix of an application, separated by commas; the first one that answers is used [default: {DefaultNode} and the other nodes of its 'actors up']");
         var timeout = NumberOption.Create("--timeout", "How long to wait for the answer of a node, in seconds", otherwise: timeoutSeconds, min: 0.001, max: 86_400.0, helpName: "SECONDS");
         var certs = CertsOption();
         var token = new Option<string?>("--token") { Description = $"The token that the nodes require [default: {ClientIdentity.TokenVariable}, or the one in --certs]", HelpName = "TOKEN" };
@@ -84,14 +84,19 @@ internal static class ClientCommand
         return nodes.Length > 0 ? nodes : throw new CommandException(ExitCode.Usage, $"--at is empty: give a URL such as {DefaultNode}");
     }
 
-    private static Uri Node(string text) => Uri.TryCreate(text, UriKind.Absolute, out var uri) && (uri.Scheme == Uri.UriSchemeHttp || uri.Scheme == Uri.UriSchemeHttps) && uri.PathAndQuery == "/"
+    private static Uri Node(string text) => Uri.TryCreate(text, UriKind.Absolute, out var uri) && (uri.Scheme == Uri.UriSchemeHttp || uri.Scheme == Uri.UriSchemeHttps)
+        && uri is { Query: "", Fragment: "" }
+        && uri.AbsolutePath.TrimEnd('/') is not ("/v1" or "/v1/status")       // any other path is the prefix of an application
         ? uri
         : throw new CommandException(ExitCode.Usage, $"--at: '{text}' is not the base URL of a node: write {Meant(text) ?? $"such as {DefaultNode}"}");
 
-    /// <summary>The URL for <c>host:port</c>, and for a URL with a path. Null for any other text.</summary>
+    /// <summary>The URL for <c>host:port</c>, and for a URL with a query or a path of the API. Null for any other text.</summary>
     private static string? Meant(string text)
     {
         var url = text.Contains("://", StringComparison.Ordinal) ? text : $"{Uri.UriSchemeHttp}://{text}";
-        return Uri.TryCreate(url, UriKind.Absolute, out var uri) && !uri.IsDefaultPort && uri.Scheme.StartsWith(Uri.UriSchemeHttp, StringComparison.Ordinal) ? $"{uri.Scheme}://{uri.Authority}" : null;
+        return Uri.TryCreate(url, UriKind.Absolute, out var uri) && !uri.IsDefaultPort && uri.Scheme.StartsWith(Uri.UriSchemeHttp, StringComparison.Ordinal)
+            ? $"{uri.Scheme}://{uri.Authority}{Prefix(uri)}" : null;
+
+        static string Prefix(Uri uri) => uri.AbsolutePath.Split("/v1")[0].TrimEnd('/');
     }
 }

@@ -56,7 +56,8 @@ internal sealed class ClientIdentity
 
     private bool Accepts(X509Certificate? certificate, SslPolicyErrors errors)
     {
-        Refusal = _trusted is null ? $"no trusted certificates are known: give --certs DIR or {CertsVariable}"
+        Refusal = _trusted is null && errors is SslPolicyErrors.None ? null      // this machine trusts it
+            : _trusted is null ? $"no trusted certificates are known: give --certs DIR or {CertsVariable}"
             : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"{certificate?.Subject} is for another host"
             : _trusted.Refusal(certificate);
         return Refusal is null;

@@ -92,7 +92,8 @@ internal sealed class NodeClient : IDisposable
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
             {
                 var isTls = e is HttpRequestException && !WasNotSent(e) && _nodes[node].Scheme == Uri.UriSchemeHttp && await TlsProbe.SpeaksTlsAsync(_nodes[node]);
-                reason = isTls ? $"the node uses TLS: write https://{_nodes[node].Authority}" : Describe(e);
+                reason = isTls ? $"the node uses TLS: write https://{_nodes[node].Authority}{_nodes[node].AbsolutePath.TrimEnd('/')}"
+                    : Describe(e);
                 if (message.Method == HttpMethod.Get || isTls || WasNotSent(e))
                     continue;
                 open = $"{_nodes[node].OriginalString}: {reason} (unknown whether it was applied)";

@@ -79,8 +79,8 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
         Route(method, path, Right.Operate, name, summary, request => request.ChangeAsync(change), ["wait", .. parameters]);
 
     private static ApiRoute Route<T>(
-        string method, string path, Right right, string name, string summary, Func<NetworkEndpoints, Task<T>> answer, string[] parameters) =>
-        new(method, path, right, name, summary, request => AnswerAsync(request.Context, answer, parameters))
+        string method, string path, Right right, string name, string summary, Func<NetworkEndpoints, Task<T>> answer, string[] parameters)
+        => new(method, path, right, name, summary, request => AnswerAsync(request.Context, answer, parameters))
         {
             Parameters = [.. parameters],
             Answer = ApiContent.AnyJson,

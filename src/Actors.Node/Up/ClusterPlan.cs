@@ -68,6 +68,8 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
         if (Math.Abs(port - httpPort) < number)
             throw new ArgumentException($"--port {port} and --http-port {httpPort} overlap: {number} nodes take {number} ports from each");
         var tls = config.GetString("actors.tls.folder", "") is { Length: > 0 } path ? Path.GetFullPath(path) : "";
+        if (tls.Length == 0 && config.HasPath("actors.http.tokens"))
+            throw new ArgumentException("actors.http.tokens needs actors.tls.folder here: 'actors up' uses the token of that folder");
         return new ClusterPlan(
             Path.GetFullPath(configFile),
             [.. names.Select((name, i) => new PlannedNode(name, new NodeAddress(host, port + i), new NodeAddress(host, httpPort + i), Path.GetFullPath(Path.Combine(folder, name)), tls.Length > 0))],

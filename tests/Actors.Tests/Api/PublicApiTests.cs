@@ -12,6 +12,7 @@ public sealed class PublicApiTests
     [InlineData("Actors.Storage.RocksDb")]
     [InlineData("Actors.TestKit")]
     [InlineData("Actors.Hosting")]
+    [InlineData("Actors.Hosting.Http")]
     public void The_public_types_of_a_package_are_the_approved_ones(string package)
     {
         // The excluded attribute names a class that the compiler numbers. A new method changes the numbers of all later ones.

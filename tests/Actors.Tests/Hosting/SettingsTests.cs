@@ -313,7 +313,9 @@ public class SettingsTests
         var inHocon = ReplicationOptions.Read(ConfigurationFactory.ParseString(Good)).Validated();
 
         Assert.Equal(inHocon.Roles, inCode.Roles);
-        inHocon = inHocon with { Roles = inCode.Roles };
+        Assert.Equal(inHocon.Zones, inCode.Zones);
+        Assert.Equivalent(inHocon.HttpAccess, inCode.HttpAccess, strict: true);
+        inHocon = inHocon with { Roles = inCode.Roles, Zones = inCode.Zones, HttpAccess = inCode.HttpAccess };
         Assert.Equal(inHocon with { Nodes = inCode.Nodes, Groups = inCode.Groups, BroadcastGroups = inCode.BroadcastGroups, Keyspaces = inCode.Keyspaces }, inCode);
         Assert.Equal(inHocon.Nodes, inCode.Nodes);
         Assert.Equal(Default(inHocon.Groups[0]), Default(inCode.Groups[0]) with { InitialMembers = inHocon.Groups[0].InitialMembers, StateMachine = inHocon.Groups[0].StateMachine });

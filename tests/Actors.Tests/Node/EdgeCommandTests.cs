@@ -228,7 +228,13 @@ public sealed class EdgeCommandTests
         Assert.Equal(2, requests);
 
         using var management = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port + 1}") };
-        Assert.Contains("http_cache_responses_total{otel_scope_name=\"Actors.HttpCache\",http_cache_result=\"miss\"} 2", await management.GetStringAsync("/metrics"), StringComparison.Ordinal);
+        // An edge counts a response after it has sent it.
+        const string Misses = "http_cache_responses_total{otel_scope_name=\"Actors.HttpCache\",http_cache_result=\"miss\"}";
+        var metrics = await management.GetStringAsync("/metrics");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        while (metrics.Contains($"{Misses} 1\n", StringComparison.Ordinal))
+            metrics = await management.GetStringAsync("/metrics", limit.Token);
+        Assert.Contains($"{Misses} 2\n", metrics, StringComparison.Ordinal);
         using var foreign = new HttpRequestMessage(HttpMethod.Post, "/purge") { Headers = { { "Origin", "http://evil.test" } } };
         Assert.Equal(HttpStatusCode.Forbidden, (await management.SendAsync(foreign)).StatusCode);
         Assert.Equal(HttpStatusCode.NotFound, (await management.GetAsync("/a")).StatusCode);

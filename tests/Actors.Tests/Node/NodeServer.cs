@@ -41,7 +41,8 @@ public sealed class NodeServer : IAsyncDisposable
 
     /// <summary>The endpoints of all routes.</summary>
     internal IReadOnlyList<Endpoint> Endpoints =>
-        [.. _app.Services.GetRequiredService<EndpointDataSource>().Endpoints.Where(each => each.Metadata.GetMetadata<ApiRoute>() is not null)];
+        [.. _app.Services.GetRequiredService<EndpointDataSource>().Endpoints
+            .Where(each => each.Metadata.GetMetadata<ApiRoute>() is not null)];
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
@@ -56,7 +57,8 @@ public sealed class NodeServer : IAsyncDisposable
         {
             Token = token ?? "",
             Access = HttpAccess.Read(
-                SettingsBlock.Of(ConfigurationFactory.ParseString($"actors.http {{ {http} }}"), "actors.http", "hosts", "origins")),
+                SettingsBlock.Of(
+                    ConfigurationFactory.ParseString($"actors.http {{ {http} }}"), "actors.http", "hosts", "origins", "tokens")),
         };
         var catalog = new FakeCatalog();
         builder.Services.AddSingleton<IGroupCatalog>(catalog);

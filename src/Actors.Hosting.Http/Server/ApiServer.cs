@@ -1,0 +1,92 @@
+using Actors.Hosting.Http.Recording;
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.DependencyInjection;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Hosting.Http;
+
+/// <summary>A web server for the API alone, in an application that need not have one. It lives as long as the actor system.</summary>
+internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions options)
+{
+    /// <summary>How long running requests may take when the system stops. Akka gives the phase 5 s.</summary>
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
+
+    private WebApplication? _app;
+
+    /// <summary>Checks the settings and begins to record, before the replicas start.</summary>
+    /// <exception cref="ConfigurationException">A setting is wrong, or the port is in use.</exception>
+    public void Build(ActorSystem system, NodeSettings settings)
+    {
+        var address = AddressOf(settings);
+        var node = NodeInfo.Of(settings, NodeInfo.UrlOf(system, settings.Tls is null ? "http" : "https", address), options);
+        var isSecured = settings.Tls is not null && (node.Token.Length > 0 || File.Exists(node.Access.TokensIn(node.TlsFolder)));
+        Listening.RequireAllowed("the host of WithReplicationApi", address.Host, address.Host, isSecured || settings.Insecure);
+        if (!address.CanListen(out var error))
+            throw new ConfigurationException($"WithReplicationApi cannot listen on {address}: {error}");
+
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)
+            .AddProvider(new ApplicationLog(DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>()));
+        builder.Services.AddSingleton<IHostLifetime, NoSignals>().Configure<HostOptions>(own => own.ShutdownTimeout = StopLimit);
+        builder.Services.AddSingleton(system).AddReplication().AddHealthChecks()
+            .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])
+            .AddAsyncCheck("live", () => ReplicationHealth.Live(system), ["replication", "live"]);
+        builder.AddHttpApi(node, address.EndPoint, settings.Tls);
+        var app = _app = builder.Build();
+        var stop = new Lazy<Task<Done>>(() => StopAsync(app));
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceUnbind, "replication-api", () => stop.Value);
+        system.RegisterOnTermination(() => stop.Value.Wait(2 * StopLimit));       // a system may end without its phases
+        HttpApi.Prepare(app.Services);
+        app.UseHttpApi();
+        if (!isSecured && !address.IsLoopback && address != settings.Http)
+            app.Logger.LogWarning("insecure = on: the HTTP API at {Address} lacks TLS or a token", address);
+    }
+
+    public async Task StartAsync(ActorSystem system)
+    {
+        var replication = ReplicationExtension.Of(system);      // it has called Build
+        _ = replication.Catalog;        // the other nodes need its replica
+        _app!.Services.GetRequiredService<RecordingExchange>().Start();
+        await _app.StartAsync().ConfigureAwait(false);
+        replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;
+    }
+
+    private static async Task<Done> StopAsync(WebApplication app)
+    {
+        await using (app.ConfigureAwait(false))
+            await Task.Run(() => app.StopAsync()).ConfigureAwait(false);
+        return Done.Instance;
+    }
+
+    private NodeAddress AddressOf(NodeSettings settings)
+    {
+        if (!NodeAddress.TryParseHost(host ?? settings.Http?.Host ?? "127.0.0.1", out var name, out var error))
+            throw new ConfigurationException($"the host '{host}' of WithReplicationApi {error}");
+        return (port ?? settings.Http?.Port) is >= 1 and <= ushort.MaxValue and var number
+            ? new NodeAddress(name, number)
+            : throw new ConfigurationException("WithReplicationApi needs a port from 1 to 65535, as its argument or in actors.http.port");
+    }
+
+    /// <summary>Passes the log of the server to that of the application.</summary>
+    private sealed class ApplicationLog(ILoggerFactory factory) : ILoggerProvider
+    {
+        public ILogger CreateLogger(string categoryName) => factory.CreateLogger(categoryName);
+
+        public void Dispose()
+        {
+        }
+    }
+
+    /// <summary>Leaves SIGTERM and Ctrl-C to the host of the application.</summary>
+    private sealed class NoSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

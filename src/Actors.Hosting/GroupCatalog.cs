@@ -199,6 +199,6 @@ internal sealed class GroupCatalog : IGroupCatalog
 
         var hocon = ConfigurationFactory.ParseString(block.Append('}').ToString()).GetValue("settings");
         var (make, with) = ActorsBlock.ReadGroup(name, hocon, _settings.StateMachines);
-        return _settings.LaterGroup(id, make, with);
+        return _settings.LaterGroup(id, make, group => NodeSettings.WithKnownMembers(with(group), [.. _settings.Nodes.Keys]));
     }
 }

@@ -93,18 +93,19 @@ internal sealed record NodeSettings(
 
     /// <summary>The checked settings of a group. At first it has all <paramref name="nodes"/> as members.</summary>
     /// <exception cref="ArgumentException">As of <see cref="GroupSettings.Validated"/>.</exception>
-    /// <exception cref="ConfigurationException">A member is no node.</exception>
     public static GroupSettings GroupOf(
-        GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with, IReadOnlyList<NodeId> nodes)
-    {
-        var group = with(new GroupSettings { Id = id, InitialMembers = nodes, MinInView = Math.Min(2, nodes.Count), StateMachine = make });
-        if (group.InitialMembers.Except(nodes).ToList() is [var unknown, ..])
-        {
-            var hint = Nearest.Hint(unknown.Value, [.. nodes.Select(node => node.Value)]);
-            throw new ConfigurationException($"actors.groups.{id}.members = '{unknown}' is not one of actors.nodes; {hint}");
-        }
+        GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with, IReadOnlyList<NodeId> nodes) =>
+        with(new GroupSettings { Id = id, InitialMembers = nodes, MinInView = Math.Min(2, nodes.Count), StateMachine = make }).Validated();
 
-        return group.Validated();
+    /// <summary>Returns the group if all its members are among <paramref name="nodes"/>.</summary>
+    /// <remarks>The groups of the journal and the leases are not checked. They may still name a founder that has left.</remarks>
+    /// <exception cref="ConfigurationException">A member is no node.</exception>
+    public static GroupSettings WithKnownMembers(GroupSettings group, IReadOnlyList<NodeId> nodes)
+    {
+        if (group.InitialMembers.Except(nodes).ToList() is not [var unknown, ..])
+            return group;
+        var hint = Nearest.Hint(unknown.Value, [.. nodes.Select(node => node.Value)]);
+        throw new ConfigurationException($"actors.groups.{group.Id}.members = '{unknown}' is not one of actors.nodes; {hint}");
     }
 
     /// <summary>As <see cref="GroupOf"/>, for a group that is added while the node runs.</summary>

@@ -269,7 +269,8 @@ public sealed class ReplicationOptions
     /// <summary>The added groups, and the directory's group if one of them needs it or its members are set.</summary>
     private List<GroupSettings> Groups(IReadOnlyList<NodeId> nodes)
     {
-        var groups = _groups.ConvertAll(g => NodeSettings.GroupOf(new GroupId(g.Name), g.Make, g.With, nodes));
+        var groups = _groups.ConvertAll(g =>
+            NodeSettings.GroupOf(new GroupId(g.Name), g.Make, group => NodeSettings.WithKnownMembers(g.With(group), nodes), nodes));
         if (DirectoryMembers.Count == 0 && !groups.Exists(g => g.Authority is ViewAuthority.Directory))
             return groups;
         List<NodeId> members = DirectoryMembers.Count > 0 ? [.. DirectoryMembers.Select(m => new NodeId(m))] : FewNodes();

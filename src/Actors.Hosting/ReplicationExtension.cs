@@ -21,9 +21,6 @@ internal sealed class ReplicationExtension : IExtension
     /// <summary>How long the host waits for the hand-over when it stops. The replicas give up a little earlier.</summary>
     private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(4);
 
-    /// <summary>How long the host waits for the jobs when it stops. A job that takes longer waits for a group that is away.</summary>
-    private static readonly TimeSpan JobsLimit = TimeSpan.FromMilliseconds(250);
-
     private static readonly TimeSpan LogSizeInterval = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, string> _labels;
@@ -151,7 +148,7 @@ internal sealed class ReplicationExtension : IExtension
 
     private async Task<Done> StopJobs()
     {
-        await Node.Jobs.StopAsync().WaitAsync(JobsLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Node.Jobs.StopAsync().ConfigureAwait(false);
         return Done.Instance;
     }
 

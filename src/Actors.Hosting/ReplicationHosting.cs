@@ -102,8 +102,8 @@ public static class ReplicationHosting
     }
 
     /// <summary>
-    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/>, <see cref="IClusterAdmin"/> and
-    /// <see cref="IGroupCatalog"/> as services of the application. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
+    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/> and <see cref="IClusterAdmin"/>
+    /// as services of the application. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
     /// </summary>
     /// <remarks>It is a separate call because Akka.Hosting runs its builder when no more services can be registered.</remarks>
     public static IServiceCollection AddReplication(this IServiceCollection services)
@@ -111,7 +111,6 @@ public static class ReplicationHosting
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetReplication());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());
-        services.TryAddSingleton(provider => ReplicationExtension.Of(provider.GetRequiredService<ActorSystem>()).Catalog);
         services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
         return services;
     }
@@ -156,7 +155,14 @@ public static class ReplicationHosting
             .WithActors((system, registry) => _ = ReplicationExtension.Of(system).Catalog)      // the other nodes need its replica
             .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
         services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
-        return services.AddReplication();
+        return services.AddReplication().AddCatalog();
+    }
+
+    /// <summary>Registers <see cref="IGroupCatalog"/>. The caller must start it with the host, because the other nodes need its groups.</summary>
+    internal static IServiceCollection AddCatalog(this IServiceCollection services)
+    {
+        services.TryAddSingleton(provider => ReplicationExtension.Of(provider.GetRequiredService<ActorSystem>()).Catalog);
+        return services;
     }
 
     /// <summary>Joins the other nodes, unless the configuration names seed nodes. Then Akka joins those by itself.</summary>

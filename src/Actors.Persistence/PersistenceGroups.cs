@@ -38,7 +38,7 @@ internal sealed class PersistenceGroups : IExtension
 
     public IReplicatedGroup Leases => _leases.Value;
 
-    private Jobs Jobs => ReplicationExtension.Of(_system).Node.Jobs;
+    public Jobs Jobs => ReplicationExtension.Of(_system).Node.Jobs;
 
     private PluginSettings Settings => _settings.Value;
 

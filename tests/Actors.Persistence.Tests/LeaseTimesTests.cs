@@ -61,7 +61,9 @@ public sealed class LeaseTimesTests
                 var length = TimeSpan.FromSeconds(context.Id == Names[0] ? holderSeconds : challengerSeconds);
                 var times = new LeaseTimes(length, length / 10, TimeSpan.FromSeconds(5), MaxClockDrift: 0.01);
                 var holder = (UInt128)_holders.Count + 1;
-                _holders[context.Id] = new LeaseHolder(group, "lease", context.Id.Value, holder, times, new SimTime(context));
+                var parts = SimParts.Of(context, []);
+                var jobs = new Jobs(parts.Time, parts.Log);
+                _holders[context.Id] = new LeaseHolder(group, "lease", context.Id.Value, holder, times, parts.Time, jobs);
             });
             Simulation.Always("One Owner", () => _holders.Values.Count(holder => holder.Token > 0) <= 1);
         }

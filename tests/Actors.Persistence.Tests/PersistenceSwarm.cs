@@ -73,7 +73,8 @@ internal sealed class PersistenceSwarm
         var time = new SimTime(context);
         foreach (var id in new[] { "coordinator", "cart" })
             _ = LiveAsync(id, new JournalClient(node.Connect(Journal), time, TimeSpan.FromSeconds(3)), context, time);
-        _holders[context.Id] = new LeaseHolder(node.Connect(Leases), Lease, context.Id.Value, new UInt128(0, (ulong)context.Random.NextInt64()), Times, time);
+        var holder = new UInt128(0, (ulong)context.Random.NextInt64());
+        _holders[context.Id] = new LeaseHolder(node.Connect(Leases), Lease, context.Id.Value, holder, Times, time, node.Jobs);
         _ = HoldAsync(_holders[context.Id], context, time);
     }
 

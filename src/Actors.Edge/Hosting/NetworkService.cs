@@ -87,7 +87,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        Node.Jobs.Stop();
+        await Node.Jobs.StopAsync();
         await (_listeners?.Server.StopAsync(cancellationToken) ?? Task.CompletedTask);
     }
 
@@ -97,7 +97,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        Node.Jobs.Stop();
+        await Node.Jobs.StopAsync();
         await (_listeners?.Server.DisposeAsync() ?? ValueTask.CompletedTask);
         _links.Dispose();
     }

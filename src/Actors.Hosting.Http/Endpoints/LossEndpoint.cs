@@ -1,5 +1,7 @@
 using Actors.Clustering;
 using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -18,14 +20,18 @@ internal static class LossEndpoint
         await context.AnswerAsync(new LossDocument(group, plan.Node.Value, plan.Last.Epoch.Value, plan.Last.Index, plan.Warning));
     }
 
-    public static async Task PostAsync(HttpContext context, IClusterAdmin admin, string group, NodeId self)
+    /// <summary>With <c>from</c>, it answers when the group serves. Without, it answers when this node's decision is durable.</summary>
+    public static async Task PostAsync(HttpContext context, IClusterAdmin admin, string group, IReplication own)
     {
         var query = new Query(context, "epoch", "index", "from");
         var last = new LogPosition(new Epoch(query.Number("epoch", 1, long.MaxValue, 0)), query.Number("index", 1, long.MaxValue, 0));
-        var node = query.Has("from") ? query.Node("from", "") : self;
+        var node = query.Has("from") ? query.Node("from", "") : own.Node;
         await context.AnswerAsync(await InGroupAsync(group, async id =>
         {
-            await admin.AcceptLossAsync(new LossPlan(id, node, last), context.RequestAborted);
+            if (query.Has("from"))
+                await admin.AcceptLossAsync(new LossPlan(id, node, last), context.RequestAborted);
+            else if (await own.AcceptLossAsync(id, last) is { Length: > 0 } refusal)
+                throw GroupOperator.Refused(refusal);
             return new { group, node = node.Value };
         }));
     }
@@ -34,7 +40,11 @@ internal static class LossEndpoint
     {
         try
         {
-            return await operation(new GroupId(group)).OrConflict("not-accepted");
+            return await operation(new GroupId(group));
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+        {
+            throw new ProblemException(new Problem(409, "not-accepted", e.Message));
         }
         catch (Exception e) when (e is KeyNotFoundException or ArgumentException)
         {

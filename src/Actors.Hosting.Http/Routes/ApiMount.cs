@@ -93,6 +93,7 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
     private static Problem ProblemOf(Exception e) => e switch
     {
         ProblemException refused => refused.Problem,
+        OperationFailedException { IsMisuse: true } wrong => new Problem(400, "bad-request", wrong.Message),
         OperationFailedException failed => Problem.Of(failed.Outcome, failed.Message),
         BadHttpRequestException bad => new Problem(bad.StatusCode, "bad-request", bad.Message),
         _ => new Problem(500, "internal-error", "an internal error of the node: see its log") { Write = WriteFate.Unknown },

@@ -86,7 +86,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         new("GET", Group + "/accept-loss", Right.Operate, "planLoss", "Chooses the replica from which a group without a quorum can continue.",
             r => LossEndpoint.GetAsync(r.Context, r.Admin, r.GroupName)) { Parameters = ["from"], Answer = Json<LossDocument>() },
         new("POST", Group + "/accept-loss", Right.Operate, "acceptLoss", "Continues a group with one replica alone.",
-            r => LossEndpoint.PostAsync(r.Context, r.Admin, r.GroupName, r.Replication.Node))
+            r => LossEndpoint.PostAsync(r.Context, r.Admin, r.GroupName, r.Replication))
         { Parameters = [Number("epoch"), Number("index"), "from"], Answer = AnyJson },
         new("POST", "/v1/purge", Right.Operate, "purge", "Purges deleted data from the disks of all nodes.",
             r => r.Get<OperationEndpoints>().PurgeAsync(r.Context)) { Answer = Json<PurgeDocument>() },

@@ -33,7 +33,7 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)
             .AddProvider(new ApplicationLog(DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>()));
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().Configure<HostOptions>(own => own.ShutdownTimeout = StopLimit);
-        builder.Services.AddSingleton(system).AddReplication().AddHealthChecks()
+        builder.Services.AddSingleton(system).AddReplication().AddCatalog().AddHealthChecks()
             .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])
             .AddAsyncCheck("live", () => ReplicationHealth.Live(system), ["replication", "live"]);
         builder.AddHttpApi(node, address.EndPoint, settings.Tls);

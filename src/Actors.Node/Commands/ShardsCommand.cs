@@ -60,9 +60,8 @@ internal static class ShardsCommand
         {
             var group = await FindAsync(context, context.Parsed.GetValue(shard)!);
             var path = $"/v1/keyspaces/{group.Keyspace}/shards/{group.Name}/move?from={Escaped(from)}&to={Escaped(to)}";
-            var answer = await context.Client.SendAsync(path, uri => new HttpRequestMessage(HttpMethod.Post, uri));
-            return answer.IsOk ? ExitCode.Ok
-                : throw (answer.Code == "refused" ? new CommandException(ExitCode.Usage, answer.Member("detail")) : answer.ToException());
+            await context.Client.RequireAsync(HttpMethod.Post, path);
+            return ExitCode.Ok;
 
             string Escaped(Argument<string> node) => Uri.EscapeDataString(context.Parsed.GetValue(node)!);
         }, hasGroup: false, timeoutSeconds: LongestMove);

@@ -22,7 +22,8 @@ internal sealed record LeaseTimes(TimeSpan Length, TimeSpan RenewEvery, TimeSpan
 /// The holder counts from before it sent a renewal. A challenger counts from after it saw that renewal, and takes the lease only if no other renewal has come. So the holder's time is over before the lease
 /// changes hands, whatever the wall clocks say. The challenger waits for the holder's time, because its own settings may be shorter.
 /// </remarks>
-internal sealed class LeaseHolder(IReplicatedGroup group, string name, string owner, UInt128 holder, LeaseTimes times, TimeProvider time)
+internal sealed class LeaseHolder(
+    IReplicatedGroup group, string name, string owner, UInt128 holder, LeaseTimes times, TimeProvider time, Jobs jobs)
 {
     /// <summary>Until the group has stored the holder's time, only frequent renewals keep a challenger with a shorter time away.</summary>
     private static readonly TimeSpan EarlyRenewal = TimeSpan.FromSeconds(1);
@@ -105,19 +106,19 @@ internal sealed class LeaseHolder(IReplicatedGroup group, string name, string ow
         lock (_lock)
             _held = (isWanted = _isWanted) ? (present.Token, from) : null;
         if (isWanted)
-            _ = RenewAsync(present);
+            jobs.Start($"renew the lease {name}", stop => RenewAsync(present, stop));
         else
             await SubmitAsync(LeaseCommand.Release, present.Token, renewal: 0, times.Operation).ConfigureAwait(false);
         return isWanted;
     }
 
     /// <summary>Renews the lease until it is released or lost.</summary>
-    private async Task RenewAsync(LeaseRecord stored)
+    private async Task RenewAsync(LeaseRecord stored, CancellationToken stop)
     {
         var token = stored.Token;
         while (true)
         {
-            await Task.Delay(PauseAfter(stored), time).ConfigureAwait(false);
+            await Task.Delay(PauseAfter(stored), time, stop).ConfigureAwait(false);
             if (Held is not { } held || held.Token != token)
                 return;
             var (from, left) = (time.GetTimestamp(), times.GiveUpAfter - time.GetElapsedTime(held.From));

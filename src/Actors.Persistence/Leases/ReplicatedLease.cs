@@ -31,7 +31,8 @@ public sealed class ReplicatedLease : Akka.Coordination.Lease
             settings.OwnerName,
             new UInt128((ulong)Random.Shared.NextInt64(), (ulong)Random.Shared.NextInt64()),
             new LeaseTimes(times.HeartbeatTimeout, times.HeartbeatInterval, times.OperationTimeout, settings.LeaseConfig.GetDouble("max-clock-drift")),
-            new BootTime()));
+            new BootTime(),
+            PersistenceGroups.Of(system).Jobs));
     }
 
     /// <summary>Grows each time that the lease is taken, so that a store can refuse requests of an earlier owner. 0 while this node does not hold the lease.</summary>

@@ -70,18 +70,28 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         var members = await MembersAsync(shard, cancellation).ConfigureAwait(false)
             ?? throw new OperationFailedException(Outcome.Unavailable, $"{shard} has no primary now");
         if (!members.Contains(source))
-            throw Refused($"{source} has no copy of {shard}: {string.Join(", ", members)} have");
+            throw Misuse($"{source} has no copy of {shard}: {string.Join(", ", members)} have");
         if (members.Contains(target))
-            throw Refused($"{target} has a copy of {shard} already");
+            throw Misuse($"{target} has a copy of {shard} already");
         if ((await GetBalanceAsync(cancellation).ConfigureAwait(false)).IsOn)
-            throw Refused("the copies of shards move by themselves now, and may move back: run 'actors balance off' first");
+            throw Misuse("the copies of shards move by themselves now, and may move back: run 'actors balance off' first");
         await JoinAsync(shard, target, cancellation).ConfigureAwait(false);
         await UntilAsync(
             async () => (await MembersAsync(shard, cancellation).ConfigureAwait(false))?.Contains(target) is true,
             CopyLimit,
             $"{target} has not become a member of {shard}, so {source} keeps its copy",
             cancellation).ConfigureAwait(false);
-        await RemoveAsync(shard, source, cancellation).ConfigureAwait(false);
+        try
+        {
+            await RemoveAsync(shard, source, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e)
+        {
+            var outcome = e.Outcome is Outcome.Failed ? Outcome.Failed : Outcome.Unknown;       // the move cannot be repeated
+            throw new OperationFailedException(outcome, $"{target} has a copy of {shard} now, but {source} has not left: {e.Message}");
+        }
+
+        static OperationFailedException Misuse(string why) => new(Outcome.Failed, why) { IsMisuse = true };
     }
 
     public Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default) =>

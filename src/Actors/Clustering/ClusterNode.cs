@@ -78,7 +78,7 @@ internal sealed class ClusterNode
         if (settings.SharesNearCopies)
             ShareNearCopies(keyspace, settings.RegionAround(Id));
         Replication.AddKeyspace(keyspace);
-        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log).Follow(Jobs);
+        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log).Start(Jobs);
 
         var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, Jobs, _parts.Log);
         _balancers = [.. _balancers, balancer];
@@ -98,7 +98,7 @@ internal sealed class ClusterNode
         var map = await new ShardMapTable(Connect(ShardMaps.Group), name).ReadAsync().ConfigureAwait(false);
         var keyspace = KeyspaceOf(name, map.Order);
         keyspace.Open(map);
-        new ShardMaps(keyspace, null, _ => { }, _parts.Log).Follow(Jobs);
+        new ShardMaps(keyspace, null, _ => { }, _parts.Log).Start(Jobs);
         return keyspace;
     }
 
@@ -180,8 +180,12 @@ internal sealed class ClusterNode
             WatchBytes = _parts.Disk?.Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
         };
 
-    private Keyspace KeyspaceOf(string name, PlaceOrder order) =>
-        new(name, order, Connect, _parts.Client.RequestTimeout) { Time = Time, Table = new ShardMapTable(Connect(ShardMaps.Group), name) };
+    private Keyspace KeyspaceOf(string name, PlaceOrder order) => new(name, order, Connect, _parts.Client.RequestTimeout)
+    {
+        Time = Time,
+        Table = new ShardMapTable(Connect(ShardMaps.Group), name),
+        Jobs = Jobs,
+    };
 
     private void ShareNearCopies(Keyspace keyspace, IReadOnlyList<NodeId> region)
     {

@@ -59,6 +59,9 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     /// <summary>Measures pauses and time-outs.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Runs the work that outlasts a request.</summary>
+    public Jobs Jobs { get; init; } = new(TimeProvider.System, Akka.Event.NoLogger.Instance);
+
     /// <summary>Called when a shard does not serve a key that it has according to the map. Reads the present map, and opens the keyspace with it.</summary>
     public Action Refresh { get; set; } = () => { };
 

@@ -41,7 +41,7 @@ internal sealed class NearCopies(Keyspace keyspace, ReadOnlyMemory<byte> prefix 
     public async Task<GroupReply> GetAsync(byte[] key, Func<TimeSpan?, Task<GroupReply>> fetch, TimeSpan? timeout)
     {
         if (Interlocked.Exchange(ref _isBusy, 1) == 0)
-            _ = FollowAsync();
+            keyspace.Jobs.Start($"follow the near copies of {keyspace.Name}", FollowAsync);
         if (_copies is not { } copies)
             return await _fetches.GetAsync(key, timeout, () => fetch(timeout)).ConfigureAwait(false);
         Note(key, Time.GetTimestamp());
@@ -75,9 +75,9 @@ internal sealed class NearCopies(Keyspace keyspace, ReadOnlyMemory<byte> prefix 
     }
 
     /// <summary>Follows the changes until there are no copies any more, or until changes are missed. The next read then begins again.</summary>
-    private async Task FollowAsync()
+    private async Task FollowAsync(CancellationToken stop)
     {
-        using var end = new CancellationTokenSource();
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var confirming = Task.CompletedTask;
         try
         {
@@ -101,7 +101,7 @@ internal sealed class NearCopies(Keyspace keyspace, ReadOnlyMemory<byte> prefix 
             _copies = null;
             end.Cancel();
             await confirming.ConfigureAwait(false);
-            await Task.Delay(ConfirmInterval, Time).ConfigureAwait(false);
+            await Task.Delay(ConfirmInterval, Time, stop).ConfigureAwait(false);
             Volatile.Write(ref _isBusy, 0);
         }
     }

@@ -18,9 +18,10 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
     public async Task<long> LossAsync()
         => maps is GroupHandle handle ? (await handle.StatusAsync(StatusLimit).ConfigureAwait(false)).SelectMany(replica => replica.Losses).Select(loss => loss.At.Index).DefaultIfEmpty().Max() : 0;
 
-    /// <summary>Reads the map as it is now.</summary>
+    /// <summary>Reads the map, by default as it is now.</summary>
     /// <exception cref="OperationFailedException">The group does not answer, or has no such map.</exception>
-    public async Task<ShardMap> ReadAsync() => Decode(await _table.ReadAsync(keyspace).ConfigureAwait(false));
+    public async Task<ShardMap> ReadAsync(ReadMode mode = ReadMode.Linearizable) =>
+        Decode(await _table.ReadAsync(keyspace, mode).ConfigureAwait(false));
 
     /// <summary>Stores the first map, unless there is one. Another node may be first, and its map counts then.</summary>
     /// <exception cref="OperationFailedException">The group does not answer.</exception>

@@ -24,18 +24,23 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
 
     private ShardMapTable Table => keyspace.Table!;
 
-    /// <summary>A node must learn of a new group, which it may have to found. A request that meets an outdated map asks at once.</summary>
-    public void Follow(Jobs jobs)
+    /// <summary>Reads the map again when a request meets an outdated one. A node with settings also follows it, to start new groups.</summary>
+    public void Start(Jobs jobs)
     {
-        keyspace.Refresh = jobs.OnDemand($"read the map of {keyspace.Name}", async _ => Open(await Table.ReadAsync().ConfigureAwait(false)));
-        jobs.Repeat($"follow the map of {keyspace.Name}", Pause, FollowAsync);
+        var present = jobs.OnDemand($"read the map of {keyspace.Name}", _ => ReadAsync(ReadMode.Linearizable));
+        var earlier = jobs.OnDemand($"read any map of {keyspace.Name}", _ => ReadAsync(ReadMode.Stale));
+        keyspace.Refresh = present + earlier;       // without a quorum, only the second gets an answer, and no watch does
+        if (settings is not null)
+            jobs.Repeat($"follow the map of {keyspace.Name}", Pause, stop => FollowAsync(settings, stop));
     }
 
+    private async Task ReadAsync(ReadMode mode) => Open(await Table.ReadAsync(mode).ConfigureAwait(false));
+
     // An earlier map is enough to begin with: a group refuses what it no longer holds.
-    private async Task FollowAsync(CancellationToken stop)
+    private async Task FollowAsync(KeyspaceSettings own, CancellationToken stop)
     {
-        if (settings is not null && keyspace.Map is null)
-            await Table.FoundAsync(settings).ConfigureAwait(false);
+        if (keyspace.Map is null)
+            await Table.FoundAsync(own).ConfigureAwait(false);
         await Table.FollowAsync(Open, stop).ConfigureAwait(false);
     }
 

@@ -84,8 +84,16 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
         };
         if (parts?.FirstOrDefault(part => part.Path is not null) is (var step, { } rest))
             return step + rest;
-        return JsonElement.DeepEquals(written, later) ? "" : null;
+        return HasOtherShape(written, read) || JsonElement.DeepEquals(written, later) ? "" : null;
     }
+
+    // A part that changes by itself must not hide that the object or list around it is lost.
+    private static bool HasOtherShape(JsonElement written, JsonElement read) => written.ValueKind switch
+    {
+        JsonValueKind.Object => read.ValueKind is not JsonValueKind.Object,
+        JsonValueKind.Array => read.ValueKind is not JsonValueKind.Array || read.GetArrayLength() != written.GetArrayLength(),
+        _ => false,
+    };
 
     private static void AddSetters(JsonTypeInfo type)
     {

@@ -110,6 +110,25 @@ public sealed class ClusterAdminTests
         Assert.Empty(cluster.Await(cluster.Admin.GetBalanceAsync()).Drained);
     });
 
+    [Fact]
+    public Task A_node_that_has_missed_a_split_learns_of_it_while_the_maps_have_no_quorum() => WithCluster(cluster =>
+    {
+        cluster.Await(cluster.Admin.SetBalanceAsync(false));
+        var cut = cluster.Simulation.Network.Isolate(Names[3]);
+        cluster.Simulation.RunFor(Settled);
+        cluster.Await(cluster[Names[0]].Admin.SplitAsync(FirstShard));
+        cluster.Simulation.RunFor(Settled);
+        CrashTwoMembers(cluster);
+        cut.End();
+
+        var keyspace = cluster[Names[3]].Balancers[0].Keyspace;
+        Assert.Single(keyspace.Shards);
+        keyspace.Refresh();     // as after a shard's refusal
+        cluster.Simulation.RunFor(Settled);
+
+        Assert.Equal(2, keyspace.Shards.Count);
+    });
+
     private static void CrashTwoMembers(SimulatedCluster cluster)
     {
         cluster.Simulation.Node(Names[0]).Crash();

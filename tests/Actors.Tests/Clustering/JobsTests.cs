@@ -34,12 +34,12 @@ public sealed class JobsTests
         jobs.Repeat("ask", Second, _ => ++rounds > 0 ? answer.Task : Task.CompletedTask);
 
         var stopped = jobs.StopAsync();
-        simulation.RunFor(Second);
+        simulation.RunFor(Jobs.StopLimit / 2);
         Assert.False(stopped.IsCompleted);
         answer.SetException(new InvalidOperationException("the node stops"));
+        Assert.True(stopped.IsCompletedSuccessfully);
         simulation.RunFor(5 * Second);
 
-        Assert.True(stopped.IsCompletedSuccessfully);
         Assert.Equal(1, rounds);
         Assert.Empty(_reports);
     });

@@ -52,7 +52,7 @@ public sealed class ShardMapsTests : IDisposable
         {
             Table = new ShardMapTable(maps ?? _maps, settings.Name),
         };
-        new ShardMaps(keyspace, settings, _ => { }, NoLogger.Instance).Follow(_jobs);
+        new ShardMaps(keyspace, settings, _ => { }, NoLogger.Instance).Start(_jobs);
         return keyspace;
 
         AppliedGroup Shard() => new(new ShardMachine(settings.StateMachine(), PlaceRange.All, settings.Order));

@@ -99,6 +99,23 @@ public sealed class PrivateSetterTests
     public void A_property_that_changes_by_itself_is_no_loss() =>
         Assert.Equal(7, Codec.Decode<Visit>(Codec.Encode(new Visit(7))).Number);
 
+    [Fact]
+    public void A_lost_list_is_refused_also_when_its_items_change_by_themselves()
+    {
+        var refusal = Assert.Throws<CommandRejectedException>(() => Codec.Encode(Diary.With(new Visit(7))));
+
+        Assert.Contains("Diary.Visits would lose its data", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class Diary
+    {
+        private Visit[] _visits = [];
+
+        public IReadOnlyList<Visit> Visits => _visits;
+
+        public static Diary With(Visit visit) => new() { _visits = [visit] };
+    }
+
     private sealed record Order(List<int> Items)
     {
         public ReadOnlyCollection<int> View { get; } = Items.AsReadOnly();

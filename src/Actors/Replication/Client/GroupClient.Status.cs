@@ -36,7 +36,7 @@ internal sealed partial class GroupClient
     private void AskPrimary(NodeId primary, Action<string> complete, Func<long, ReplicationMessage> request)
     {
         var number = _nextRead++;
-        _operatorRequest.Complete?.Invoke("another request of an operator has replaced this one");
+        _operatorRequest.Complete?.Invoke(Operations.GroupOperator.Replaced);
         _operatorRequest = (number, complete);
         _peers.Replica(primary, _group).Tell(request(number), ActorRefs.NoSender);
     }

@@ -11,6 +11,8 @@ namespace Actors.Replication;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer.")]
 internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> report)
 {
+    public static readonly TimeSpan StopLimit = TimeSpan.FromMilliseconds(250);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _running = [];
 
@@ -56,12 +58,14 @@ internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> re
     /// <summary>Tells all jobs to stop.</summary>
     public void Stop() => _stop.Cancel();
 
-    /// <summary>Tells all jobs to stop, and waits for them. A job may first wait for the answer to a request.</summary>
-    public Task StopAsync()
+    /// <summary>Tells all jobs to stop, and waits for them, but not for a job that still waits for a group that is away.</summary>
+    public async Task StopAsync()
     {
         Stop();
+        Task all;
         lock (_running)
-            return Task.WhenAll(_running);
+            all = Task.WhenAll(_running);
+        await all.WaitAsync(StopLimit, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static void Log(ILoggingAdapter log, string name, Exception failure, bool isPassing)

@@ -8,6 +8,9 @@ namespace Actors.Replication.Operations;
 /// <param name="client">Sends a message to the client actor.</param>
 internal sealed class GroupOperator(GroupHandle group, Action<object> client)
 {
+    /// <summary>The client's answer to a request that was sent, and that it no longer waits for.</summary>
+    public const string Replaced = "another request of an operator has replaced this one";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(300);
 
@@ -93,7 +96,7 @@ internal sealed class GroupOperator(GroupHandle group, Action<object> client)
         try
         {
             if (await done.Task.WaitAsync(timeout, Time, cancellation).ConfigureAwait(false) is { Length: > 0 } refusal)
-                throw Refused(refusal);
+                throw new OperationFailedException(refusal is Replaced ? Outcome.Unknown : Outcome.Failed, refusal);
         }
         catch (TimeoutException)
         {

@@ -29,4 +29,7 @@ public sealed class OperationFailedException : Exception
 
     /// <summary>True when the request that failed is known to have changed nothing.</summary>
     public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);
+
+    /// <summary>True when the caller must ask for something else. No group has refused the request.</summary>
+    internal bool IsMisuse { get; init; }
 }

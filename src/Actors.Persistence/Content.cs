@@ -1,3 +1,4 @@
+using Actors.Hosting.Journals;
 using Actors.Wire;
 
 namespace Actors.Persistence;
@@ -42,7 +43,8 @@ internal sealed record EventRecord(Content Content, IReadOnlyList<string> Tags)
 /// <param name="Number">Its sequence number.</param>
 /// <param name="Place">Its place among all events, in the order of their commit.</param>
 /// <param name="Event">The event.</param>
-internal sealed record StoredEvent(string Id, long Number, long Place, EventRecord Event);
+/// <param name="Marks">Its <see cref="SkipMarks"/>.</param>
+internal sealed record StoredEvent(string Id, long Number, long Place, EventRecord Event, IReadOnlyList<SkipMark> Marks);
 
 /// <summary>A snapshot that was read from the journal.</summary>
 internal sealed record StoredSnapshot(long Number, DateTime Time, Content Content);

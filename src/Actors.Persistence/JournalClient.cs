@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -9,9 +10,9 @@ namespace Actors.Persistence;
 /// <param name="group">The group's client.</param>
 /// <param name="time">The clock.</param>
 /// <param name="patience">How long a request may take. A group without a primary is back in that time, or the request fails.</param>
-internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, TimeSpan patience)
+internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider time, TimeSpan patience)
 {
-    public const int MaxIdBytes = 1_024;
+    public const int MaxIdBytes = JournalLimits.MaxIdBytes;
 
     /// <summary>How long a first write waits for the level. A group of new nodes reaches it within a heartbeat.</summary>
     private static readonly TimeSpan LevelPatience = TimeSpan.FromSeconds(5);
@@ -25,6 +26,9 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
     public static OperationFailedException DeletedDuringRecovery(string id, long number) => new(
         Outcome.Failed,
         $"event {number} of '{id}' was deleted before the recovery could read it: start the actor again, from its newest snapshot");
+
+    /// <summary>A client of the same group with another time limit.</summary>
+    public JournalClient Within(TimeSpan limit) => new(group, time, limit);
 
     /// <summary>Stores events of one id, all or none.</summary>
     /// <param name="id">The persistence id.</param>
@@ -91,16 +95,17 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
 
     /// <summary>Commits a command that changes nothing.</summary>
     /// <exception cref="OperationFailedException">The group has not committed it within <paramref name="limit"/>.</exception>
-    public Task ProbeAsync(TimeSpan limit) => new JournalClient(group, time, limit).SkipAsync("", 0);
+    public Task ProbeAsync(TimeSpan limit) => Within(limit).SkipAsync("", 0);
 
     public async Task<long> HighestAsync(string id) => new ByteReader(await QueryAsync(Begin(JournalRequest.ReadHighest, id)).ConfigureAwait(false)).Int64();
 
     /// <summary>Reads the first events of an id from <paramref name="from"/> to <paramref name="to"/>, and the number at which the next page begins.</summary>
-    public async Task<(IReadOnlyList<StoredEvent> Events, long Next)> ReadAsync(string id, long from, long to)
+    public async Task<(IReadOnlyList<StoredEvent> Events, long Next)> ReadAsync(string id, long from, long to, bool withSkipped = false)
     {
         var query = Begin(JournalRequest.ReadEvents, id);
         query.Int64(from);
         query.Int64(to);
+        query.Bool(withSkipped);
         var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
         var (next, events) = (page.Int64(), new List<StoredEvent>());
         while (page.Remaining > 0)
@@ -183,7 +188,7 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
             query.Bool(true);       // the answer may end with the number at which the search continues
             var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
             if (page.Remaining > sizeof(long))
-                newest = new StoredSnapshot(page.Int64(), new DateTime(page.Int64(), DateTimeKind.Utc), Content.Read(ref page));
+                newest = ReadSnapshot(ref page);
             if (page.Remaining == 0)
                 return newest;
             range = range with { MinNumber = page.Int64() };
@@ -204,22 +209,30 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
         if (content.Upload == 0)
             return content.Bytes;
         var whole = new ByteWriter(content.Parts * Uploads.PartBytes);
+        for (var part = 0; part < content.Parts; part++)
+        {
+            if (await FindPartAsync(content, part).ConfigureAwait(false) is not { } bytes)
+                return null;
+            whole.Raw(bytes.Span);
+        }
+
+        return whole.Memory;
+    }
+
+    /// <summary>One part of large content. Null when it was deleted meanwhile.</summary>
+    public async Task<ReadOnlyMemory<byte>?> FindPartAsync(Content content, int part)
+    {
+        var query = Begin(JournalRequest.ReadPart);
+        query.Int64(content.Upload);
+        query.Int32(part);
         try
         {
-            for (var part = 0; part < content.Parts; part++)
-            {
-                var query = Begin(JournalRequest.ReadPart);
-                query.Int64(content.Upload);
-                query.Int32(part);
-                whole.Raw((await QueryAsync(query).ConfigureAwait(false)).Span);
-            }
+            return await QueryAsync(query).ConfigureAwait(false);
         }
         catch (OperationFailedException e) when (e.Message.EndsWith(Uploads.Deleted, StringComparison.Ordinal))
         {
             return null;
         }
-
-        return whole.Memory;
     }
 
     /// <summary>An index that the group has reached. It has applied everything that was answered before the call.</summary>
@@ -229,8 +242,11 @@ internal sealed class JournalClient(IReplicatedGroup group, TimeProvider time, T
     {
         var number = reader.Int64();
         var stored = new ByteReader(reader.Block());
-        return new StoredEvent(id, number, stored.Int64(), EventRecord.Read(ref stored));
+        return new StoredEvent(id, number, stored.Int64(), EventRecord.Read(ref stored), SkipMarks.Read(ref stored));
     }
+
+    private static StoredSnapshot ReadSnapshot(ref ByteReader reader)
+        => new(reader.Int64(), new DateTime(reader.Int64(), DateTimeKind.Utc), Content.Read(ref reader));
 
     private static ByteWriter Begin(JournalRequest request)
     {

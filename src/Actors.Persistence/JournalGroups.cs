@@ -14,6 +14,11 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
 
     public int Count => clients.Count;
 
+    public IReadOnlyList<string> Names => [.. clients.Select(client => client.Group.Id.Value)];
+
+    /// <summary>The same groups with another time limit for their requests.</summary>
+    public JournalGroups Within(TimeSpan limit) => new([.. clients.Select(client => client.Within(limit))], setting) { _stored = _stored };
+
     /// <summary>The index of the group of <paramref name="id"/>. Stored data depends on this hash.</summary>
     public int IndexOf(string id) => Count == 1 ? 0 : (int)(XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(id)) % (ulong)Count);
 

@@ -7,7 +7,7 @@ namespace Actors.Persistence;
 internal static class JournalKeys
 {
     private const byte CountersKind = (byte)'c', GroupsKind = (byte)'g', SeparateKind = (byte)'h';
-    private const byte IdKind = (byte)'i', IdPlaceKind = (byte)'j';
+    private const byte IdKind = (byte)'i', IdPlaceKind = (byte)'j', SkippedKind = (byte)'k';
     private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t', RemovalsKind = (byte)'r';
     private const byte SnapshotKind = (byte)'s';
     private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v';
@@ -26,6 +26,9 @@ internal static class JournalKeys
 
     /// <summary>The numbers of an id; see <see cref="IdRecord"/>.</summary>
     public static byte[] Id(ReadOnlySpan<byte> id) => [IdKind, .. id];
+
+    /// <summary>How many events of an id are marked as skipped. Only ids with such events have this key.</summary>
+    public static byte[] Skipped(ReadOnlySpan<byte> id) => [SkippedKind, .. id];
 
     /// <summary>An id by its place, which counts the ids in the order in which they first stored something.</summary>
     public static byte[] IdPlace(long place) => WithNumber(IdPlaceKind, place);

@@ -10,7 +10,7 @@ namespace Actors.Persistence;
 /// The log of the group decides between writers: a write names the number of its first event, and only the next free number of its id is accepted. So of two actors with one id, one fails.
 /// <para>
 /// At the second level, a new journal keeps plugin ids apart, no offset is used twice after a restore or an accepted loss, deletions are
-/// counted in <see cref="Removals"/>, and parts that nothing refers to are removed early.
+/// counted in <see cref="Removals"/>, parts that nothing refers to are removed early, and events can get <see cref="SkipMarks"/>.
 /// </para>
 /// </remarks>
 internal sealed class JournalMachine : IStateMachine, ILossAware
@@ -19,6 +19,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
     /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
     public const long RestoredFrom = 1_000_000_000_000_000;
+
+    /// <summary>The end of the refusal of an unknown query. Replicas of earlier versions use the same words.</summary>
+    public const string UnknownQuery = "is not a query of this version";
 
     /// <summary>The key of the change that each write publishes. Its content is the <see cref="Topics"/> of the write.</summary>
     public static readonly byte[] News = [];
@@ -56,6 +59,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context, reader.Block().Span, ReadRange(ref reader))); break;
             case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
             case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
+            case JournalRequest.Mark: SkipMarks.Apply(ref reader, context, answer); break;
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
 
@@ -76,7 +80,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
             case JournalRequest.ReadGroups: ReadLayout(state, answer); break;
-            default: throw new CommandRejectedException($"{request} is not a query of this version");
+            case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
+            case JournalRequest.ListSnapshots: Listings.Snapshots(ref reader, state, answer); break;
+            default: throw new CommandRejectedException($"{request} {UnknownQuery}");
         }
 
         reply.Write(answer.Written);
@@ -91,6 +97,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         if (context.State.Level >= SecondLevel)
             context.ContinueFrom(Math.Max(microseconds, context.Index + LeastJump));
     }
+
+    /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>
+    public static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
 
     /// <summary>Stores events if they follow the present ones. The answer says whether they did, and the highest number.</summary>
     private static void Write(ref ByteReader reader, ApplyContext context, ByteWriter answer)
@@ -209,6 +218,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             var reader = new ByteReader(bytes);
             var (place, stored) = (reader.Int64(), EventRecord.Read(ref reader));
             state.Delete(key);
+            if (SkipMarks.IsSkipped(bytes))
+                SkipMarks.Count(state, id, -1);
             state.Delete(JournalKeys.Place(place));
             removals.Add([], place);
             foreach (var tag in stored.Tags.Select(Encoding.UTF8.GetBytes))
@@ -276,14 +287,14 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     private static void ReadEvents(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var id = reader.Block().Span;
-        var (from, to) = (reader.Int64(), reader.Int64());
+        var (from, to, withSkipped) = (reader.Int64(), reader.Int64(), reader.Remaining > 0 && reader.Bool());
         var record = IdRecord.Of(state, id) ?? IdRecord.New;
         var number = Math.Max(from, record.Deleted + 1);
         to = Math.Min(to, record.Highest);
         var page = new ByteWriter();
         for (var step = 0; step < MaxSteps && number <= to; step++, number++)
         {
-            if (state.Get(JournalKeys.Event(id, number)) is not { } stored)
+            if (state.Get(JournalKeys.Event(id, number)) is not { } stored || (!withSkipped && SkipMarks.IsSkipped(stored)))
                 continue;
             if (IsFull(page, stored.Length))
                 break;
@@ -308,6 +319,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             var number = fields.Int64();
             var id = where.AsSpan(sizeof(long));
             var stored = state.Get(JournalKeys.Event(id, number))!;
+            if (SkipMarks.IsSkipped(stored))
+                continue;
             if (IsFull(page, stored.Length + id.Length))
             {
                 seen = place - 1;
@@ -373,8 +386,6 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         if (next is { } number)
             answer.Int64(number);
     }
-
-    private static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
 
     /// <summary>The places after one and up to another that still have an event, with its number and id.</summary>
     /// <remarks>A live query reads a few places at the end. There single reads are faster than a scan.</remarks>

@@ -22,6 +22,9 @@ internal enum JournalRequest : byte
     /// <summary>Lets an id continue after numbers that have no events, as in the journal from which it is copied.</summary>
     Skip = 8,
 
+    /// <summary>Marks an event as skipped, or takes that back. From the second level on.</summary>
+    Mark = 9,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -29,4 +32,6 @@ internal enum JournalRequest : byte
     ReadAll = 68,
     ReadIds = 69,
     ReadGroups = 70,
+    ListIds = 71,
+    ListSnapshots = 72,
 }

@@ -15,6 +15,13 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
     public static long TimestampOf(ReadOnlyMemory<byte> content) => new ByteReader(content).Int64();
 
+    /// <summary>Reads the fields with which an event begins. The manifest is that of the event adapter.</summary>
+    public static (long Timestamp, string Writer, string Manifest) ReadEventHeader(ref ByteReader reader)
+        => (reader.Int64(), reader.Text(), reader.Text());
+
+    /// <summary>Reads the fields before the payload of an event or snapshot.</summary>
+    public static (int Serializer, string Manifest) ReadPayloadHeader(ref ByteReader reader) => (reader.Int32(), reader.Text());
+
     /// <summary>The failure of a serializer or an adapter, with the <paramref name="record"/> that it could not read.</summary>
     public static SerializationException Unreadable(string record, Exception cause)
         => new($"{record} cannot be read: {cause.Message}", cause);
@@ -34,7 +41,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
     public IPersistentRepresentation Decode(StoredEvent stored, ReadOnlyMemory<byte> content)
     {
         var reader = new ByteReader(content);
-        var (timestamp, writer, manifest) = (reader.Int64(), reader.Text(), reader.Text());
+        var (timestamp, writer, manifest) = ReadEventHeader(ref reader);
         return new Persistent(Read(ref reader), stored.Number, stored.Id, manifest, isDeleted: false, ActorRefs.NoSender, writer, timestamp);
     }
 
@@ -61,7 +68,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
 
     private object Read(ref ByteReader reader)
     {
-        var (id, manifest) = (reader.Int32(), reader.Text());
+        var (id, manifest) = ReadPayloadHeader(ref reader);
         return system.Serialization.Deserialize(reader.Raw(reader.Remaining).ToArray(), id, manifest);
     }
 }

@@ -38,6 +38,16 @@ internal sealed class PersistenceGroups : IExtension
 
     public IReplicatedGroup Leases => _leases.Value;
 
+    /// <summary>The data of the plugins that have started, by their ids.</summary>
+    public IReadOnlyList<KeyValuePair<string, PluginData>> Plugins
+    {
+        get
+        {
+            lock (_lock)
+                return [.. _plugins];
+        }
+    }
+
     public Jobs Jobs => ReplicationExtension.Of(_system).Node.Jobs;
 
     private PluginSettings Settings => _settings.Value;

@@ -1,3 +1,4 @@
+using Actors.Hosting.Journals;
 using Actors.Replication;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
@@ -44,6 +45,7 @@ public static class PersistenceHosting
             .AddHocon(Plugins, HoconAddMode.Append)
             .AddHocon(Defaults, HoconAddMode.Append)
             .AddSetup(new GroupSetup<JournalMachine>(group))
+            .AddSetup(new JournalViews(JournalView.AllOf))
             .WithActors((system, registry) =>
             {
                 PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas

@@ -17,7 +17,7 @@ public sealed class StoredRecordsTests
     public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
         Require(
             "StoredPersistenceRecords",
-            [.. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(), .. await SecondLevelAsync()]);
+            [.. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(), .. await SecondLevelAsync(), .. await MarksAsync()]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
     {
@@ -44,6 +44,17 @@ public sealed class StoredRecordsTests
         await journal.DeleteAsync("cart", 1);
 
         return [.. Records("journal at level 2", group), .. group.Changes.Select(change => Line("journal, change", change.Payload.Span))];
+    }
+
+    private static async Task<IEnumerable<string>> MarksAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.SecondLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        await journal.WriteAsync("cart", 1, [(Bytes(3), ["tag"])]);
+        await journal.MarkAsync("cart", 1, isSkipped: true, "by", "reason");
+
+        return Records("journal with a mark", group);
     }
 
     private static async Task<IEnumerable<string>> LeasesAsync()

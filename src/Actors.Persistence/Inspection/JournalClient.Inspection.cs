@@ -1,0 +1,69 @@
+using Actors.Hosting.Journals;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Wire;
+
+namespace Actors.Persistence;
+
+/// <summary>The requests of operators.</summary>
+internal sealed partial class JournalClient
+{
+    /// <summary>Longer names are cut, because a row must fit a page.</summary>
+    private const int MaxOperatorLength = 200;
+
+    /// <summary>Reads a page of the persistence ids with a prefix, in the order of their bytes.</summary>
+    public async Task<IdPage> ListIdsAsync(string prefix, string after, int limit, bool onlyWithSkipped)
+    {
+        var query = Begin(JournalRequest.ListIds, prefix);
+        query.Text(after);
+        query.Int32(limit);
+        query.Bool(onlyWithSkipped);
+        var page = new ByteReader(await ListAsync(query).ConfigureAwait(false));
+        var (hasMore, ids) = (page.Bool(), new List<JournalId>());
+        while (page.Remaining > 0)
+            ids.Add(new JournalId(page.Text(), page.Int64(), page.Int64(), page.Int64() is >= 0 and var last ? last : null, page.Int64()));
+        return new IdPage(ids, hasMore);
+    }
+
+    /// <summary>Reads a page of the snapshots of an id, the oldest first.</summary>
+    public async Task<(IReadOnlyList<StoredSnapshot> Snapshots, bool HasMore)> ListSnapshotsAsync(string id, long from, int limit)
+    {
+        var query = Begin(JournalRequest.ListSnapshots, id);
+        query.Int64(from);
+        query.Int32(limit);
+        var page = new ByteReader(await ListAsync(query).ConfigureAwait(false));
+        var (hasMore, snapshots) = (page.Bool(), new List<StoredSnapshot>());
+        while (page.Remaining > 0)
+            snapshots.Add(ReadSnapshot(ref page));
+        return (snapshots, hasMore);
+    }
+
+    /// <summary>Marks an event as skipped, or takes that back. Returns false when there is no such event.</summary>
+    /// <exception cref="OperationFailedException">The group is below the second level.</exception>
+    public async Task<bool> MarkAsync(string id, long number, bool isSkipped, string by, string reason)
+    {
+        if ((await LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.SecondLevel)
+            throw NeedsUpgrade($"marks events only from level {JournalMachine.SecondLevel} of the journal on");
+        var command = Begin(JournalRequest.Mark, id);
+        command.Int64(number);
+        command.Bool(isSkipped);
+        command.Text(by[..Math.Min(by.Length, MaxOperatorLength)]);
+        command.Text(reason);
+        return new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool();
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ListAsync(ByteWriter query)
+    {
+        try
+        {
+            return await QueryAsync(query).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e) when (e.Message.EndsWith(JournalMachine.UnknownQuery, StringComparison.Ordinal))
+        {
+            throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
+        }
+    }
+
+    private OperationFailedException NeedsUpgrade(string reason)
+        => new(Outcome.Failed, $"group '{group.Id}' {reason}: run this version on all its nodes");
+}

@@ -1,0 +1,57 @@
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Persistence;
+
+/// <summary>The queries of the <see cref="JournalMachine"/> that only operators need. Each answer begins with whether more follows.</summary>
+internal static class Listings
+{
+    /// <summary>Answers <see cref="JournalRequest.ListIds"/>.</summary>
+    public static void Ids(ref ByteReader reader, IStateReader state, ByteWriter answer)
+    {
+        var (prefix, after, limit, onlyWithSkipped) = (reader.Block(), reader.Block(), reader.Int32(), reader.Bool());
+        byte[] from = after.Span.SequenceCompareTo(prefix.Span) < 0 || after.IsEmpty ? KeyOf(prefix.Span) : [.. KeyOf(after.Span), 0];
+        var rows = state.Scan(from, [.. KeyOf(prefix.Span), byte.MaxValue]);        // UTF-8 never has this byte
+        Page(rows, limit, answer, (row, item) =>
+        {
+            var id = row.Key.AsSpan(1);
+            var record = IdRecord.Of(state, id) ?? IdRecord.New;
+            item.Block(id);
+            item.Int64(record.Highest);
+            item.Int64(record.Deleted);
+            item.Int64(record.Snapshot);
+            item.Int64(SkipMarks.CountOf(state, id));
+        });
+
+        byte[] KeyOf(ReadOnlySpan<byte> id) => onlyWithSkipped ? JournalKeys.Skipped(id) : JournalKeys.Id(id);
+    }
+
+    /// <summary>Answers <see cref="JournalRequest.ListSnapshots"/>.</summary>
+    public static void Snapshots(ref ByteReader reader, IStateReader state, ByteWriter answer)
+    {
+        var id = reader.Block().Span;
+        var rows = state.Scan(JournalKeys.Snapshot(id, reader.Int64()), [.. JournalKeys.Snapshot(id, long.MaxValue), 0]);
+        Page(rows, reader.Int32(), answer, (row, item) =>
+        {
+            item.Int64(JournalKeys.NumberOf(row.Key));
+            item.Raw(row.Value);
+        });
+    }
+
+    private static void Page<T>(IEnumerable<T> rows, int limit, ByteWriter answer, Action<T, ByteWriter> write)
+    {
+        var (page, hasMore) = (new ByteWriter(), false);
+        foreach (var row in rows)
+        {
+            var item = new ByteWriter();
+            write(row, item);
+            hasMore = limit-- <= 0 || JournalMachine.IsFull(page, item.Length);
+            if (hasMore)
+                break;
+            page.Raw(item.Written);
+        }
+
+        answer.Bool(hasMore);
+        answer.Raw(page.Written);
+    }
+}

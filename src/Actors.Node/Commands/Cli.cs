@@ -109,6 +109,7 @@ internal static class Cli
         GroupCommand.Create(terminal),
         ShardsCommand.Create(terminal),
         BalanceCommand.Create(terminal),
+        JournalCommand.Create(terminal),
         BackupCommand.Create(terminal),
         RestoreCommand.Create(terminal),
         VerifyCommand.Create(terminal),

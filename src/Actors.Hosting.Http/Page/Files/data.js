@@ -4,10 +4,10 @@ import { send } from "./api.js";
 import { byId, html, isConfirmed, keyed, say } from "./dom.js";
 import { leads, serves } from "./model.js";
 import { choose, shardsOf } from "./groups.js";
+import { valueOf } from "./value.js";
 import { bytes, rate } from "./words.js";
 
 const PAGE = 50;
-const LONG = 200;           // so many characters of a value are shown
 
 let space = null;
 let next = null;            // the path of the next page
@@ -68,7 +68,7 @@ function newRow(entry) {
   const value = entry.value ?? `${atob(entry.valueBase64).length} bytes that are no text`;
   const key = nameOf(entry);
   return html("tr", {},
-    html("th", { scope: "row" }, key), html("td", { class: entry.value === undefined ? "soft" : null }, value.length > LONG ? value.slice(0, LONG) + "…" : value), html("td", { class: "number" }, String(entry.revision)),
+    html("th", { scope: "row" }, key), html("td", { class: entry.value === undefined ? "soft" : null }, valueOf(value)), html("td", { class: "number" }, String(entry.revision)),
     html("td", { class: "actions" }, html("button", { "aria-label": `Change ${key}`, onclick: () => edit(entry) }, "Change")));
 }
 

@@ -2,6 +2,7 @@
 
 import { showData } from "./data.js";
 import { showDistributions } from "./distributions.js";
+import { showJournals } from "./journal.js";
 import { cluster } from "./model.js";
 import { showNodes, showWriter } from "./nodes.js";
 import { showTime } from "./time.js";
@@ -13,6 +14,7 @@ export function showDetails(all, chosen) {
   showNodes();
   showTime();
   showData(stores, store);
+  showJournals(cluster.names);
   if (cluster.network)
     showDistributions();
 }

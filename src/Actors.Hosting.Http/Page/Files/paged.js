@@ -1,0 +1,100 @@
+// A table that shows a list of a journal page by page.
+
+import { send } from "./api.js";
+import { say } from "./dom.js";
+
+export const PAGE = 50;
+
+/** The time for an answer, in milliseconds. A node waits five seconds for a group, and then says why it failed. */
+export const PATIENCE = 15_000;
+
+/**
+ * @typedef {object} List
+ * @property {string} path
+ * @property {Record<string, string>} query
+ * @property {string} member The member of an answer that has the items.
+ * @property {string} cursor The parameter that says where a page begins.
+ * @property {string} empty The note for a list without items.
+ */
+
+/**
+ * The element with an id, which must have this type.
+ * @template {Element} T
+ * @param {string} id
+ * @param {new () => T} type
+ */
+export function element(id, type) {
+  const found = document.getElementById(id);
+  if (!(found instanceof type))
+    throw new TypeError(`#${id} is no ${type.name}`);
+  return found;
+}
+
+/** @param {unknown} error */
+export const messageOf = error => error instanceof Error ? error.message : String(error);
+
+/** @template Item */
+export class PagedTable {
+  #table;
+  #note;
+  #more;
+  #newRow;
+  #loads = 0;               // only the answer to the latest request is shown
+
+  /**
+   * @param {string} id Of the table. Its note is ID-note, and its button ID-more.
+   * @param {(item: Item) => Node} newRow
+   */
+  constructor(id, newRow) {
+    this.#table = element(id, HTMLTableElement);
+    this.#note = element(`${id}-note`, HTMLElement);
+    this.#more = element(`${id}-more`, HTMLButtonElement);
+    this.#newRow = newRow;
+  }
+
+  get body() {
+    return this.#table.tBodies[0];
+  }
+
+  /** Replaces the rows with the first page of a list. @param {List} list */
+  load(list) {
+    this.body.replaceChildren();
+    this.#append(list, PAGE);
+  }
+
+  /** @param {unknown} error */
+  fail(error) {
+    say(this.#note, messageOf(error));
+  }
+
+  /**
+   * An answer may have fewer items than were wanted, so this asks until it has them.
+   * @param {List} list
+   * @param {number} wanted
+   */
+  async #append(list, wanted) {
+    const number = ++this.#loads;
+    this.#more.hidden = true;
+    try {
+      const query = new URLSearchParams({ ...list.query, limit: String(wanted) });
+      const page = await (await send("GET", `${list.path}?${query}`, { patience: PATIENCE })).json();
+      if (number !== this.#loads)
+        return;
+      /** @type {Item[]} */
+      const items = page[list.member];
+      this.body.append(...items.map(item => this.#newRow(item)));
+      const rest = page.continueWith === null ? null : { ...list, query: { ...list.query, [list.cursor]: String(page.continueWith) } };
+      this.#table.hidden = this.body.rows.length === 0;
+      say(this.#note, this.#table.hidden && !rest ? list.empty : "");
+      if (rest && items.length < wanted) {
+        this.#append(rest, wanted - items.length);
+      } else if (rest) {
+        this.#more.hidden = false;
+        this.#more.onclick = () => this.#append(rest, PAGE);
+      }
+    } catch (error) {
+      if (number === this.#loads)
+        this.fail(error);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+// A user's value in a cell of a table. A long one opens to its full length.
+
+import { html } from "./dom.js";
+
+const LONG = 160;           // so many characters are shown before the value is opened
+const MAX_INDENT = 20;
+
+/** @param {string} text @returns {Node | string} */
+export function valueOf(text) {
+  if (text.length <= LONG)
+    return text;
+  const whole = html("pre", { tabindex: 0 });
+  const fill = () => whole.textContent ||= isJson(text) ? indented(text) : text;
+  return html("details", { class: "value", ontoggle: fill }, html("summary", {}, `${text.slice(0, LONG)}…`), whole);
+}
+
+/** @param {string} text */
+function isJson(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Changes only the spaces between the tokens. JSON.stringify would round numbers with more than 15 digits.
+ * @param {string} json
+ */
+function indented(json) {
+  let depth = 0;
+  const newLine = () => `\n${"  ".repeat(Math.min(depth, MAX_INDENT))}`;
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, token => {
+    switch (token) {
+      case "{": case "[": depth++; return token + newLine();
+      case "}": case "]": depth--; return newLine() + token;
+      case ",": return token + newLine();
+      case ":": return ": ";
+      default: return token.trim();
+    }
+  });
+}

@@ -1,0 +1,162 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json;
+using Actors.Hosting.Http;
+using Actors.Hosting.Journals;
+
+namespace Actors.Node.Commands;
+
+/// <summary><c>actors journal list|ids|events|snapshots|payload|skip|unskip</c>.</summary>
+internal static class JournalCommand
+{
+    private const string DefaultJournal = "persistence";
+
+    public static Command Create(Terminal terminal) => new("journal", "The persistent actors of an application: their events and snapshots")
+    {
+        List(terminal),
+        Ids(terminal),
+        Records(terminal, "events", "Prints the events of a persistent actor, with the marks of skipped ones"),
+        Records(terminal, "snapshots", "Prints the snapshots of a persistent actor"),
+        Payload(terminal),
+        Mark(terminal, "skip", "Marks an event as skipped, so that recoveries and queries pass over it", isSkipped: true),
+        Mark(terminal, "unskip", "Takes back the mark of a skipped event", isSkipped: false),
+    };
+
+    private static Command List(Terminal terminal)
+    {
+        return ClientCommand.Create(terminal, "list", "Prints the journals, with their groups and plugin ids", [], async context =>
+        {
+            var journals = (await context.ReadAsync("/v1/journals")).As<JournalList>().Journals;
+            var rows = journals.Select(journal => (string[])[journal.Name, Joined(journal.Groups), Joined(journal.Plugins)]);
+            return terminal.Print(TextTable.Lines([["journal", "groups", "plugin ids"], .. rows]));
+        }, hasGroup: false);
+
+        static string Joined(IEnumerable<string> names) => EscapedText.Escape(string.Join(' ', names));
+    }
+
+    private static Command Ids(Terminal terminal)
+    {
+        var prefix = new Argument<string>("PREFIX")
+        {
+            Description = "Prints only ids that begin with this text [default: all ids]",
+            DefaultValueFactory = _ => "",
+        };
+        var after = new Option<string>("--after") { Description = "Starts after this id", HelpName = "ID" };
+        var skipped = new Option<bool>("--skipped") { Description = "Prints only ids that have skipped events" };
+        var pages = new Pages("ids", "after", JournalLines.OfIds);
+        return OfJournal(terminal, "ids", "Prints the persistence ids, sorted", [prefix, after, skipped, .. pages.Options], (context, path) =>
+        {
+            var query = $"prefix={Uri.EscapeDataString(context.Parsed.GetValue(prefix)!)}";
+            query += context.Parsed.GetValue(skipped) ? "&skipped=true" : "";
+            return pages.PrintAsync(context, $"{path}/ids?{query}", context.Parsed.GetValue(after) ?? "");
+        });
+    }
+
+    private static Command Records(Terminal terminal, string name, string description)
+    {
+        var id = IdArgument();
+        var from = NumberOption.Create("--from", "The first sequence number [default: the oldest]", otherwise: null, min: 0, max: long.MaxValue);
+        var pages = new Pages(name, "from", JournalLines.OfRecords);
+        return OfJournal(terminal, name, description, [id, from, .. pages.Options], (context, path)
+            => pages.PrintAsync(context, $"{path}/{name}?{IdQuery(context, id)}", TextTable.Number(context.Parsed.GetValue(from) ?? 0)));
+    }
+
+    private static Command Payload(Terminal terminal)
+    {
+        var (id, number) = (IdArgument(), NumberArgument());
+        var snapshot = new Option<bool>("--snapshot") { Description = "Reads the snapshot with this number, and not the event" };
+        const string Description = "Writes the payload of one event or snapshot unchanged, also a large one";
+        return OfJournal(terminal, "payload", Description, [id, number, snapshot], async (context, path) =>
+        {
+            var kind = context.Parsed.GetValue(snapshot) ? "snapshots" : "events";
+            var target = $"{path}/{kind}/{context.Parsed.GetValue(number)}/payload?{IdQuery(context, id)}";
+            terminal.Write((await context.ReadAsync(target)).Body);
+            return ExitCode.Ok;
+        });
+    }
+
+    private static Command Mark(Terminal terminal, string name, string description, bool isSkipped)
+    {
+        var (id, number) = (IdArgument(), NumberArgument());
+        var reason = new Option<string>("--reason") { Description = "Why; it is stored with the mark", HelpName = "TEXT", Required = isSkipped };
+        return OfJournal(terminal, name, description, [id, number, reason], async (context, path) =>
+        {
+            var query = $"{IdQuery(context, id)}&reason={Uri.EscapeDataString(context.Parsed.GetValue(reason) ?? "")}";
+            var target = $"{path}/events/{context.Parsed.GetValue(number)}/skipped?{query}";
+            var marks = (await context.Client.RequireAsync(isSkipped ? HttpMethod.Put : HttpMethod.Delete, target)).As<MarkList>().Marks;
+            return terminal.Print(marks is [.., var last] ? JournalLines.Of(last) : "the event was not skipped");
+        });
+    }
+
+    /// <summary>A command with the option <c>--journal</c>. <paramref name="run"/> gets the path of that journal.</summary>
+    private static Command OfJournal(
+        Terminal terminal, string name, string description, IEnumerable<Symbol> symbols, Func<ClientContext, string, Task<int>> run)
+    {
+        var journal = new Option<string>("--journal")
+        {
+            Description = "The journal, as 'actors journal list' names it",
+            DefaultValueFactory = _ => DefaultJournal,
+            HelpName = "NAME",
+        };
+        return ClientCommand.Create(terminal, name, description, [.. symbols, journal], context => context.Parsed.GetValue(journal) switch
+        {
+            { Length: > 0 } given => run(context, $"/v1/journals/{Uri.EscapeDataString(given)}"),
+            _ => throw new CommandException(ExitCode.Usage, $"--journal is empty: give the name of a journal, such as {DefaultJournal}"),
+        }, hasGroup: false);
+    }
+
+    private static Argument<string> IdArgument() => new("ID") { Description = "The persistence id" };
+
+    private static Argument<long> NumberArgument() => new("NUMBER")
+    {
+        Description = "The sequence number",
+        CustomParser = given =>
+        {
+            if (!long.TryParse(given.Tokens[0].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+                given.AddError($"NUMBER must be a sequence number, such as 7, and not '{given.Tokens[0].Value}'.");
+            return number;
+        },
+    };
+
+    private static string IdQuery(ClientContext context, Argument<string> id) => $"id={Uri.EscapeDataString(context.Parsed.GetValue(id)!)}";
+
+    /// <summary>Prints a list page after page.</summary>
+    /// <param name="member">The member of a page that has the items.</param>
+    /// <param name="cursor">The parameter that says where a page begins.</param>
+    /// <param name="table">Makes the lines of a page, with the heading first.</param>
+    private sealed class Pages(string member, string cursor, Func<IReadOnlyList<JsonElement>, IEnumerable<string>> table)
+    {
+        private readonly Option<long?> _limit
+            = NumberOption.Create("--limit", $"The largest number of {member} to print [default: all]", otherwise: null, min: 1, max: long.MaxValue);
+
+        private readonly Option<bool> _json = new("--json") { Description = "Prints each one as a JSON object in one line" };
+
+        public IEnumerable<Option> Options => [_limit, _json];
+
+        public async Task<int> PrintAsync(ClientContext context, string path, string first)
+        {
+            var (terminal, limit, printed) = (context.Terminal, context.Parsed.GetValue(_limit) ?? long.MaxValue, 0L);
+            for (var next = first; next is not null && printed < limit;)
+            {
+                var wanted = Math.Min(limit - printed, JournalLimits.MaxPageRecords);
+                var answer = await context.ReadAsync($"{path}&{cursor}={Uri.EscapeDataString(next)}&limit={wanted}").WaitAsync(terminal.Unread);
+                (var text, var count, next) = Answer.Read(() =>
+                {
+                    using var page = JsonDocument.Parse(answer.Body);
+                    List<JsonElement> items = [.. page.RootElement.GetProperty(member).EnumerateArray()];
+                    var lines = items.Count == 0 || context.Parsed.GetValue(_json)
+                        ? items.Select(JournalLines.OneLine)
+                        : table(items).Skip(printed == 0 ? 0 : 1);
+                    var after = page.RootElement.GetProperty("continueWith");
+                    return (string.Concat(lines.Select(line => line + '\n')), items.Count, after.ValueKind is JsonValueKind.Null ? null : $"{after}");
+                });
+                await terminal.Text.WriteAsync(text);
+                printed += count;
+            }
+
+            if (printed == 0)
+                await terminal.Error.WriteLineAsync($"there are no such {member}");
+            return ExitCode.Ok;
+        }
+    }
+}

@@ -18,7 +18,8 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
     {
         const string Odd = "shown/../a&b=%2F +\u001b[2J\n";
         var large = new string('x', 300_000);
-        object[] events = [new Added("pears"), "{\n\t\"n\": 12345678901234567890123 }"u8.ToArray(), "a\nb\u001b"u8.ToArray(), new byte[] { 255 }];
+        var json = "{\n\t\"n\": 12345678901234567890123 }"u8.ToArray();
+        object[] events = [new Added("pears"), json, "a\nb\u001b"u8.ToArray(), new byte[] { 255 }];
         await app.RunActorAsync(Odd, [.. events, Encoding.UTF8.GetBytes(large)], snapshot: new Added("all"));
         await app.RunActorAsync("shown-long", [.. Enumerable.Range(1, 1_200).Select(number => new Added($"item {number}"))]);
 
@@ -53,7 +54,7 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
 
         Assert.Matches($@"^skipped by token 'ops' at {Time}: old\\ncoupon\n$", mark);
         Assert.Equal("recovered 2", await app.RunActorAsync("stuck", []));
-        Assert.Contains($"\"spring\"}}\n  {mark}3 ", (await app.RunAsync(app.Reader, "journal", "events", "stuck")).Output, StringComparison.Ordinal);
+        Assert.Equal($"  {mark.TrimEnd()}", (await LinesAsync("events", "stuck"))[3]);
         Assert.Matches("^stuck +3 +0 +- +1$", (await LinesAsync("ids", "st", "--skipped"))[1]);
         await app.RunAsync(app.Operator, "journal", "unskip", "stuck", "4").FailsInOneLineAsync(1, "'stuck' has no event 4");
         await app.RunAsync(app.Operator, "journal", "unskip", "stuck", "2").SucceedsAsync();
@@ -76,17 +77,18 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
         var answer = await SendAsync(method, $"journals/{path.Replace("LONG", new string('x', 1_025), StringComparison.Ordinal)}");
 
         Assert.Equal((HttpStatusCode)status, answer.Status);
-        Assert.StartsWith(detail, JsonSerializer.Deserialize<JsonElement>(answer.Body).GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith(detail, answer.Body.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Only_a_payload_that_is_one_JSON_value_becomes_part_of_the_answer()
     {
         var (deep, tooDeep) = (new string('[', 60) + new string(']', 60), new string('[', 61) + new string(']', 61));
-        string[] json = ["null", " 1e999 ", "\"\\ud800\"", deep], text = ["", " ", "1 2", "{}, \"skipped\": true", "{", "[1,]", "\uFEFF{}", tooDeep];
+        string[] json = ["null", " 1e999 ", "\"\\ud800\"", deep];
+        string[] text = ["", " ", "1 2", "{}, \"skipped\": true", "{", "[1,]", "\uFEFF{}", tooDeep];
         await app.RunActorAsync("payloads", [.. json.Concat(text).Select(Encoding.UTF8.GetBytes)]);
 
-        var answer = JsonSerializer.Deserialize<JsonElement>((await SendAsync("GET", "journals/persistence/events?id=payloads")).Body);
+        var answer = (await SendAsync("GET", "journals/persistence/events?id=payloads")).Body;
 
         var events = answer.GetProperty("events").EnumerateArray().ToList();
         Assert.Equal(json.Select(value => value.Trim()), events.Take(json.Length).Select(item => item.GetProperty("payload").GetRawText()));
@@ -100,7 +102,8 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
         const string Markup = "<img src=x onerror=document.title='run'>", Id = $"page {Markup}", Number = "12345678901234567890123";
         var json = Encoding.UTF8.GetBytes($$"""{"note":"{{new string('x', 200)}}","n":{{Number}}}""");
         object[] first = [new Added(Markup), new Coupon("spring"), json, new byte[] { 255 }];
-        await app.RunActorAsync(Id, [.. first, .. Enumerable.Range(5, 100).Select(number => new Added($"item {number}"))], new Added("all"));
+        var others = Enumerable.Range(5, 100).Select(number => new Added($"item {number}"));
+        await app.RunActorAsync(Id, [.. first, .. others], new Added("all"));
         await using var browser = await Browser.StartAsync();
         var page = await OpenAsync(browser);
         var (rows, numbers) = (page.Locator("#records tbody tr"), page.Locator("#records tbody th"));
@@ -145,7 +148,7 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
         {
             await page.EmulateMediaAsync(new PageEmulateMediaOptions { ColorScheme = scheme });
             var hues = await page.EvaluateAsync<double[]>("""
-                () => [...[0, 1, 2, 3, 4, 5, 6, 7].map(n => [n, "node"]), ...["good", "info", "warn", "bad"].map(tone => [0, tone])].map(([n, name]) => {
+                () => [...Array(8).fill("node"), "good", "info", "warn", "bad"].map((name, n) => {
                   const probe = document.body.appendChild(document.createElement("i"));
                   probe.dataset.colour = n;
                   probe.style.color = `var(--${name})`;
@@ -169,14 +172,17 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
     }
 
     private async Task<string[]> LinesAsync(params string[] arguments)
-        => (await app.RunAsync(arguments is ["list"] ? app.Operator : app.Reader, ["journal", .. arguments]).SucceedsAsync()).Output.TrimEnd('\n').Split('\n');
+    {
+        var token = arguments is ["list"] ? app.Operator : app.Reader;
+        return (await app.RunAsync(token, ["journal", .. arguments]).SucceedsAsync()).Output.TrimEnd('\n').Split('\n');
+    }
 
-    private async Task<(HttpStatusCode Status, string Body)> SendAsync(string method, string path)
+    private async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(string method, string path)
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var request = new HttpRequestMessage(new HttpMethod(method), $"{app.Url}/v1/{path}");
         request.Headers.Authorization = new("Bearer", app.Operator);
         using var response = await client.SendAsync(request);
-        return (response.StatusCode, await response.Content.ReadAsStringAsync());
+        return (response.StatusCode, JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync()));
     }
 }

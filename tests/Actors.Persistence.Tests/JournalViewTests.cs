@@ -32,7 +32,8 @@ public sealed class JournalViewTests
     {
         var random = new Random(seed);
         string[] letters = ["a", "b", "/", "\0", "\uFF5E", "\U0001F600"];       // the last two are in another order as UTF-16
-        var ids = Enumerable.Range(0, 500).Select(i => string.Concat(random.GetItems(letters, 1 + random.Next(5))) + new string('x', i % 2 * 900))
+        var ids = Enumerable.Range(0, 500)
+            .Select(i => string.Concat(random.GetItems(letters, 1 + random.Next(5))) + new string('x', i % 2 * 900))
             .Distinct().OrderBy(id => Convert.ToHexString(Encoding.UTF8.GetBytes(id)), StringComparer.Ordinal).ToList();
         foreach (var id in ids)
             await WriteAsync(id, 1, "{}");
@@ -60,7 +61,8 @@ public sealed class JournalViewTests
         var (records, next) = await _view.RecordsAsync(RecordKind.Event, "cart", 0, 10, default);
 
         var (whole, damaged) = (records[0], records[1]);
-        Assert.Equal((1, Time, 77, "No.Type", "v2", 7), (whole.Number, whole.Time, whole.Serializer, whole.Manifest, whole.AdapterManifest, whole.Size));
+        Assert.Equal((1, Time, 7), (whole.Number, whole.Time, whole.Size));
+        Assert.Equal((77, "No.Type", "v2"), (whole.Serializer, whole.Manifest, whole.AdapterManifest));
         Assert.Equal(["red", "green"], whole.Tags);
         Assert.Equal("{\"a\":1}", TextOf(whole));
         Assert.Equal((null, null, "damaged"), (damaged.Time, damaged.Serializer, TextOf(damaged)));
@@ -206,5 +208,6 @@ public sealed class JournalViewTests
     private Task<IReadOnlyList<SkipMark>?> MarkAsync(long number, bool isSkipped, string reason)
         => _view.MarkAsync("cart", number, isSkipped, "ops", reason, default);
 
-    private async Task<IReadOnlyList<JournalId>> WithSkippedAsync() => (await _view.IdsAsync("", "", 10, onlyWithSkipped: true, default)).Ids;
+    private async Task<IReadOnlyList<JournalId>> WithSkippedAsync()
+        => (await _view.IdsAsync("", "", 10, onlyWithSkipped: true, default)).Ids;
 }

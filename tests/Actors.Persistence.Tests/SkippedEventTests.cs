@@ -91,7 +91,8 @@ public sealed class SkippedEventTests : JournalNode
             _result = result;
             List<string> items = [];
             Recover<string>(items.Add);
-            Command<string>(item => Persist(item, _ => result.SetResult($"{string.Join(", ", items.Append(item))} as event {LastSequenceNr}")));
+            Command<string>(item => Persist(
+                item, _ => result.SetResult($"{string.Join(", ", items.Append(item))} as event {LastSequenceNr}")));
         }
 
         public override string PersistenceId => "cart";

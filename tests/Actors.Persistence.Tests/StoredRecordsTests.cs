@@ -17,7 +17,10 @@ public sealed class StoredRecordsTests
     public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
         Require(
             "StoredPersistenceRecords",
-            [.. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(), .. await SecondLevelAsync(), .. await MarksAsync()]);
+            [
+                .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
+                .. await SecondLevelAsync(), .. await MarksAsync(),
+            ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
     {

@@ -46,7 +46,8 @@ internal sealed record RecordEntry(
     {
         var isSkipped = record.Marks is [.., { Skipped: true }];
         var entry = new RecordEntry(
-            record.Number, record.Time, record.Serializer, record.Manifest, record.AdapterManifest, record.Tags, record.Size, isSkipped, record.Marks);
+            record.Number, record.Time, record.Serializer, record.Manifest, record.AdapterManifest,
+            record.Tags, record.Size, isSkipped, record.Marks);
         return record.Payload is not { } bytes ? entry
             : !Utf8.IsValid(bytes.Span) ? entry with { PayloadBase64 = Convert.ToBase64String(bytes.Span) }
             : asJson && RawJson.IsJson(bytes.Span) ? entry with { Payload = new RawJson(bytes) }

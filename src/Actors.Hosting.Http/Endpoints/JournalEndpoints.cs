@@ -9,7 +9,7 @@ using static Actors.Hosting.Http.ApiParameter;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The routes below <c>/v1/journals</c>. A journal has the name of its first group, and a token's limit to that group covers it.</summary>
+/// <summary>The routes below <c>/v1/journals</c>. A journal has the name of its first group, also for the limits of tokens.</summary>
 /// <remarks>A persistence id is a parameter of the query, because it may have any character.</remarks>
 internal static class JournalEndpoints
 {
@@ -43,14 +43,16 @@ internal static class JournalEndpoints
     {
         _ = new Query(request.Context);
         var journals = JournalViews.Of(request.Get<ActorSystem>());
-        return request.Context.AnswerAsync(new JournalList([.. journals.Select(view => new JournalEntry(view.Groups[0], view.Groups, view.Plugins))]));
+        return request.Context.AnswerAsync(
+            new JournalList([.. journals.Select(view => new JournalEntry(view.Groups[0], view.Groups, view.Plugins))]));
     }
 
     private static async Task IdsAsync(ApiRequest request)
     {
         var context = request.Context;
         var query = new Query(context, "prefix", "after", "limit", "skipped");
-        var (prefix, after, onlyWithSkipped) = (TextOf(query, "prefix"), TextOf(query, "after"), query.OneOf("skipped", "false", "true") == "true");
+        var (prefix, after) = (TextOf(query, "prefix"), TextOf(query, "after"));
+        var onlyWithSkipped = query.OneOf("skipped", "false", "true") == "true";
         var page = await ViewOf(request).IdsAsync(prefix, after, LimitOf(query), onlyWithSkipped, context.RequestAborted);
         await context.AnswerAsync(new IdList(page.Ids, page.HasMore ? page.Ids[^1].Id : null));
     }

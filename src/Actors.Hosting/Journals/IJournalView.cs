@@ -25,7 +25,8 @@ internal interface IJournalView
     Task<PayloadParts?> PayloadAsync(RecordKind kind, string id, long number, CancellationToken cancellation);
 
     /// <summary>Marks an event as skipped, or takes that back. Returns its marks; null when there is no such event.</summary>
-    Task<IReadOnlyList<SkipMark>?> MarkAsync(string id, long number, bool isSkipped, string by, string reason, CancellationToken cancellation);
+    Task<IReadOnlyList<SkipMark>?> MarkAsync(
+        string id, long number, bool isSkipped, string by, string reason, CancellationToken cancellation);
 }
 
 internal enum RecordKind

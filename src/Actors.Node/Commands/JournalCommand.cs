@@ -44,7 +44,7 @@ internal static class JournalCommand
         var after = new Option<string>("--after") { Description = "Starts after this id", HelpName = "ID" };
         var skipped = new Option<bool>("--skipped") { Description = "Prints only ids that have skipped events" };
         var pages = new Pages("ids", "after", JournalLines.OfIds);
-        return OfJournal(terminal, "ids", "Prints the persistence ids, sorted", [prefix, after, skipped, .. pages.Options], (context, path) =>
+        return OfJournal(terminal, "ids", "Prints the persistence ids", [prefix, after, skipped, .. pages.Options], (context, path) =>
         {
             var query = $"prefix={Uri.EscapeDataString(context.Parsed.GetValue(prefix)!)}";
             query += context.Parsed.GetValue(skipped) ? "&skipped=true" : "";
@@ -55,7 +55,7 @@ internal static class JournalCommand
     private static Command Records(Terminal terminal, string name, string description)
     {
         var id = IdArgument();
-        var from = NumberOption.Create("--from", "The first sequence number [default: the oldest]", otherwise: null, min: 0, max: long.MaxValue);
+        var from = NumberOption.Create("--from", "The first sequence number", otherwise: 0, min: 0, max: long.MaxValue);
         var pages = new Pages(name, "from", JournalLines.OfRecords);
         return OfJournal(terminal, name, description, [id, from, .. pages.Options], (context, path)
             => pages.PrintAsync(context, $"{path}/{name}?{IdQuery(context, id)}", TextTable.Number(context.Parsed.GetValue(from) ?? 0)));
@@ -78,7 +78,7 @@ internal static class JournalCommand
     private static Command Mark(Terminal terminal, string name, string description, bool isSkipped)
     {
         var (id, number) = (IdArgument(), NumberArgument());
-        var reason = new Option<string>("--reason") { Description = "Why; it is stored with the mark", HelpName = "TEXT", Required = isSkipped };
+        var reason = new Option<string>("--reason") { Description = "Why, for the record", HelpName = "TEXT", Required = isSkipped };
         return OfJournal(terminal, name, description, [id, number, reason], async (context, path) =>
         {
             var query = $"{IdQuery(context, id)}&reason={Uri.EscapeDataString(context.Parsed.GetValue(reason) ?? "")}";
@@ -126,8 +126,8 @@ internal static class JournalCommand
     /// <param name="table">Makes the lines of a page, with the heading first.</param>
     private sealed class Pages(string member, string cursor, Func<IReadOnlyList<JsonElement>, IEnumerable<string>> table)
     {
-        private readonly Option<long?> _limit
-            = NumberOption.Create("--limit", $"The largest number of {member} to print [default: all]", otherwise: null, min: 1, max: long.MaxValue);
+        private readonly Option<long?> _limit = NumberOption.Create(
+            "--limit", $"The largest number of {member} to print [default: all]", otherwise: null, min: 1, max: long.MaxValue);
 
         private readonly Option<bool> _json = new("--json") { Description = "Prints each one as a JSON object in one line" };
 
@@ -139,7 +139,8 @@ internal static class JournalCommand
             for (var next = first; next is not null && printed < limit;)
             {
                 var wanted = Math.Min(limit - printed, JournalLimits.MaxPageRecords);
-                var answer = await context.ReadAsync($"{path}&{cursor}={Uri.EscapeDataString(next)}&limit={wanted}").WaitAsync(terminal.Unread);
+                var target = $"{path}&{cursor}={Uri.EscapeDataString(next)}&limit={wanted}";
+                var answer = await context.ReadAsync(target).WaitAsync(terminal.Unread);
                 (var text, var count, next) = Answer.Read(() =>
                 {
                     using var page = JsonDocument.Parse(answer.Body);
@@ -147,8 +148,8 @@ internal static class JournalCommand
                     var lines = items.Count == 0 || context.Parsed.GetValue(_json)
                         ? items.Select(JournalLines.OneLine)
                         : table(items).Skip(printed == 0 ? 0 : 1);
-                    var after = page.RootElement.GetProperty("continueWith");
-                    return (string.Concat(lines.Select(line => line + '\n')), items.Count, after.ValueKind is JsonValueKind.Null ? null : $"{after}");
+                    var after = page.RootElement.GetProperty("continueWith") is { ValueKind: not JsonValueKind.Null } at ? $"{at}" : null;
+                    return (string.Concat(lines.Select(line => line + '\n')), items.Count, after);
                 });
                 await terminal.Text.WriteAsync(text);
                 printed += count;

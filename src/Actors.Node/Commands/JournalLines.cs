@@ -12,7 +12,7 @@ internal static class JournalLines
     public static IEnumerable<string> OfIds(IReadOnlyList<JsonElement> ids) => TextTable.Lines(
     [
         ["id", "highest", "deleted to", "snapshot", "skipped"],
-        .. ids.Select(id => (string[])[Cell(id, "id"), Cell(id, "highest"), Cell(id, "deletedTo"), Cell(id, "snapshot"), Cell(id, "skipped")]),
+        .. ids.Select(id => Array.ConvertAll(["id", "highest", "deletedTo", "snapshot", "skipped"], name => Cell(id, name))),
     ]);
 
     /// <summary>A line for each event or snapshot, and below it one for each of its marks.</summary>
@@ -30,13 +30,16 @@ internal static class JournalLines
         foreach (var (index, line) in TextTable.Lines([["number", "time", "manifest", "tags", "bytes", "payload"], .. rows]).Index())
         {
             yield return line;
-            foreach (var mark in index == 0 ? [] : records[index - 1].GetProperty("marks").Deserialize<SkipMark[]>(JsonSerializerOptions.Web)!)
+            if (index == 0)
+                continue;
+            foreach (var mark in records[index - 1].GetProperty("marks").Deserialize<SkipMark[]>(JsonSerializerOptions.Web)!)
                 yield return $"  {Of(mark)}";
         }
     }
 
     public static string Of(SkipMark mark) => EscapedText.Escape(
-        $"{(mark.Skipped ? "skipped" : "taken back")} by {mark.By} at {TextOf(mark.Time)}{(mark.Reason.Length > 0 ? ": " : "")}{mark.Reason}");
+        $"{(mark.Skipped ? "skipped" : "taken back")} by {mark.By} at {TextOf(mark.Time)}"
+        + (mark.Reason.Length > 0 ? $": {mark.Reason}" : ""));
 
     /// <summary>JSON has tabs and line ends only between its tokens, so spaces can replace them.</summary>
     public static string OneLine(JsonElement json) => json.GetRawText().Replace('\r', ' ').Replace('\n', ' ').Replace('\t', ' ');

@@ -123,9 +123,10 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
     private static async Task<Row?> RowAsync(JournalClient journal, RecordKind kind, string id, long number)
         => (await RowsAsync(journal, kind, id, number, 1).ConfigureAwait(false)).Rows.FirstOrDefault(row => row.Record.Number == number);
 
-    /// <summary>Reads the content of a row. Of a large one, it reads the first and the last part. Null when it was deleted meanwhile.</summary>
+    /// <summary>Reads the content of a row, or the first and last part of a large one. Null when it was deleted meanwhile.</summary>
     /// <returns>The record, and its whole payload or the share of the first part.</returns>
-    private static async Task<(JournalRecord Record, ReadOnlyMemory<byte> Beginning)?> OpenAsync(JournalClient journal, RecordKind kind, Row row)
+    private static async Task<(JournalRecord Record, ReadOnlyMemory<byte> Beginning)?> OpenAsync(
+        JournalClient journal, RecordKind kind, Row row)
     {
         var (content, isWhole) = (row.Content, row.Content.Parts <= MaxListedParts);
         if (await journal.FindBytesAsync(isWhole ? content : content with { Parts = 1 }).ConfigureAwait(false) is not { } bytes)
@@ -143,8 +144,9 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         return (isWhole && record.Size <= JournalLimits.MaxListedPayloadBytes ? record with { Payload = payload } : record, payload);
     }
 
-    /// <summary>Adds the fields that stand before the payload. A damaged record is shown too, because an operator looks for just those.</summary>
-    private static (JournalRecord Record, ReadOnlyMemory<byte> Payload) Describe(RecordKind kind, JournalRecord record, ReadOnlyMemory<byte> bytes)
+    /// <summary>Adds the fields before the payload. A damaged record is shown too, because an operator may look for it.</summary>
+    private static (JournalRecord Record, ReadOnlyMemory<byte> Payload) Describe(
+        RecordKind kind, JournalRecord record, ReadOnlyMemory<byte> bytes)
     {
         try
         {
@@ -184,6 +186,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         public static Row Of(StoredEvent stored)
             => new(new JournalRecord(stored.Number, 0, null) { Tags = stored.Event.Tags, Marks = stored.Marks }, stored.Event.Content);
 
-        public static Row Of(StoredSnapshot stored) => new(new JournalRecord(stored.Number, 0, null) { Time = stored.Time }, stored.Content);
+        public static Row Of(StoredSnapshot stored)
+            => new(new JournalRecord(stored.Number, 0, null) { Time = stored.Time }, stored.Content);
     }
 }

@@ -3,7 +3,7 @@ using Actors.Wire;
 
 namespace Actors.Persistence;
 
-/// <summary>The queries of the <see cref="JournalMachine"/> that only operators need. Each answer begins with whether more follows.</summary>
+/// <summary>The queries of the journal that only operators need. Each answer begins with whether more follows.</summary>
 internal static class Listings
 {
     /// <summary>Answers <see cref="JournalRequest.ListIds"/>.</summary>

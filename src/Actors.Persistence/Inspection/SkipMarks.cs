@@ -16,7 +16,7 @@ internal static class SkipMarks
 
     private const int MinMarkBytes = 17;
 
-    /// <summary>Applies <see cref="JournalRequest.Mark"/>. The answer says whether the event exists. A repeated mark changes nothing.</summary>
+    /// <summary>Applies <see cref="JournalRequest.Mark"/>. The answer says whether the event exists. A repeat changes nothing.</summary>
     public static void Apply(ref ByteReader reader, ApplyContext context, ByteWriter answer)
     {
         var state = context.State;

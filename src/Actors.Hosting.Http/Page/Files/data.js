@@ -68,7 +68,8 @@ function newRow(entry) {
   const value = entry.value ?? `${atob(entry.valueBase64).length} bytes that are no text`;
   const key = nameOf(entry);
   return html("tr", {},
-    html("th", { scope: "row" }, key), html("td", { class: entry.value === undefined ? "soft" : null }, valueOf(value)), html("td", { class: "number" }, String(entry.revision)),
+    html("th", { scope: "row" }, key), html("td", { class: entry.value === undefined ? "soft" : null }, valueOf(value)),
+    html("td", { class: "number" }, String(entry.revision)),
     html("td", { class: "actions" }, html("button", { "aria-label": `Change ${key}`, onclick: () => edit(entry) }, "Change")));
 }
 

@@ -76,7 +76,9 @@ internal static class HttpApi
                 HostlessHealthChecks.Serve(listen);
             });
         });
-        builder.Services.AddSingleton<IConnectionListenerFactory, SparingListenerFactory>().AddSingleton(node).AddApiServices();
+        if (OperatingSystem.IsLinux())      // it counts file descriptors in /proc
+            builder.Services.AddSingleton<IConnectionListenerFactory, SparingListenerFactory>();
+        builder.Services.AddSingleton(node).AddApiServices();
     }
 
     /// <summary>Maps the routes at the root of the server of <see cref="AddHttpApi"/>.</summary>

@@ -100,6 +100,18 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     }
 
     [LongFact]
+    public async Task A_page_that_is_opened_after_a_node_was_cut_off_can_reconnect_it()
+    {
+        await cluster.StartAsync();
+        Assert.Equal(204, (await cluster.Up!.Nodes[0].SendAsync(HttpMethod.Post, "/v1/up/nodes/n3?do=cut")).Status);
+        var page = await OpenAsync("orders");
+
+        await page.ClickAsync("[aria-label='Reconnect: n3']");
+
+        await cluster.Up.WholeAsync();
+    }
+
+    [LongFact]
     public async Task A_chain_that_loses_its_middle_gets_a_new_arrow()
     {
         var page = await OpenAsync("ledger");

@@ -93,11 +93,15 @@ internal sealed class ClusterWatch(
         var after = Of(node.Name).Last;
         if (node.Name == self.Name.Value)
             return own.After(after);
-        if (node.Reachable || after > now - JustNow)      // a node that is cut off from the others may still answer here
-            return await others.AskAsync(new Membership.NodeId(node.Name), after);
-        // The process is gone, but on this machine its file is still there.
-        return !Of(node.Name).IsReadFromFile && up?.Nodes.FirstOrDefault(each => each.Name == node.Name) is { Folder.Length: > 0 } known
-            ? new NodeRecording(SampleFile.Read(SampleFile.PathIn(known.Folder), after, now), [], null) : null;
+        var id = new Membership.NodeId(node.Name);
+        if (node.Reachable)
+            return await others.AskAsync(id, after);
+        // Under 'actors up', the file of a node outlives its process. A node that still writes it is only cut off, and answers here.
+        if (up?.Nodes.FirstOrDefault(each => each.Name == node.Name) is not { Folder.Length: > 0 } known)
+            return null;
+        var samples = SampleFile.Read(SampleFile.PathIn(known.Folder), after, now);
+        var mayRun = (samples.Count > 0 ? samples[^1].Second : after) > now - JustNow;
+        return (mayRun ? await others.AskAsync(id, after) : null) ?? new NodeRecording(samples, [], null);
     }
 
     private static string InWords(BroadcastSpec spec)

@@ -18,12 +18,9 @@ internal sealed class NodeHistory
     /// <summary>The last second with a sample.</summary>
     public long Last { get; private set; }
 
-    public bool IsReadFromFile { get; private set; }
-
     /// <summary>Adds what is new, and returns the first second with a new sample.</summary>
     public long Add(NodeRecording recording, long now)
     {
-        IsReadFromFile = recording.Trial is null;
         var (since, lastMoment) = (long.MaxValue, _moments.Count > 0 ? _moments.Last().At : 0);
         foreach (var sample in recording.Samples.Where(sample => sample.Second > Last && sample.Second <= now + MaxAhead))
         {

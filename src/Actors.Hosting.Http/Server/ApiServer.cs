@@ -50,8 +50,10 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
     public async Task StartAsync(ActorSystem system)
     {
         var replication = ReplicationExtension.Of(system);      // it has called Build
+        if (_app is null)
+            throw new ConfigurationException("WithReplicationApi is called twice: a node has one server of its own");
         _ = replication.Catalog;        // the other nodes need its replica
-        _app!.Services.GetRequiredService<RecordingExchange>().Start();
+        _app.Services.GetRequiredService<RecordingExchange>().Start();
         await _app.StartAsync().ConfigureAwait(false);
         replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;
     }

@@ -70,6 +70,7 @@ public sealed class WorkerApiTests
     [InlineData("no port", "WithReplicationApi needs a port")]
     [InlineData("port in use", "WithReplicationApi cannot listen on 127.0.0.1:")]
     [InlineData("all addresses", "the host of WithReplicationApi = 0.0.0.0 is refused")]
+    [InlineData("twice", "WithReplicationApi is called twice")]
     [InlineData("no tokens file", "the tokens file ")]
     [InlineData("wrong origin", "the option Origins has '*', which is not an origin")]
     public async Task A_wrong_setting_ends_the_start_in_one_line(string mistake, string line)
@@ -83,6 +84,7 @@ public sealed class WorkerApiTests
             "no port" => akka.WithReplicationApi(),
             "port in use" => akka.WithReplicationApi(((IPEndPoint)other.LocalEndpoint).Port),
             "all addresses" => akka.WithReplicationApi(node.Port, "0.0.0.0"),
+            "twice" => akka.WithReplicationApi(node.Port).WithReplicationApi(Ports.Free()),
             "no tokens file" => akka.WithReplicationApi(node.Port, configure: options => options.TokensFile = node.FileOf("none")),
             _ => akka.WithReplicationApi(node.Port, configure: options => options.Origins.Add("*")),
         }));

@@ -314,11 +314,14 @@ internal sealed class KeyspaceSwarm
     {
         var mover = new SleepyMover(_simulation.RandomFor("sleepy mover"));
         _history.OnStep += mover.Note;
-        _history.OnServesOthers += group => context.After(TimeSpan.Zero, () =>
+        _history.OnServesOthers += group => Soon(group, mover.Wake);
+        _history.OnStep += (group, step) => Soon(group, (RangeStepKind)step[0] is RangeStepKind.Add ? mover.WakeRemoval : null);
+
+        void Soon(GroupId group, Action<IReplicatedGroup>? wake)
         {
-            if (!_settings.SharesNearCopies || node.SettingsOf(group) is not null)
-                mover.Wake(node.Connect(group));
-        });
+            if (wake is not null && (!_settings.SharesNearCopies || node.SettingsOf(group) is not null))
+                context.After(TimeSpan.Zero, () => wake(node.Connect(group)));
+        }
     }
 
     private (ClusterNode Node, Keyspace Keyspace) StartOutside(SimNodeContext context)

@@ -13,20 +13,27 @@ internal sealed class SleepyMover(SeededRandom random)
     private const int Reach = 6;
 
     private readonly Dictionary<GroupId, List<byte[]>> _steps = [];
+    private readonly Dictionary<GroupId, List<byte[]>> _removals = [];
 
-    /// <summary>Notes a step that a group has applied. The chunks of a copy and the removals would crowd out all other steps.</summary>
+    /// <summary>Notes a step that a group has applied. The chunks of a copy would crowd out all other steps.</summary>
     public void Note(GroupId group, byte[] step)
     {
-        if ((RangeStepKind)step[0] is RangeStepKind.Add or RangeStepKind.Clean)
+        if ((RangeStepKind)step[0] is RangeStepKind.Add)
             return;
-        _steps.TryAdd(group, []);
-        _steps[group].Add(step);
+        var steps = (RangeStepKind)step[0] is RangeStepKind.Clean ? _removals : _steps;
+        steps.TryAdd(group, []);
+        steps[group].Add(step);
     }
 
     /// <summary>Sends an earlier step to its group again.</summary>
-    public void Wake(IReplicatedGroup group)
+    public void Wake(IReplicatedGroup group) => Repeat(_steps, group);
+
+    /// <summary>Sends an earlier removal again, to a group that is taking a range. That range may be the one that it gave away.</summary>
+    public void WakeRemoval(IReplicatedGroup group) => Repeat(_removals, group);
+
+    private void Repeat(Dictionary<GroupId, List<byte[]>> applied, IReplicatedGroup group)
     {
-        if (_steps.TryGetValue(group.Id, out var steps))
+        if (applied.TryGetValue(group.Id, out var steps))
             _ = group.SubmitAsync(steps[^(1 + random.Next(Math.Min(Reach, steps.Count)))]);
     }
 }

@@ -11,6 +11,7 @@ internal abstract partial class Participant
 {
     private const int MaxPartBytes = 48 << 10;
     private const int MaxTries = 8;             // to get one part; the learned time-out doubles after each
+    private const int MaxWaits = 20;            // for a giver that is behind, one digest interval each
 
     private readonly IBroadcastState? _state;
     private readonly SortedDictionary<ParticipantId, long> _covered = [];    // messages that the state includes although they were not delivered here
@@ -19,6 +20,7 @@ internal abstract partial class Participant
     private bool _lacksState;                   // true while this member needs another member's state
     private bool _isWhole = true;               // false when no state could be fetched: this member's state then lacks messages, and it gives it to no other
     private int _fruitless;
+    private (int Count, TimeSpan Until) _waits;
     private Taking? _taking;
     private Giving? _giving;
     private long _transfers;
@@ -47,7 +49,7 @@ internal abstract partial class Participant
     protected void NeedState(Peer? from)
     {
         _lacksState = true;
-        if (_taking is not null || !TakesState)
+        if (_taking is not null || !TakesState || Now < _waits.Until)
             return;
         var givers = Peers.Where(peer => peer is { KnowsView: > 0, IsSuspected: false }).ToList();
         if ((from ?? (givers.Count > 0 ? givers[Random.Next(givers.Count)] : null)) is not { } peer)
@@ -94,6 +96,16 @@ internal abstract partial class Participant
             DoWithoutState("no member could send it");
     }
 
+    /// <summary>This member has delivered messages that a state lacks, and no longer has them all. Another state may include them.</summary>
+    private void OnStateBehind()
+    {
+        // The giver may be fetching these messages right now, so a later state of it includes them.
+        var isLate = _waits.Count < MaxWaits;
+        if (isLate)
+            _waits = (_waits.Count + 1, Now + Settings.DigestInterval);
+        EndTaking(isFruitless: !isLate);
+    }
+
     private void DoWithoutState(string why)
     {
         _isWhole = false;
@@ -103,7 +115,7 @@ internal abstract partial class Participant
 
     private void LackNoMore()
     {
-        (_lacksState, _bytesWhileLacking) = (false, 0);
+        (_lacksState, _bytesWhileLacking, _waits) = (false, 0, default);
         _whileLacking.Clear();
     }
 
@@ -207,7 +219,7 @@ internal abstract partial class Participant
             beyond.AddRange(Deliveries.Of(extent.Origin, included).UnionBy(_whileLacking.Where(delivered => delivered.Id.Origin == extent.Origin && delivered.Id.Sequence > included), delivered => delivered.Id));
             if (extent.UpTo > included && beyond.Count - before < extent.UpTo - included)
             {
-                EndTaking(isFruitless: true);   // this member delivered messages that the state lacks, and no longer has them all: another state may include them
+                OnStateBehind();
                 return;
             }
         }

@@ -124,9 +124,12 @@ public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper o
         await page.ClickAsync("#mark-save");
         await Expect(rows.Nth(1).Locator(".skipped")).ToContainTextAsync(Markup);
         await Expect(page.Locator("#ids .skipped")).ToHaveTextAsync("1 skipped");
+        await page.RunAndWaitForResponseAsync(() => page.CheckAsync("#only-skipped"), "**/ids?*");
+        await Expect(page.Locator("#ids tbody button")).ToHaveTextAsync([Id]);
         await page.ClickAsync("[aria-label='Take back: event 2']");
         await page.ClickAsync("#mark-save");
         await Expect(rows.Nth(1).Locator(".skipped")).ToContainTextAsync(["Skipped by token 'ops'", "Taken back by token 'ops'"]);
+        await Expect(page.Locator("#ids .skipped")).ToHaveTextAsync("");
         Assert.Equal(0, await page.Locator("img").CountAsync());
 
         await page.ClickAsync("#records-more");

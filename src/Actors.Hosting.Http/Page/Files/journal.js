@@ -17,6 +17,8 @@ const ids = new PagedTable("ids", newRow);
 let groups = "";            // the groups of the cluster when the journals were last read
 /** @type {string | null} */
 let chosen = null;
+/** Changes the count of skipped events in the present row of the chosen id. @type {((change: number) => void) | undefined} */
+let countChosen;
 
 element("find-ids", HTMLFormElement).addEventListener("submit", event => {
   event.preventDefault();
@@ -68,18 +70,20 @@ function loadIds() {
 /** @param {JournalId} entry */
 function newRow(entry) {
   const skipped = html("small", { class: "skipped" });
-  const showSkipped = () => say(skipped, entry.skipped > 0 ? `${count(entry.skipped)} skipped` : "");
+  const countSkipped = (/** @type {number} */ change) => {
+    entry.skipped += change;
+    say(skipped, entry.skipped > 0 ? `${count(entry.skipped)} skipped` : "");
+  };
   const button = html("button", { "aria-pressed": String(entry.id === chosen) }, entry.id);
   const path = root();
   button.addEventListener("click", () => {
-    chosen = entry.id;
+    [chosen, countChosen] = [entry.id, countSkipped];
     for (const other of ids.body.querySelectorAll("button"))
       set(other, { "aria-pressed": String(other === button) });
-    showActor(path, entry.id, change => {
-      entry.skipped += change;
-      showSkipped();
-    });
+    showActor(path, entry.id, change => countChosen?.(change));
   });
-  showSkipped();
+  if (entry.id === chosen)
+    countChosen = countSkipped;
+  countSkipped(0);
   return html("tr", {}, html("th", { scope: "row" }, button, skipped), html("td", { class: "number" }, String(entry.highest)));
 }

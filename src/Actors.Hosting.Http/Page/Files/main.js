@@ -61,7 +61,7 @@ function showHealth(all) {
     : off.length > 0 ? ["warn", `${list(off.map(said))}. Writes continue.`]
     : edges.length > 0 ? ["warn", list(edges.map(([, words]) => words))]
     : cluster.all.some(group => healthOf(group)[0] !== "good") ? ["info", "All nodes run. Some of them are still joining."]
-    : ["good", `All ${several(cluster.nodes.length, "node")} serve`];
+    : ["good", cluster.nodes.length === 1 ? "The node serves" : `All ${count(cluster.nodes.length)} nodes serve`];
   set(byId("health"), { "data-tone": tone });
   say(byId("health").lastElementChild, text);
   document.title = `${text} · Actors`;

@@ -58,6 +58,20 @@ public sealed class SkippedEventTests : JournalNode
     }
 
     [Fact]
+    public async Task A_copy_keeps_the_number_of_a_skipped_last_event()
+    {
+        await StartAsync(settings: """akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence" """);
+        var target = Plugins with { Journal = "akka.persistence.journal.b" };
+        await WriteAsync(Plugins, "cart", 1, 3);
+        await JournalViews.Of(Sys)[0].MarkAsync("cart", 3, isSkipped: true, "ops", "wrong", default);
+
+        await JournalCopy.CopyAsync(Sys, Source.Single("cart"), Plugins, target);
+
+        var (events, highest) = await Client(target).ReplayAsync("cart", 1, 3, 3);
+        Assert.Equal((2, 3), (events.Count, highest));
+    }
+
+    [Fact]
     public async Task Each_plugin_id_with_its_own_groups_is_a_journal_of_its_own()
     {
         await StartAsync(groups: 2, settings: """

@@ -22,16 +22,17 @@ internal sealed class PrometheusMetrics : IDisposable
     private readonly string _target;
 
     /// <param name="instance">The name of this process in <c>target_info</c>.</param>
+    /// <param name="buckets">The bounds of all histograms of seconds. With null, each instrument keeps its own.</param>
     /// <param name="meters">The meters of this project.</param>
-    public PrometheusMetrics(string instance, params string[] meters)
+    public PrometheusMetrics(string instance, double[]? buckets, params string[] meters)
     {
         _target = "# TYPE target_info gauge\n# HELP target_info Target metadata\n"
             + $"target_info{{service_name=\"actors\",service_instance_id=\"{instance}\"}} 1\n";
         _reader = new BaseExportingMetricReader(_exporter);
         _provider = Sdk.CreateMeterProviderBuilder()
             .AddMeter([.. meters, "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime"])
-            .AddView(instrument => instrument.Unit == "s"
-                ? new ExplicitBucketHistogramConfiguration { Boundaries = DurationHistogram.Buckets }
+            .AddView(instrument => instrument.Unit == "s" && buckets is not null
+                ? new ExplicitBucketHistogramConfiguration { Boundaries = buckets }
                 : null)
             .AddReader(_reader)
             .Build();
@@ -39,7 +40,7 @@ internal sealed class PrometheusMetrics : IDisposable
 
     public static PrometheusMetrics Of(NodeId node)
     {
-        var metrics = new PrometheusMetrics(node.Value, "Actors", "Actors.HttpCache");
+        var metrics = new PrometheusMetrics(node.Value, DurationHistogram.Buckets, "Actors", "Actors.HttpCache");
         Problem.BeginCounts();      // the provider exists by now and records them
         return metrics;
     }

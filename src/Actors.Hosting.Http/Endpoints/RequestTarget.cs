@@ -28,12 +28,15 @@ internal static class RequestTarget
             if (!Is(parts[i], "v1") || !(Is(parts[i + 1], "groups") || Is(parts[i + 1], "keyspaces")) || !Is(parts[i + 3], "keys"))
                 continue;
             var head = PathString.FromUriComponent(string.Join('/', parts, 0, i));
-            if (IsDots(parts[i + 2]) || !prefixes.Any(prefix => (head.Value ?? "").EndsWith(prefix, StringComparison.OrdinalIgnoreCase)))
+            var mounts = prefixes.Where(prefix => (head.Value ?? "").EndsWith(prefix, StringComparison.OrdinalIgnoreCase));
+            if (IsDots(parts[i + 2]) || mounts.Max() is not { } mount)
                 continue;
             var key = string.Join('/', parts.AsSpan(i + 4));
             context.Features.Set(new KeyFeature(key));
             if (key.Length > 0 && !IsDots(key) && !key.AsSpan().ContainsAny('/', '%'))
                 return;     // routing finds this path as it is
+            if (mount.Length == 0 && head != context.Request.PathBase)
+                return;     // this may be a route of the application itself
             var routed = PathString.FromUriComponent(string.Join('/', parts, 0, i + 4) + "/key");
             context.Request.Path = routed.StartsWithSegments(context.Request.PathBase, out var rest) ? rest : routed;
             return;

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Actors.Hosting.Http;
 
@@ -23,6 +24,8 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
     public void Build(ActorSystem system, NodeSettings settings)
     {
         var address = AddressOf(settings);
+        var application = DependencyResolver.For(system).Resolver;
+        options.TokensFile ??= application.GetService<IOptions<ReplicationApiOptions>>()?.Value.TokensFile;     // no open door beside it
         var node = NodeInfo.Of(settings, NodeInfo.UrlOf(system, settings.Tls is null ? "http" : "https", address), options);
         var isSecured = settings.Tls is not null && (node.Token.Length > 0 || File.Exists(node.Access.TokensIn(node.TlsFolder)));
         Listening.RequireAllowed("the host of WithReplicationApi", address.Host, address.Host, isSecured || settings.Insecure);
@@ -31,7 +34,7 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
 
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)
-            .AddProvider(new ApplicationLog(DependencyResolver.For(system).Resolver.GetService<ILoggerFactory>()));
+            .AddProvider(new ApplicationLog(application.GetService<ILoggerFactory>()));
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().Configure<HostOptions>(own => own.ShutdownTimeout = StopLimit);
         builder.Services.AddSingleton(system).AddReplication().AddCatalog().AddHealthChecks()
             .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])

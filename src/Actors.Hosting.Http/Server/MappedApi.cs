@@ -25,11 +25,8 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
 
     private string? _prefix;
 
-    public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string prefix)
-    {
-        services.GetRequiredService<KeyPaths>().Add(prefix);
-        return new ApiMount(prefix, services) { MayBeOpen = options.Value.AllowUnauthenticated }.Map(endpoints, ownsPrefix: false);
-    }
+    public IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string prefix) =>
+        new ApiMount(prefix, services) { MayBeOpen = options.Value.AllowUnauthenticated }.Map(endpoints, ownsPrefix: false);
 
     /// <summary>Describes the node without starting its replicas. Its URL is known only when the server listens.</summary>
     public NodeInfo Describe()
@@ -60,6 +57,7 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
             log.LogWarning("AllowUnauthenticated is set: anybody who can reach {Prefix}/ can read, change and destroy all data", prefix);
         }
 
+        mapped.ForEach(mount => services.GetRequiredService<KeyPaths>().Add(mount.Prefix));
         _prefix = mapped.Select(mount => mount.Prefix).FirstOrDefault();
     };
 

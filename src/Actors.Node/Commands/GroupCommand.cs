@@ -45,7 +45,7 @@ internal static class GroupCommand
             await terminal.Text.WriteLineAsync($"{group.Name}: {group.Protocol}, {(group.Created ? "created" : "configured")}");
             foreach (var (key, value) in group.Settings)
                 await terminal.Text.WriteLineAsync($"{key} = {value}");
-            var status = await context.Client.StatusAsync();
+            var status = await context.Client.StatusAsync(group.Name);
             if (status.Groups.FirstOrDefault(g => g.Name == wanted) is { Commit: { } commit, Reads: { } reads } now)
                 await terminal.Text.WriteLineAsync($"now: {new ModeEntry(now.Protocol, commit, now.Authority, reads)}");
             if (status.Groups.FirstOrDefault(g => g.Name == wanted) is { } chain && StatusTable.IsChain(chain))

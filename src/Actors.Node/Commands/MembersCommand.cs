@@ -13,7 +13,7 @@ internal static class MembersCommand
     public static Command Join(Terminal terminal) => Create(
         terminal, "join", "Adds a node to the group. It catches up while the group continues to work, then becomes a member", HttpMethod.Put, async (context, node) =>
         {
-            for (var clock = Stopwatch.StartNew(); !IsMember(await context.Client.StatusAsync(), context.Group, node); await Task.Delay(100))
+            for (var clock = Stopwatch.StartNew(); !IsMember(await context.Client.StatusAsync(context.Group), context.Group, node); await Task.Delay(100))
             {
                 if (clock.Elapsed > FullMembership.Patience)
                     throw new CommandException(ExitCode.Unavailable, $"{node} belongs to the group now, but is not a member yet after {FullMembership.Patience.TotalSeconds} s; it becomes one when it runs and has caught up");

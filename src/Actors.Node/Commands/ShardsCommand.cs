@@ -70,6 +70,10 @@ internal static class ShardsCommand
     /// <summary>The shard with this name, with or without that of its keyspace.</summary>
     private static async Task<GroupEntry> FindAsync(ClientContext context, string shard)
     {
+        // A token for one keyspace may ask only for a shard with its full name.
+        var own = await context.Client.SendAsync($"/v1/status?group={Uri.EscapeDataString(shard)}", uri => new(HttpMethod.Get, uri));
+        if (own.IsOk && own.As<StatusDocument>().Groups is [{ Keyspace: not null } named])
+            return named;
         var shards = (await context.Client.StatusAsync()).Groups.Where(group => group.Keyspace is not null).ToList();
         return shards.FindAll(group => group.Name == shard || group.Name == $"{group.Keyspace}.{shard}") switch
         {

@@ -38,7 +38,7 @@ internal static class EdgeServer
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
-        builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", "Actors.HttpCache"));
+        builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", buckets: null, "Actors.HttpCache"));
         try
         {
             var edge = builder.Build();

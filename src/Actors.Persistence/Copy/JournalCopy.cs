@@ -69,6 +69,8 @@ public static class JournalCopy
 
         if (highest > 0 && oldest.Count == 0 && count == 0)
             await target.KeepOnlyNumberAsync(id, highest, after: copied).ConfigureAwait(false);
+        else if (copied < highest)
+            await target.TrySkipAsync(id, highest).ConfigureAwait(false);       // the last events are marked as skipped
         return count;
     }
 

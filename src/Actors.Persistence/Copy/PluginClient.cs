@@ -64,7 +64,8 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
         return true;
     }
 
-    private async Task<bool> TrySkipAsync(string id, long to)
+    /// <summary>Raises the highest number of an id. False for another kind of journal, which cannot do that.</summary>
+    public async Task<bool> TrySkipAsync(string id, long to)
     {
         if (_replicated is null)
             return false;

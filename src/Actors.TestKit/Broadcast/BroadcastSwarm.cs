@@ -65,6 +65,8 @@ public static class BroadcastSwarm
             foreach (var node in dead.Take(options.Down))
                 simulation.Node(node).Crash();
             views?.Converge(simulation.Now + LivenessLimit);
+            if (settings.Spec is { IsUniform: true, Acknowledgement: Acknowledgement.All })
+                views?.RemoveBusyMember(simulation.Now + LivenessLimit);
             Converge(simulation, group);
             if (MayRoll(simulation, settings))
                 Roll(simulation, group);

@@ -61,6 +61,22 @@ internal sealed class BroadcastViews(Simulation simulation, SimBroadcast group, 
         simulation.Fail("Members Know The Last View", $"of view {_views.Keys.LastOrDefault()} some do not know, or it is not whole, long after everything healed");
     }
 
+    /// <summary>Removes a member that broadcasts all the time. Some of its messages then reach the others only in the next view.</summary>
+    public void RemoveBusyMember(TimeSpan until)
+    {
+        var members = (_views.Values.LastOrDefault()?.Members ?? []).Select(member => member.Node).ToList();
+        if (members.Count < 2 || !mayRemove(members[^1]))
+            return;
+        Change(members[0], members[^1], joins: false);
+        for (var i = 0; i < 200; i++)
+        {
+            group.Broadcast(members[^1]);
+            simulation.RunFor(TimeSpan.FromMilliseconds(0.5));
+        }
+
+        Converge(until);
+    }
+
     /// <summary>Asks each member to remove the next one, all at once. Only one of these changes may become the next view.</summary>
     public void Compete()
     {

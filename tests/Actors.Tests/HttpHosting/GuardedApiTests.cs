@@ -32,6 +32,26 @@ public sealed class GuardedApiTests
         await Assert.ThrowsAsync<HttpRequestException>(() => node.SendAsync("GET /actors/v1/status"));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("/ops")]
+    public async Task Routes_without_a_prefix_of_their_own_leave_the_paths_of_the_application_alone(string group)
+    {
+        await using var node = new WebNode();
+        await node.StartWebAsync(
+            app =>
+            {
+                app.MapGroup(group).MapReplication("");
+                app.MapGet("/api/v1/groups/7/keys/{name}", (string name) => name);
+            },
+            api => api.AllowUnauthenticated = true);
+        await node.ReadyAsync(group);
+
+        Assert.Equal("a b", await (await node.SendAsync("GET /api/v1/groups/7/keys/a%20b")).TextAsync());
+        await node.SendAsync($"PUT {group}/v1/groups/default/keys/a/b", "x");
+        Assert.Equal("x", await WebNode.RunAsync("get", "a/b", "--at", node.Url + group));
+    }
+
     [Fact]
     public async Task A_policy_guards_every_route_but_the_health_checks_and_foreign_pages_stay_refused()
     {

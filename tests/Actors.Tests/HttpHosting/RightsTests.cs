@@ -83,10 +83,25 @@ public sealed partial class RightsTests : IDisposable
         var shard = status.GetProperty("groups").EnumerateArray().Last().GetProperty("name").GetString()!;
 
         await WebNode.RunAsync("verify", "--group", shard, "--at", node.Url, "--token", users);
+        await WebNode.RunAsync("shards", "--why", shard, "--at", node.Url, "--token", users);
         await WebNode.RunAsync("status", "--group", shard, "--at", node.Url, "--token", users);
         Assert.Equal(
             (2, "", "token 'users' is limited to keyspace:users, but this request concerns group:default\n"),
             await TestTerminal.RunAsync("status", "--group", "default", "--at", node.Url, "--token", users));
+    }
+
+    [Fact]
+    public async Task The_port_of_a_web_application_needs_the_tokens_of_its_mapped_routes()
+    {
+        var (port, token) = (Ports.Free(), await NewAsync("one", "read", "--group", "default"));
+        await using var node = new WebNode();
+        await node.StartWebAsync(
+            app => app.MapReplication("/actors"), api => api.TokensFile = TokensFile, akka => akka.WithReplicationApi(port));
+        await node.ReadyAsync("/actors");
+
+        using var refused = await node.Http.GetAsync(new Uri($"http://127.0.0.1:{port}/v1/status"));
+        Assert.Equal(HttpStatusCode.Unauthorized, refused.StatusCode);
+        await WebNode.RunAsync("group", "show", "default", "--at", $"http://127.0.0.1:{port}", "--token", token);
     }
 
     [Fact]

@@ -48,7 +48,8 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
     public string FileOf(string name) => Path.Combine(_folder.Root, name);
 
     /// <summary>Starts it as an ASP.NET Core application, with the policy <c>operators</c> and JSON settings of its own.</summary>
-    public async Task StartWebAsync(Action<WebApplication> map, Action<ReplicationApiOptions>? configure = null)
+    public async Task StartWebAsync(
+        Action<WebApplication> map, Action<ReplicationApiOptions>? configure = null, Action<AkkaConfigurationBuilder>? add = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrel(kestrel =>
@@ -60,7 +61,7 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseUpper);
         builder.Services.AddAuthenticationCore(schemes => schemes.AddScheme<HeaderLogin>(Login, null)).AddWebEncoders();
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireUserName("ann"));
-        AddNode(builder, _ => { });
+        AddNode(builder, add ?? (_ => { }));
         var app = builder.Build();
         _host = app;
         map(app);

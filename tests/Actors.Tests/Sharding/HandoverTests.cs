@@ -4,7 +4,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
-using Actors.TestKit;
 using Actors.Tests.KeyValue;
 using CsCheck;
 

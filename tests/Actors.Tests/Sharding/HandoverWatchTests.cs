@@ -2,7 +2,6 @@ using System.Text;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
-using Actors.TestKit;
 
 namespace Actors.Tests.ShardingTests;
 

@@ -45,6 +45,8 @@ export async function follow(onEvent, onLost, quiet = () => QUIET) {
     let timer = setTimeout(() => silence.abort(), quiet());
     try {
       const answer = await request("GET", "/v1/live", { signal: silence.signal });
+      if (answer.status === 403 && token)
+        await (asking ??= askToken(true).finally(() => asking = null));     // a token with limits may not see the whole cluster
       if (!answer.ok)
         throw new Error(await complaint(answer));
       let text = "";

@@ -5,7 +5,7 @@ public sealed class ReplicationApiOptions
 {
     /// <summary>
     /// The file with the named tokens, as <c>actors token new</c> writes it. Null, the default, stands for <c>actors.http.tokens</c>, or
-    /// else the file <c>tokens</c> in the TLS folder. The port of <c>WithReplicationApi</c> also takes the file of <c>AddReplicationApi</c>.
+    /// else the file <c>tokens</c> in the TLS folder. <c>WithReplicationApi</c> also takes the file of <c>AddReplicationApi</c>.
     /// </summary>
     public string? TokensFile { get; set; }
 

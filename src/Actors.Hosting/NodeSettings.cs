@@ -49,7 +49,8 @@ internal sealed record NodeSettings(
     public double TraceShare { get; init; }
 
     /// <summary>The application's state machines, by the names that settings use.</summary>
-    public IReadOnlyDictionary<string, Func<IStateMachine>> StateMachines { get; init; } = ImmutableDictionary<string, Func<IStateMachine>>.Empty;
+    public IReadOnlyDictionary<string, Func<IStateMachine>> StateMachines { get; init; } =
+        ImmutableDictionary<string, Func<IStateMachine>>.Empty;
 
     /// <summary>Null in production.</summary>
     public IFaults? Faults { get; init; }

@@ -15,7 +15,7 @@ using Akka.Event;
 
 namespace Actors.Hosting;
 
-/// <summary>Gives a <see cref="ClusterNode"/> the sockets, store and clock of a process. It starts on first use and stops with the system.</summary>
+/// <summary>Gives a <see cref="ClusterNode"/> the sockets, store and clock of a process. It starts on first use.</summary>
 internal sealed class ReplicationExtension : IExtension
 {
     /// <summary>How long the host waits for the hand-over when it stops. The replicas give up a little earlier.</summary>
@@ -126,7 +126,8 @@ internal sealed class ReplicationExtension : IExtension
         Node = Settings.Node,
         Nodes = [.. Settings.Nodes.Keys],
         Peers = Peers,
-        Disk = new NodeDisk(Settings.Cluster, Settings.Faults?.Around(store) ?? store, store.Incarnation, NodeStart.Next(store, SystemClock.Instance))
+        Disk = new NodeDisk(
+            Settings.Cluster, Settings.Faults?.Around(store) ?? store, store.Incarnation, NodeStart.Next(store, SystemClock.Instance))
         {
             Memory = Settings.Memory,
         },
@@ -142,7 +143,8 @@ internal sealed class ReplicationExtension : IExtension
     private async Task<Done> HandOver(ActorSystem system)
     {
         // If the system was aborted, no actor answers.
-        await Task.WhenAny(Node.Replicas.Ask<ReadyToStop>(PrepareToStop.Instance, HandOverLimit), system.WhenTerminated).ConfigureAwait(false);
+        await Task.WhenAny(Node.Replicas.Ask<ReadyToStop>(PrepareToStop.Instance, HandOverLimit), system.WhenTerminated)
+            .ConfigureAwait(false);
         return Done.Instance;
     }
 

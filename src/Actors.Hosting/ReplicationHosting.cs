@@ -158,7 +158,7 @@ public static class ReplicationHosting
         return services.AddReplication().AddCatalog();
     }
 
-    /// <summary>Registers <see cref="IGroupCatalog"/>. The caller must start it with the host, because the other nodes need its groups.</summary>
+    /// <summary>Registers <see cref="IGroupCatalog"/>. The caller must start it with the host, for the other nodes.</summary>
     internal static IServiceCollection AddCatalog(this IServiceCollection services)
     {
         services.TryAddSingleton(provider => ReplicationExtension.Of(provider.GetRequiredService<ActorSystem>()).Catalog);

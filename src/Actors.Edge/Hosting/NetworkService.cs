@@ -36,7 +36,8 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         var replication = ReplicationExtension.Of(system);
         (_links, _broadcast) = (new HttpLinks(replication), replication.Broadcast.Group(Group));
         _isControl = replication.Settings.Groups.Single(group => group.Id == Group).InitialMembers.Contains(replication.Settings.Node);
-        Node = new NetworkNode(settings, replication.Replication.Group(Group), _links, new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
+        Node = new NetworkNode(settings, replication.Replication.Group(Group), _links,
+            new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
         _listeners = settings.Self is null ? null : new EdgeListeners(Node, replication, loggers);
     }
 

@@ -66,7 +66,8 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         if (nodes.Names.Count == 0)
             throw block.Fault("nodes", "is missing: it names the edges, such as e1 { viewers = \"127.0.0.1:8090\", peers = \"127.0.0.1:8191\" }");
         var defaults = new NetworkSettings(node.Cluster, node.Node, RegionOf(node, node.Node), [.. nodes.Names.Select(name => ReadEdge(nodes, name, node))]);
-        var nodeAddresses = node.Nodes.Values.Select(text => NodeAddress.TryParse(text, out var address, out _) ? address : (NodeAddress?)null);
+        var nodeAddresses = node.Nodes.Values
+            .Select(text => NodeAddress.TryParse(text, out var address, out _) ? address : (NodeAddress?)null);
         var settings = defaults with
         {
             Domain = block.Has("domain") ? Distribution.HostName(block, "domain", block.Text("domain", "")) : defaults.Domain,

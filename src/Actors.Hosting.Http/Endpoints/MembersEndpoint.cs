@@ -40,7 +40,8 @@ internal sealed class MembersEndpoint(IClusterAdmin admin)
     private static BroadcastMembers Describe(GroupId group, BroadcastView view) =>
         new(group.Value, view.Number, view.IsWhole, [.. view.Members.Select(member => new BroadcastMember(member.Node.Value, member.Incarnation))]);
 
-    private static async Task AnswerAsync(HttpContext context, GroupId group, string kind, Func<GroupId, NodeId, CancellationToken, Task> change)
+    private static async Task AnswerAsync(
+        HttpContext context, GroupId group, string kind, Func<GroupId, NodeId, CancellationToken, Task> change)
     {
         _ = new Query(context);
         var node = Query.NodeNamed("node", (string)context.Request.RouteValues["node"]!);

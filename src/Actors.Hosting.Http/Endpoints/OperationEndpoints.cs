@@ -56,7 +56,8 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
     {
         _ = new Query(context);
         var (groups, nodes, remains) = await admin.PurgeAsync(context.RequestAborted).OrConflict("not-purged");
-        await context.AnswerAsync(new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
+        await context.AnswerAsync(
+            new PurgeDocument([.. groups.Select(group => group.Value)], [.. nodes.Select(node => node.Value)], remains));
     }
 
     private static CheckEntry Describe(ReplicaStatus r) => r.Check is { } check

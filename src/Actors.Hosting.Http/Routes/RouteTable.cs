@@ -84,7 +84,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => r.Get<OperationEndpoints>().RestoreAsync(r.Context, r.GroupOrShard)) { Body = Bytes, Answer = AnyJson },
         new("POST", Group + "/verify", Right.Operate, "verify", "Compares the replicas of a group.",
             r => r.Get<OperationEndpoints>().VerifyAsync(r.Context, r.GroupOrShard)) { Answer = Json<CheckDocument>() },
-        new("GET", Group + "/accept-loss", Right.Operate, "planLoss", "Chooses the replica from which a group without a quorum can continue.",
+        new("GET", Group + "/accept-loss", Right.Operate, "planLoss", "Chooses the replica from which a group can continue.",
             r => LossEndpoint.GetAsync(r.Context, r.Admin, r.GroupName)) { Parameters = ["from"], Answer = Json<LossDocument>() },
         new("POST", Group + "/accept-loss", Right.Operate, "acceptLoss", "Continues a group with one replica alone.",
             r => LossEndpoint.PostAsync(r.Context, r.Admin, r.GroupName, r.Replication))

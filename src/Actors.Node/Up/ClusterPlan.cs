@@ -86,7 +86,8 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
         foreach (var node in Nodes)
         {
             File.WriteAllText(node.ConfigFile, ConfigOf(node, config));
-            (var settings, Network) = NodeHost.Read(Hosting.Configuration.ConfigFile.Read(node.ConfigFile, warning => warnings.Add(warning)));
+            (var settings, Network) = NodeHost.Read(
+                Hosting.Configuration.ConfigFile.Read(node.ConfigFile, warning => warnings.Add(warning)));
             if (settings.Warning is { } warning)
                 warnings.Add(warning);
         }

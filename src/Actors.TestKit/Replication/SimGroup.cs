@@ -244,7 +244,8 @@ public sealed class SimGroup
             Environment = shipped => shipped with
             {
                 LevelKnown = levelKnown,
-                ViewAuthority = views is null ? shipped.ViewAuthority : client => new WatchedAuthority(shipped.ViewAuthority!(client), views),
+                ViewAuthority =
+                    views is null ? shipped.ViewAuthority : client => new WatchedAuthority(shipped.ViewAuthority!(client), views),
             },
         },
         groups);

@@ -33,7 +33,8 @@ internal sealed class BusyProcess(SimNodeContext context, Func<int> userDelayMs,
         }
     };
 
-    private Action<GroupReply> Late(ReadOnlyMemory<byte> request, Action<GroupReply> complete) => reply => Later(request, () => complete(reply));
+    private Action<GroupReply> Late(ReadOnlyMemory<byte> request, Action<GroupReply> complete) =>
+        reply => Later(request, () => complete(reply));
 
     private void Later(ReadOnlyMemory<byte> request, Action action)
     {

@@ -18,7 +18,8 @@ internal sealed class EchoingPeers(SimNodeContext context) : IPeers
     private long _echoes;
 
     /// <summary>Changes a message to the client actor so that the refusal of its command is noted.</summary>
-    public object Watched(object message) => message is ForClient { Message: Submit submit } m ? m with { Message = Watched(submit) } : message;
+    public object Watched(object message) =>
+        message is ForClient { Message: Submit submit } m ? m with { Message = Watched(submit) } : message;
 
     private Submit Watched(Submit submit) => submit with
     {

@@ -20,7 +20,8 @@ internal sealed class KeyspaceEnd(Simulation simulation, Keyspace keyspace, Shar
     /// <exception cref="SimulationFailedException">One did not.</exception>
     public void Run()
     {
-        Require("Every Move Ends", async () => (await keyspace.Table!.ReadAsync().ConfigureAwait(false)).Moves.All(move => !move.IsUnderWay));
+        Require("Every Move Ends", async () =>
+            (await keyspace.Table!.ReadAsync().ConfigureAwait(false)).Moves.All(move => !move.IsUnderWay));
         Require("Every Operation Ends", () => Task.FromResult(load.IsDone));
         Require("One Owner", ServeAsTheMapSaysAsync);
         Require("Same Reply", AnswerRepeatedWritesAsync);

@@ -8,8 +8,9 @@ using Actors.Sharding;
 namespace Actors.TestKit;
 
 /// <summary>
-/// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. In half of the runs all nodes believe that they lead.
-/// In some runs an operator drains nodes, or a shard loses a part of its log. The history of every key must be linearizable across the groups that held it.
+/// Splits and merges the shards of a keyspace under all faults at once, while clients write, read, scan and watch. In half of the runs all
+/// nodes believe that they lead. In some runs an operator drains nodes, or a shard loses a part of its log. The history of every key must
+/// be linearizable across the groups that held it.
 /// </summary>
 internal sealed class KeyspaceSwarm
 {

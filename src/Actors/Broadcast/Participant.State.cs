@@ -96,7 +96,7 @@ internal abstract partial class Participant
             DoWithoutState("no member could send it");
     }
 
-    /// <summary>This member has delivered messages that a state lacks, and no longer has them all. Another state may include them.</summary>
+    /// <summary>A state lacks messages that this member has delivered and no longer has. Another state may include them.</summary>
     private void OnStateBehind()
     {
         // The giver may be fetching these messages right now, so a later state of it includes them.

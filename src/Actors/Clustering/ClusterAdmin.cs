@@ -154,7 +154,9 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     private BalanceSwitch Balance(CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        return self.Balancers.Count > 0 ? self.Balance : throw Refused("this node's configuration has no keyspaces, so there is nothing to balance");
+        return self.Balancers.Count > 0
+            ? self.Balance
+            : throw Refused("this node's configuration has no keyspaces, so there is nothing to balance");
     }
 
     private ShardBalancer BalancerOf(GroupId shard, CancellationToken cancellation)

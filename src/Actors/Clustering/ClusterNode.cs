@@ -112,7 +112,8 @@ internal sealed class ClusterNode
             Peers = _parts.Peers,
             Clock = _parts.Clock,
             Seed = _parts.Random.Next(),
-            Orderer = group => new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), Replicas, group.DeliveredKept, group.MaxBufferedBytes),
+            Orderer = group =>
+                new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), Replicas, group.DeliveredKept, group.MaxBufferedBytes),
             Views = new ReplicatedRegister(Replicas, ReplicatedRegister.Views),
         };
         (Broadcast, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);

@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace Actors.Clustering;
 
-/// <summary>Takes the place of <see cref="ReplicationNode"/> on a node without replicas. It starts a client for each group in use.</summary>
+/// <summary>Takes the place of <see cref="ReplicationNode"/> on a node without replicas. It starts a client for each group.</summary>
 internal sealed class GroupClients(NodeParts parts)
 {
     private readonly ConcurrentDictionary<GroupId, Lazy<IActorRef>> _clients = [];

@@ -79,7 +79,7 @@ public interface IClusterAdmin
     /// <param name="cancellation">Ends the waiting.</param>
     Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default);
 
-    /// <summary>Lets the group continue from the planned replica alone, and waits until it has a leader. All other writes are lost.</summary>
+    /// <summary>Lets the group continue from the planned replica alone, and waits for a leader. All other writes are lost.</summary>
     /// <remarks>The call is refused when the log of that replica has changed since the plan was made.</remarks>
     Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation = default);
 }

@@ -47,20 +47,25 @@ public sealed class LossPlan
         ];
         var chosen = from is { } node ? Named(group, candidates, node) : Latest(group, isDirected, candidates);
         var lost = view.Except(answers.Select(replica => replica.Node)).Select(absent => $"{absent} (unreachable)")
-            .Concat(answers.Where(replica => replica.Role is ReplicaRole.OutOfService).Select(replica => $"{replica.Node} (out-of-service)"))
-            .Concat(answers.Where(replica => replica.Role is ReplicaRole.Joining && replica != chosen).Select(other => $"{other.Node} (joining)"));
+            .Concat(Others(ReplicaRole.OutOfService, "out-of-service"))
+            .Concat(Others(ReplicaRole.Joining, "joining"));
         return new LossPlan(group, chosen.Node, new LogPosition(chosen.LastEpoch, chosen.LastIndex), WarningOf(group, chosen, [.. lost]));
+
+        IEnumerable<string> Others(ReplicaRole role, string word) =>
+            answers.Where(replica => replica.Role == role && replica != chosen).Select(replica => $"{replica.Node} ({word})");
     }
 
     private static bool Leads(ReplicaStatus replica) => replica.Role is ReplicaRole.Primary or ReplicaRole.Head;
 
-    private static bool Serves(ReplicaStatus replica) => Leads(replica) || replica.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail;
+    private static bool Serves(ReplicaStatus replica) =>
+        Leads(replica) || replica.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail;
 
     private static string End(ReplicaStatus replica) => $"{replica.LastEpoch.Value}/{replica.LastIndex}";
 
     private static void RequireNoService(GroupId group, bool isDirected, List<ReplicaStatus> replicas)
     {
-        var hint = !isDirected ? "" : ", because the group continues when its directory does; if most nodes of the directory are lost for good: "
+        var hint = !isDirected ? ""
+            : ", because the group continues when its directory does; if most nodes of the directory are lost for good: "
             + $"actors accept-loss --group {GroupSettings.Directory}";
         if (replicas.Find(Leads) is { } leader)
             throw Refused($"group '{group}' has a {GroupMode.Word(leader.Role)}, {leader.Node}: there is no loss to accept{hint}");

@@ -27,10 +27,12 @@ internal sealed class BalanceSwitch(ClusterTable table)
 
     /// <summary>Begins or ends to keep a node free of shards.</summary>
     public Task DrainAsync(NodeId node, bool isDrained) => ChangeAsync(Drained, text =>
-        string.Join(' ', Names(text).Where(other => other != node.Value).Concat(isDrained ? [node.Value] : []).Order(StringComparer.Ordinal)));
+        string.Join(' ', Names(text).Where(other => other != node.Value).Concat(isDrained ? [node.Value] : [])
+            .Order(StringComparer.Ordinal)));
 
     private Task ChangeAsync(string key, Func<string, string> change) =>
-        table.ChangeAsync(key, stored => change(TextOf(stored)) is var next && next == TextOf(stored) ? null : Encoding.UTF8.GetBytes(next));
+        table.ChangeAsync(key, stored =>
+            change(TextOf(stored)) is var next && next == TextOf(stored) ? null : Encoding.UTF8.GetBytes(next));
 
     private static string[] Names(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 

@@ -33,7 +33,8 @@ internal sealed class ShardBalancer
     {
         (Settings, _keyspace, _switch, _jobs, _log) = (settings, keyspace, balance, jobs, log);
         _placer = new CopyPlacer(id => (GroupHandle)keyspace.Group(id), keyspace.Time, replaceAfter);
-        _mover = new RangeMover(keyspace.Table!, keyspace.Group, keyspace.Time, line => log.Info("keyspace '{0}': {1}", settings.Name, line))
+        _mover = new RangeMover(
+            keyspace.Table!, keyspace.Group, keyspace.Time, line => log.Info("keyspace '{0}': {1}", settings.Name, line))
         {
             ChunkBytes = settings.Pace.ChunkBytes,
         };

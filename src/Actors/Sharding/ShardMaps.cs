@@ -24,7 +24,7 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
 
     private ShardMapTable Table => keyspace.Table!;
 
-    /// <summary>Reads the map again when a request meets an outdated one. A node with settings also follows it, to start new groups.</summary>
+    /// <summary>Reads the map again when a request meets an outdated one. A node also follows it, to start new groups.</summary>
     public void Start(Jobs jobs)
     {
         var present = jobs.OnDemand($"read the map of {keyspace.Name}", _ => ReadAsync(ReadMode.Linearizable));

@@ -25,7 +25,8 @@ internal sealed class ShardReshaper(KeyspaceSettings settings, Keyspace keyspace
         else if (map.Shards.All(shard => measured.ContainsKey(shard.Group)) && _sizes.Next([.. map.Shards.Select(SizeOf)], Now) is { } step)
             await TakeAsync(step, stop).ConfigureAwait(false);
 
-        ShardSize SizeOf(Shard shard) => new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Shard.EntriesPerSecond);
+        ShardSize SizeOf(Shard shard) =>
+            new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Shard.EntriesPerSecond);
     }
 
     private async Task TakeAsync((GroupId Group, Reshaping How) step, CancellationToken stop)

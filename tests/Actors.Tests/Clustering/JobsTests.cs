@@ -68,6 +68,7 @@ public sealed class JobsTests
         using var simulation = new Simulation(seed: 1);
         TimeProvider time = null!;
         simulation.AddNode("n1", context => time = new SimTime(context));
-        story(simulation, new Jobs(time, (job, failure, isPassing) => _reports.Add($"{job}: {failure.Message}{(isPassing ? ", passing" : "")}")));
+        story(simulation, new Jobs(time, (job, failure, isPassing) =>
+            _reports.Add($"{job}: {failure.Message}{(isPassing ? ", passing" : "")}")));
     });
 }

@@ -18,7 +18,8 @@ internal sealed class FakeAdmin(FakeReplication replication) : IClusterAdmin
     public Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation) =>
         RequireAsync(Groups.TransferAsync(group, node, default));
 
-    public Task JoinAsync(GroupId group, NodeId node, CancellationToken cancellation) => RequireAsync(Groups.JoinAsync(group, node, default));
+    public Task JoinAsync(GroupId group, NodeId node, CancellationToken cancellation) =>
+        RequireAsync(Groups.JoinAsync(group, node, default));
 
     public Task RemoveAsync(GroupId group, NodeId node, CancellationToken cancellation) =>
         RequireAsync(Groups.RemoveAsync(group, node, default));
@@ -37,7 +38,8 @@ internal sealed class FakeAdmin(FakeReplication replication) : IClusterAdmin
     public async Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from, CancellationToken cancellation) =>
         LossPlan.Choose(group, ViewAuthority.Self, await StatusAsync(group, cancellation), from);
 
-    public Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation) => RequireAsync(Groups.AcceptLossAsync(plan.Group, plan.Last));
+    public Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation) =>
+        RequireAsync(Groups.AcceptLossAsync(plan.Group, plan.Last));
 
     public Task<PurgeResult> PurgeAsync(CancellationToken cancellation) => throw Absent();
 

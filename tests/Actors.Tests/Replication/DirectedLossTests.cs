@@ -66,7 +66,8 @@ public sealed class DirectedLossTests
     {
         private static readonly byte[] Key = [1];
 
-        public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) => Query(command, context.State, reply);
+        public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) =>
+            Query(command, context.State, reply);
 
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply) => reply.Write(state.Get(Key) ?? [0]);
 

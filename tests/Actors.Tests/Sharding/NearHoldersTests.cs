@@ -31,7 +31,8 @@ public sealed class NearHoldersTests : IDisposable
         {
             _simulation.AddNode(node.Value, context =>
             {
-                var keyspace = new Keyspace("articles", map.Order, id => Handle(id, message => Answer(context, shard, message)), home.Timeout)
+                var keyspace = new Keyspace(
+                    "articles", map.Order, id => Handle(id, message => Answer(context, shard, message)), home.Timeout)
                 {
                     Time = new SimTime(context),
                     Holds = _ => false,

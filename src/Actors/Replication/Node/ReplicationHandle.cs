@@ -54,7 +54,8 @@ internal sealed class ReplicationHandle(NodeId node, IReadOnlyList<NodeId> nodes
 
     public Task ChangeAsync(GroupId id, ModeChange change, TimeSpan timeout, CancellationToken cancellation) =>
         ReservedGroups.Contains(id) || IsShard(id)
-            ? Task.FromException(GroupOperator.Refused($"group '{id}' belongs to a keyspace or to the cluster itself, and keeps its protocol"))
+            ? Task.FromException(GroupOperator.Refused(
+                $"group '{id}' belongs to a keyspace or to the cluster itself, and keeps its protocol"))
             : Find(id).Operator.ChangeModeAsync(change ?? throw new ArgumentNullException(nameof(change)), timeout, cancellation);
 
     public Task<BackupInfo> BackupAsync(GroupId id, Stream to, CancellationToken cancellation) => Find(id).Operations.BackupAsync(to, cancellation);
@@ -67,7 +68,8 @@ internal sealed class ReplicationHandle(NodeId node, IReadOnlyList<NodeId> nodes
         new Purge(nodes, timeout, cancellation)
             .RunAsync(_groups.Values.Concat(_shards.Values).Where(group => ReservedGroups.HasUserData(group.Id)));
 
-    public Task<string> AcceptLossAsync(GroupId id, LogPosition last) => ReasonAsync(Find(id).Operator.AcceptLossAsync(Node, last, default));
+    public Task<string> AcceptLossAsync(GroupId id, LogPosition last) =>
+        ReasonAsync(Find(id).Operator.AcceptLossAsync(Node, last, default));
 
     /// <exception cref="KeyNotFoundException">No such group is known.</exception>
     public GroupHandle Find(GroupId id) => _groups.TryGetValue(id, out var group) || _shards.TryGetValue(id, out group)

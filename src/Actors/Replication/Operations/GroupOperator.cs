@@ -3,7 +3,7 @@ using Actors.Replication.Client;
 
 namespace Actors.Replication.Operations;
 
-/// <summary>An operator's requests about the members of a group. Each throws an <see cref="OperationFailedException"/> if it fails.</summary>
+/// <summary>An operator's requests about the members of a group. A failure is an <see cref="OperationFailedException"/>.</summary>
 /// <param name="group">The group.</param>
 /// <param name="client">Sends a message to the client actor.</param>
 internal sealed class GroupOperator(GroupHandle group, Action<object> client)

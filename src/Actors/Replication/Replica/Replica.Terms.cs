@@ -11,7 +11,7 @@ internal abstract partial class Replica
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
     protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel);
 
-    /// <summary>The epoch of a loss that the state machine has not heard of. With views from the directory, no view entry says it.</summary>
+    /// <summary>The epoch of a loss that the state machine has not heard of. The directory records it, not the log.</summary>
     private long? UntoldLoss =>
         _losses is [.., var loss] && _settings.Authority is ViewAuthority.Directory
             && _applier is { IsLossAware: true, Level: >= GroupLevel.DirectedLosses } && loss.At.Epoch.Value > _applier.Terms!.LostAt

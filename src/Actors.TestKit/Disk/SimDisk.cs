@@ -175,6 +175,13 @@ public sealed class SimDisk
         _syncs.Enqueue((world.LocalNow, _writes));
     }
 
+    /// <summary>Makes all writes so far durable at once, as an operating system does after a while.</summary>
+    internal void MakeDurable()
+    {
+        _undo.Clear();
+        _unsynced.Clear();
+    }
+
     private void Apply(WriteSet.Operation operation)
     {
         var table = _tables[(int)operation.Table];

@@ -20,8 +20,10 @@ internal sealed class LogParticipant : Participant
     private int _ordering;              // how many of them are on their way, from the first on
     private long _place;                // delivered up to here
     private bool _isReading;
-    private bool _isUpToDate;           // true once this member has reached the end of the log
+    private bool _isUpToDate;           // true once this member has reached the end of its replica's log
     private readonly List<Listen> _listens = [];        // listeners that wait until then
+    private readonly List<Listen> _ahead = [];          // listeners that resume at a place that this member has not reached
+    private bool _isReadingEnd;
     private IDisposable? _following;
 
     public LogParticipant(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives) : base(environment, settings, lives)
@@ -50,16 +52,20 @@ internal sealed class LogParticipant : Participant
     protected override void PreRestart(Exception reason, object message)
     {
         _listens.ForEach(listen => Self.Tell(listen));
+        _ahead.ForEach(listen => Self.Tell(listen));
         base.PreRestart(reason, message);
     }
 
     // After a restart, a listener may ask for a position that this participant has not reached yet. It waits until the participant is up to date.
     protected override void OnListen(Listen m)
     {
-        if (_isUpToDate)
-            base.OnListen(m);
-        else
+        if (!_isUpToDate)
             _listens.Add(m);
+        else if (m.After > _place)
+            _ahead.Add(m);
+        else
+            base.OnListen(m);
+        ReadEnd();
     }
 
     // The log transfers its own state, see BroadcastSettings.State.
@@ -78,7 +84,8 @@ internal sealed class LogParticipant : Participant
             case OrderedEntries m: OnOrdered(m); break;
             case PageRead m: OnPageRead(m.Page); break;
             case BatchEnded m: OnBatchEnded(m); break;
-            case ReadTick: Read(); break;
+            case EndRead m: OnEndRead(m); break;
+            case ReadTick: Read(); ReadEnd(); break;
             case OrderAgain: Order(); break;
             default: Unhandled(message); break;
         }
@@ -185,8 +192,36 @@ internal sealed class LogParticipant : Participant
     private void BeUpToDate()
     {
         _isUpToDate = true;
-        _listens.ForEach(base.OnListen);
+        _listens.ForEach(OnListen);
         _listens.Clear();
+    }
+
+    // A crash can set this node's replica back behind its deliveries. So only the group can tell that a position does not exist.
+    private void ReadEnd()
+    {
+        if (_isReadingEnd || _ahead.Count == 0)
+            return;
+        _isReadingEnd = true;
+        var (self, asking) = (Self, _ahead.ToArray());
+        _orderer.ReadEnd(last => self.Tell(new EndRead(asking, last), ActorRefs.NoSender));
+    }
+
+    private void OnEndRead(EndRead m)
+    {
+        _isReadingEnd = false;
+        StopWaiting(listen => listen.After > m.Last && m.Asking.Contains(listen));      // these are refused
+    }
+
+    private void ResumeListeners()
+    {
+        if (_ahead.Count > 0)
+            StopWaiting(listen => listen.After <= _place);
+    }
+
+    private void StopWaiting(Predicate<Listen> isDue)
+    {
+        _ahead.FindAll(isDue).ForEach(base.OnListen);
+        _ahead.RemoveAll(isDue);
     }
 
     private void Skip(long forgotten)
@@ -194,6 +229,7 @@ internal sealed class LogParticipant : Participant
         var missed = forgotten - _place;
         _place = forgotten;
         Miss(Id, forgotten, missed, at: forgotten);
+        ResumeListeners();
     }
 
     private void Take(OrderedEntries m)
@@ -204,10 +240,13 @@ internal sealed class LogParticipant : Participant
             _place = m.First + i;
             var id = new MessageId(new ParticipantId(m.Node, m.Incarnation), m.FirstNumber + i);
             Deliver(new Item(id, [], m.Entries[i]));
+            ResumeListeners();
         }
     }
 
     private sealed record PageRead(OrderPage? Page) : INoSerializationVerificationNeeded;
+
+    private sealed record EndRead(Listen[] Asking, long? Last) : INoSerializationVerificationNeeded;
 
     private sealed record BatchEnded(OrderOutcome Outcome, string Why) : INoSerializationVerificationNeeded;
 

@@ -49,6 +49,9 @@ internal interface IOrderer
     /// <summary>Reads one page of places after <paramref name="after"/>. Null when no replica answers. The answer may be older than an earlier one.</summary>
     void Read(long after, Action<OrderPage?> complete);
 
+    /// <summary>Reads the last place. No place that was given before this call is later. Null when the group does not answer.</summary>
+    void ReadEnd(Action<long?> complete);
+
     /// <summary>
     /// Calls <paramref name="listener"/> with each entry that gets a place from now on. The calls may stop without notice, so a caller that must not miss an
     /// entry also reads now and then, and follows again.

@@ -67,6 +67,27 @@ public sealed class LogOrderTests
     }
 
     [Fact]
+    public void A_listener_ahead_of_its_member_waits_and_is_refused_only_beyond_the_end_of_the_log()
+    {
+        using var story = new BroadcastStory(Log);
+        var cut = story.Simulation.Network.Isolate(N(1));
+        for (var i = 0; i < 10; i++)
+            story.Broadcast(2);
+        story.Run(10);
+
+        var (heard, refused) = (new List<long>(), new List<long>());
+        foreach (var after in new[] { 8, 10, 11 })
+            story.Listen(1, after, delivered => heard.Add(delivered.Position), _ => refused.Add(after));
+        story.Run(10);
+        Assert.Empty(refused);
+        cut.End();
+        story.Run(10);
+
+        Assert.Equal([9, 10], heard);
+        Assert.Equal([11], refused);
+    }
+
+    [Fact]
     public void A_member_that_returns_late_learns_how_many_messages_it_missed()
     {
         using var story = new BroadcastStory(Log, change: s => s with { DeliveredKept = 5 });
@@ -78,7 +99,8 @@ public sealed class LogOrderTests
         }
 
         var before = story.DeliveredBy(3).ToList();
-        story.Run(1);       // its last deliveries are on its disk by then
+        story.Run(1);       // its last deliveries are written by then, but a crash may undo a write without a sync
+        story.Simulation.Node(N(3)).Disk.MakeDurable();
         story.Simulation.Node(N(3)).Crash();
         story.Simulation.Node(N(3)).Restart();
         var refused = new List<long>();

@@ -48,11 +48,17 @@ internal sealed class ReplicatedOrderer(GroupId group, IActorRef node, long kept
             reply.Error)));
     }
 
-    public void Read(long after, Action<OrderPage?> complete)
+    public void Read(long after, Action<OrderPage?> complete) => Read(after, ReadMode.Stale, complete);
+
+    // A page after all places has no entries, but it names the last place.
+    public void ReadEnd(Action<long?> complete) => Read(long.MaxValue - 1, ReadMode.Linearizable, page => complete(page?.Last));
+
+    private void Read(long after, ReadMode mode, Action<OrderPage?> complete)
     {
         var query = new byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(query, after);
-        Client(new Query(query, ReadMode.Stale, ReadTimeout, reply => complete(reply.Outcome is Outcome.Ok ? OrderCodec.ReadPage(reply.Payload) : null)));
+        Client(new Query(
+            query, mode, ReadTimeout, reply => complete(reply.Outcome is Outcome.Ok ? OrderCodec.ReadPage(reply.Payload) : null)));
     }
 
     public IDisposable Follow(Action<OrderedEntries> listener)

@@ -32,7 +32,15 @@ internal sealed class MembershipHints(Simulation simulation)
 
     public HintFaults Faults { get; set; } = new();
 
-    public void Add(Life life, Action<MembershipHint> handler) => _observers.Add((life, handler));
+    public void Add(Life life, Action<MembershipHint> handler)
+    {
+        // A node gets each hint once, so its handlers share one entry.
+        var known = _observers.FindIndex(observer => observer.Life == life);
+        if (known < 0)
+            _observers.Add((life, handler));
+        else
+            _observers[known] = (life, _observers[known].Handler + handler);
+    }
 
     /// <summary>Call it after a change of nodes or network. Plans a hint for every affected observer.</summary>
     public void Update()

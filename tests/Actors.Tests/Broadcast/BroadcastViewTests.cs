@@ -1,5 +1,6 @@
 using Actors.Broadcast;
 using Actors.Membership;
+using Actors.TestKit;
 using static Actors.Tests.BroadcastTests.BroadcastStory;
 using static Actors.Tests.SimulationTests.TestActors;
 
@@ -31,7 +32,7 @@ public sealed class BroadcastViewTests
     [Fact]
     public void The_group_does_not_wait_for_a_removed_member()
     {
-        using var story = Story(new BroadcastSpec(Reliability.UniformReliable, Ordering.Fifo, FaultModel.CrashStop, acknowledgement: Acknowledgement.All), 3);
+        using var story = StoryThatWaitsForAll();
         story.Simulation.Network.Isolate(N(3));
         var text = story.Broadcast(1);
         story.Run(2);
@@ -185,7 +186,7 @@ public sealed class BroadcastViewTests
     [Fact]
     public void A_removed_member_does_not_deliver_messages_that_only_it_has()
     {
-        using var story = Story(new BroadcastSpec(Reliability.UniformReliable, Ordering.Fifo, FaultModel.CrashStop, acknowledgement: Acknowledgement.All), 3);
+        using var story = StoryThatWaitsForAll();
         story.Simulation.Network.Isolate(N(3));
         story.Broadcast(3);
         story.Group.Checker.OnRemoved(N(3));
@@ -367,6 +368,14 @@ public sealed class BroadcastViewTests
     {
         var story = new BroadcastStory(spec, members, settings => (change?.Invoke(settings) ?? settings) with { MayJoin = [N(members + 1)] });
         story.Run(5);
+        return story;
+    }
+
+    /// <summary>Nobody waits for a suspected member. These three get no hints, so only a removal ends the wait.</summary>
+    private static BroadcastStory StoryThatWaitsForAll()
+    {
+        var story = Story(new(Reliability.UniformReliable, Ordering.Fifo, FaultModel.CrashStop, acknowledgement: Acknowledgement.All), 3);
+        story.Simulation.HintFaults = new HintFaults { Missing = 1 };
         return story;
     }
 

@@ -82,6 +82,24 @@ public class HintTests
         Assert.Equal(2, world.Hints.Count(h => h.Hint == new MembershipHint(new("n2"), Suspected: true)));
     }
 
+    [Fact]
+    public void Each_handler_of_a_node_gets_a_hint()
+    {
+        using var simulation = new Simulation(1);
+        var heard = new List<string>();
+        simulation.AddNode("n1", node =>
+        {
+            node.OnHint(hint => heard.Add($"first {hint.Peer}"));
+            node.OnHint(hint => heard.Add($"second {hint.Peer}"));
+        });
+        simulation.AddNode("n2", _ => { });
+
+        simulation.Node(new("n2")).Crash();
+        simulation.RunFor(Seconds(5));
+
+        Assert.Equal(["first n2", "second n2"], heard);
+    }
+
     /// <summary>Four nodes, of which n1 notes the hints it gets.</summary>
     private sealed class Watched : IDisposable
     {

@@ -83,11 +83,15 @@ internal sealed class ReplicationExtension : IExtension
 
     public RemotePeers Peers { get; }
 
-    /// <summary>The base URL of this node's HTTP API, as the status shows it. Empty for none.</summary>
+    /// <summary>The base URL at which this node serves the HTTP API. While it is empty, the status shows <c>actors.http</c>.</summary>
     public string HttpUrl
     {
-        get => _labels["http"];
-        set => _labels["http"] = value;
+        get => field ?? (Settings.ServesHttp ? _labels["http"] : "");
+        set
+        {
+            if (value.Length > 0)
+                _labels["http"] = field = value;
+        }
     }
 
     public static ReplicationExtension Of(ActorSystem system) => system.WithExtension<ReplicationExtension, Id>();
@@ -169,7 +173,7 @@ internal sealed class ReplicationExtension : IExtension
             ["detours"] = "",       // these change, but the number of labels must not: a message may be written at that moment
             ["log-bytes"] = "",
             [Purge.QuarantinesLabel] = "",
-            ["http"] = settings is { Http: { } http, ServesHttp: true } ? $"{(settings.Tls is null ? "http" : "https")}://{http}" : "",
+            ["http"] = settings.Http is { } http ? $"{(settings.Tls is null ? "http" : "https")}://{http}" : "",
         };
         if (settings.Tls is { } tls)
             labels["certificate-until"] = tls.Until.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);

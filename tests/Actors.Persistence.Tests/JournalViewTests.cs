@@ -179,6 +179,17 @@ public sealed class JournalViewTests
         Assert.Single((await ClientOf(old).ReadAsync("cart", 1, 1)).Events);
     }
 
+    [Fact]
+    public async Task A_mark_waits_until_a_new_group_has_reached_its_level()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+
+        var isMarked = ClientOf(group).MarkAsync("cart", 1, true, "ops", "why");
+        group.RaiseLevel(JournalMachine.SecondLevel);
+
+        Assert.False(await isMarked);
+    }
+
     private static JournalClient ClientOf(AppliedGroup group) => new(group, TimeProvider.System, TimeSpan.FromSeconds(1));
 
     private static string TextOf(JournalRecord record) => Encoding.UTF8.GetString(record.Payload!.Value.Span);

@@ -42,6 +42,7 @@ internal sealed partial class JournalClient
     /// <exception cref="OperationFailedException">The group is below the second level.</exception>
     public async Task<bool> MarkAsync(string id, long number, bool isSkipped, string by, string reason)
     {
+        await AwaitLevelAsync().ConfigureAwait(false);
         if ((await LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.SecondLevel)
             throw NeedsUpgrade($"marks events only from level {JournalMachine.SecondLevel} of the journal on");
         var command = Begin(JournalRequest.Mark, id);

@@ -24,7 +24,9 @@ internal static class DowningAdvice
         if (strategy is not ("keep-majority" or "lease-majority" or "static-quorum"))
             return (LogLevel.WarningLevel, $"{resolver} may end the majority that the groups need: keep-majority and lease-majority fit them. {Off}");
         var inMinority = settings.Groups
-            .Where(group => !ReservedGroups.Contains(group.Id) && (group.Authority is ViewAuthority.Directory || group.IsLossy || group.InitialMembers.Count < settings.Nodes.Count))
+            .Where(group => !ReservedGroups.Contains(group.Id))
+            .Where(group => group.Placing is Placing.Copies
+                || (group.Authority is ViewAuthority.Directory || group.IsLossy || group.InitialMembers.Count < settings.Nodes.Count))
             .Select(group => group.Id.Value)
             .Concat(settings.Keyspaces.Select(keyspace => keyspace.Name))
             .ToList();

@@ -89,7 +89,7 @@ internal sealed class GroupCatalog : IGroupCatalog
     public GroupCatalog(ReplicationExtension replication, ILoggingAdapter log)
     {
         (_settings, _node, _log) = (replication.Settings, replication.Node, log);
-        var group = replication.AddGroup(new GroupId(Name), () => new KeyValueMachine(), SlowerWhenLarge);
+        var group = replication.AddGroup(new GroupId(Name), () => new KeyValueMachine(), AsSystemGroup);
         _entries = new KeyValueClient(group);
         _node.Jobs.Repeat("follow the created groups", Pause, stop => new ClusterTable(group).FollowAsync("", Start, stop));
     }
@@ -104,6 +104,8 @@ internal sealed class GroupCatalog : IGroupCatalog
         try
         {
             group = Read(name, settings);
+            if (settings.ContainsKey("members"))
+                NodeSettings.WithKnownMembers(group, _node.Nodes);
         }
         catch (Exception e) when (e is ConfigurationException or ArgumentException)
         {
@@ -125,6 +127,8 @@ internal sealed class GroupCatalog : IGroupCatalog
             ? (GroupCreation.Created, "")
             : (GroupCreation.Waiting, $"group '{name}' begins when all of its members are up: {string.Join(", ", group.InitialMembers)}");
     }
+
+    private static GroupSettings AsSystemGroup(GroupSettings group) => SlowerWhenLarge(group) with { Placing = Placing.System };
 
     // Every node is a member, and asks all others in each election time-out until they have started. That would delay a large cluster.
     private static GroupSettings SlowerWhenLarge(GroupSettings group) => group.InitialMembers.Count <= 16 ? group : group with
@@ -199,6 +203,6 @@ internal sealed class GroupCatalog : IGroupCatalog
 
         var hocon = ConfigurationFactory.ParseString(block.Append('}').ToString()).GetValue("settings");
         var (make, with) = ActorsBlock.ReadGroup(name, hocon, _settings.StateMachines);
-        return _settings.LaterGroup(id, make, group => NodeSettings.WithKnownMembers(with(group), [.. _settings.Nodes.Keys]));
+        return _settings.LaterGroup(id, make, with);
     }
 }

@@ -17,6 +17,15 @@ public sealed class NodeRestart
     /// <summary>True when the host stopped because the node must be started again.</summary>
     public bool IsNeeded { get; private set; }
 
+    /// <summary>One line when the host stopped because the cluster refuses this process, such as a second one with a name; else null.</summary>
+    public string? Refusal { get; private set; }
+
+    internal void Refuse(string why)
+    {
+        Refusal = why;
+        _host.ApplicationStarted.Register(_host.StopApplication);
+    }
+
     /// <summary>Stops the host, unless it is stopping already.</summary>
     internal void Request()
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;
@@ -10,7 +11,7 @@ using Akka.Configuration;
 namespace Actors.Hosting;
 
 /// <summary>The checked settings of one node.</summary>
-/// <param name="Nodes">All nodes, in the order of their names.</param>
+/// <param name="Nodes">The nodes of <c>actors.nodes</c>, in the order of their names.</param>
 internal sealed record NodeSettings(
     string Cluster,
     NodeId Node,
@@ -23,7 +24,19 @@ internal sealed record NodeSettings(
     NodeIdentity? Tls,
     bool Insecure)
 {
-    public NodeAddress Address => Nodes[Node];
+    /// <summary>This node's address; <see cref="NodeAddress.FromCluster"/> when it is any that Akka.Remote has.</summary>
+    public NodeAddress Address { get; init; }
+
+    /// <summary>The name of the setting with <see cref="Address"/>.</summary>
+    public string AddressSetting => Nodes.ContainsKey(Node) ? $"actors.nodes.{Node}" : "actors.address";
+
+    public IReadOnlyList<NodeAddress> Seeds { get; init; } = [];
+
+    /// <summary>All but the parts that need the running process.</summary>
+    public ClusterSettings Joining { get; init; } = null!;
+
+    /// <summary>The members of a group whose settings name none.</summary>
+    public IReadOnlyList<NodeId> DefaultMembers { get; init; } = [];
 
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
 
@@ -74,6 +87,7 @@ internal sealed record NodeSettings(
 
     private string? DirectoryWarning => Groups.FirstOrDefault(g => g.Id == GroupSettings.Directory)?.InitialMembers switch
     {
+        _ when Joining.IsOpen => null,      // the directory grows with the cluster
         null => null,
         [var single] => $"the directory has 1 member ({single}): while that node is down, no chain can be repaired",
         { Count: var count } even when count % 2 == 0 => $"the directory has {count} members ({string.Join(", ", even)}): with one member less, it would survive as many failures",
@@ -95,8 +109,18 @@ internal sealed record NodeSettings(
     /// <summary>The checked settings of a group. At first it has all <paramref name="nodes"/> as members.</summary>
     /// <exception cref="ArgumentException">As of <see cref="GroupSettings.Validated"/>.</exception>
     public static GroupSettings GroupOf(
-        GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with, IReadOnlyList<NodeId> nodes) =>
-        with(new GroupSettings { Id = id, InitialMembers = nodes, MinInView = Math.Min(2, nodes.Count), StateMachine = make }).Validated();
+        GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with, IReadOnlyList<NodeId> nodes, bool hasDefaultCopies)
+    {
+        var first = new GroupSettings { Id = id, InitialMembers = nodes, MinInView = Math.Min(2, nodes.Count), StateMachine = make };
+        var group = with(first);
+        if (hasDefaultCopies && group is { Placing: Placing.Members, IsLossy: false } && ReferenceEquals(group.InitialMembers, nodes))
+            group = group with { Placing = Placing.Copies };
+        if (group.Copies == 1 && group.MinInView == first.MinInView)
+            group = group with { MinInView = 1 };
+        if (group.Placing is not Placing.Members)
+            group = group with { InitialMembers = [.. group.InitialMembers.Take(ViewRecord.MaxMembers)] };
+        return group.Validated();
+    }
 
     /// <summary>Returns the group if all its members are among <paramref name="nodes"/>.</summary>
     /// <remarks>The groups of the journal and the leases are not checked. They may still name a founder that has left.</remarks>
@@ -112,7 +136,7 @@ internal sealed record NodeSettings(
     /// <summary>As <see cref="GroupOf"/>, for a group that is added while the node runs.</summary>
     public GroupSettings LaterGroup(GroupId id, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
     {
-        var group = GroupOf(id, make, with, [.. Nodes.Keys]);
+        var group = GroupOf(id, make, with, DefaultMembers, Joining.NamesInitialNodes);
         return group.Authority is ViewAuthority.Self || Groups.Any(other => other.Id == GroupSettings.Directory)
             ? group
             : throw new ConfigurationException(

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Broadcast;
+using Actors.Clustering;
 using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Replication;
@@ -12,7 +13,7 @@ namespace Actors.Hosting;
 /// Addresses use the protocol and system name of this system, so the transport may change. Refs of other nodes are resolved once for each address. Actors of this node are
 /// looked up for each call: a local ref ends with the actor's incarnation, but a remote ref names only the path.
 /// </remarks>
-internal sealed class RemotePeers : IPeers
+internal sealed class RemotePeers : IPeers, INodeNetwork
 {
     private const int MaxClients = 1024;   // resolved return addresses that are kept; when there are more, the cache is cleared
 
@@ -24,6 +25,7 @@ internal sealed class RemotePeers : IPeers
     private readonly ConcurrentDictionary<NodeId, Target> _participants = new();
     private readonly ConcurrentDictionary<string, Target> _clients = new();
     private readonly Func<NodeId, TimeSpan>? _delayTo;
+    private Func<NodeId, string?> _doorOf = _ => null;
     private int _clientCount;
 
     /// <param name="system">This node's system; it must have its remoting address.</param>
@@ -116,12 +118,47 @@ internal sealed class RemotePeers : IPeers
         }
     }
 
+    /// <summary>The address of a node's actor system; null while it is not known.</summary>
+    public Address? Find(NodeId node) => _nodes.TryGetValue(node, out var at) ? AddressOf(at) : null;
+
+    string INodeNetwork.Address => new NodeAddress(_provider.DefaultAddress.Host, _provider.DefaultAddress.Port!.Value).ToString();
+
+    string? INodeNetwork.AddressOf(NodeId node) => _nodes.TryGetValue(node, out var at) ? at.ToString() : null;
+
+    IActorRef INodeNetwork.At(string address) =>
+        NodeAddress.TryParse(address, out var at) ? Client($"{AddressOf(at)}/user/{ReplicationNode.Name}") : _provider.DeadLetters;
+
+    void INodeNetwork.Place(NodeId node, string? address)
+    {
+        lock (_moving)
+        {
+            if (NodeAddress.TryParse(address ?? "", out var at))
+                _nodes[node] = at;
+            else
+                _nodes.TryRemove(node, out _);
+            _replicas.TryRemove(node, out _);
+            _participants.TryRemove(node, out _);
+        }
+    }
+
+    void INodeNetwork.UseDoors(Func<NodeId, string?> doorOf)
+    {
+        lock (_moving)
+        {
+            _doorOf = doorOf;
+            _replicas.Clear();
+            _participants.Clear();
+        }
+    }
+
     private IActorRef OfNode(NodeId node, ConcurrentDictionary<NodeId, Target> known, string actor)
     {
         if (known.TryGetValue(node, out var target))
             return Ref(target);
         lock (_moving)
-            return _nodes.TryGetValue(node, out var at) ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / actor)) : _provider.DeadLetters;
+            return _nodes.TryGetValue(node, out var at) ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / Receiver())) : _provider.DeadLetters;
+
+        string Receiver() => _doorOf(node) ?? actor;
     }
 
     private Target Resolve(ActorPath path)

@@ -25,6 +25,7 @@ internal sealed class ReplicationExtension : IExtension
 
     private readonly ConcurrentDictionary<string, string> _labels;
     private readonly Lazy<GroupCatalog> _catalog;
+    private readonly TaskCompletionSource<string> _refusal = new();
 
     /// <exception cref="ConfigurationException">The system was started without replication, or listens on another address than its node's.</exception>
     public ReplicationExtension(ExtendedActorSystem system)
@@ -73,6 +74,12 @@ internal sealed class ReplicationExtension : IExtension
     public bool IsNew { get; }
 
     public ClusterNode Node { get; }
+
+    /// <summary>Completes when the cluster refuses this process. Its replicas have stopped then.</summary>
+    public Task<string> Refusal => _refusal.Task;
+
+    /// <summary>What the health check remembers.</summary>
+    public NewGroups NewGroups { get; } = new();
 
     public IReplication Replication => Node.Replication;
 
@@ -130,6 +137,17 @@ internal sealed class ReplicationExtension : IExtension
         Node = Settings.Node,
         Nodes = [.. Settings.Nodes.Keys],
         Peers = Peers,
+        Cluster = Settings.Joining with
+        {
+            Network = Peers,
+            Seeds = new SeedLookup(system, Settings).FindAsync,
+            RootBegins = store.RootBegins,
+            Refused = why =>
+            {
+                system.Log.Error("{0}", why);
+                _refusal.TrySetResult(why);
+            },
+        },
         Disk = new NodeDisk(
             Settings.Cluster, Settings.Faults?.Around(store) ?? store, store.Incarnation, NodeStart.Next(store, SystemClock.Instance))
         {

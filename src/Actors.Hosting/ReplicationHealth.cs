@@ -17,17 +17,26 @@ internal static class ReplicationHealth
     {
         if (OutOfMemory.HasHappened)
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
-        var replication = ReplicationExtension.Of(system).Replication;
+        var extension = ReplicationExtension.Of(system);
+        var (replication, root) = (extension.Replication, extension.Node.Root!.Local);
+        if (root.Refusal is { } refusal)
+            return HealthCheckResult.Unhealthy(refusal);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         var shards = replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards);
         var troubles = replication.Groups.Select(group => OfAddedGroup(group, statuses) ?? Of(group))
             .Concat(shards.Select(Of))
-            .Concat(replication.Keyspaces.Select(name => (replication.Keyspace(name) as Keyspace)?.Trouble).OfType<string>().Select(trouble => HealthCheckResult.Unhealthy(trouble)))
+            .Concat(replication.Keyspaces.Select(replication.Keyspace).OfType<Keyspace>().Select(OfKeyspace))
             .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
+        if (troubles.Count > 0 && root.Condition.Length > 0)
+            troubles.Add(HealthCheckResult.Degraded(root.Condition));
+        extension.NewGroups.WasReady |= troubles.Count == 0 && statuses.Count > 0;
         return troubles.Count == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(troubles.Min(result => result.Status), string.Join("; ", troubles.Select(result => result.Description)));
 
-        HealthCheckResult Of(GroupId group) => OfGroup(group, replication.Node, [.. statuses[group]]);
+        HealthCheckResult Of(GroupId group) => extension.NewGroups.OfGroup(root, extension.Node.SettingsOf(group), [.. statuses[group]])
+            ?? OfGroup(group, replication.Node, [.. statuses[group]]);
+
+        HealthCheckResult OfKeyspace(Keyspace keyspace) => extension.NewGroups.OfKeyspace(root, keyspace);
     }
 
     /// <summary>Degraded when a group is not founded because a node that serves other groups does not know it yet; else null.</summary>

@@ -65,7 +65,7 @@ public static class ReplicationHosting
         Listening.RequireHostName(config, settings.MayBeReached);
         if (settings.Tls is { } tls)
             builder.AddHocon("akka.remote.dot-netty.tcp.enable-ssl = on", HoconAddMode.Prepend).AddSetup(tls.ToSetup());
-        if (settings.Address == NodeAddress.FromCluster)
+        if (settings.NodesFromCluster.Contains(settings.Node))
             builder.AddHocon(ClusterAddresses.Roles(config, settings.Node), HoconAddMode.Prepend);
         var setup = ReplicationSetup.Take(settings, config);
         if (setup.Port is not null)
@@ -144,6 +144,8 @@ public static class ReplicationHosting
     {
         if (node.NodesFromCluster is [var unknown, ..])
             throw new ConfigurationException($"actors.nodes.{unknown} = {ReplicationOptions.FromCluster} is for an application with its own Akka cluster: a whole node needs an address, such as \"127.0.0.1:4051\"");
+        if (node.Address == NodeAddress.FromCluster)
+            throw new ConfigurationException("actors.address is missing: the host and port of this node, such as \"127.0.0.1:4051\"");
         var mapped = Listening.MappedDefaults(config, node.Address);
         services.AddAkka(node.Cluster, (akka, provider) => akka
             .AddHocon(config, HoconAddMode.Append)
@@ -168,6 +170,7 @@ public static class ReplicationHosting
     /// <summary>Joins the other nodes, unless the configuration names seed nodes. Then Akka joins those by itself.</summary>
     private static void JoinCluster(ActorSystem system, NodeRestart restart)
     {
+        ReplicationExtension.Of(system).Refusal.ContinueWith(why => restart.Refuse(why.Result), TaskScheduler.Default);
         if (Cluster.Get(system).Settings.SeedNodes.IsEmpty)
             system.ActorOf(ClusterJoin.Props(ReplicationExtension.Of(system), restart.Request), ClusterJoin.Name);
     }

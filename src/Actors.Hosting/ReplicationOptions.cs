@@ -13,7 +13,7 @@ using Akka.Configuration;
 namespace Actors.Hosting;
 
 /// <summary>The settings of one node: its groups, and the other nodes. They come from code or from the HOCON block <c>actors</c>, and the same rules apply to both.</summary>
-public sealed class ReplicationOptions
+public sealed partial class ReplicationOptions
 {
     /// <summary>Takes the place of an address in <see cref="Nodes"/>. The node then has the address of its member in the Akka cluster, which may change at each start.</summary>
     public const string FromCluster = "cluster";
@@ -26,7 +26,7 @@ public sealed class ReplicationOptions
     /// <summary>The cluster's name. Nodes of different clusters refuse each other. 1 to 64 characters from a-z, 0-9 and '-', beginning with a letter or digit.</summary>
     public string Cluster { get; set; } = "";
 
-    /// <summary>This node's name: one of <see cref="Nodes"/>.</summary>
+    /// <summary>This node's name. Without <see cref="Seeds"/> or <see cref="InitialNodes"/>, it is one of <see cref="Nodes"/>.</summary>
     public string Node { get; set; } = "";
 
     /// <summary>The folder of this node's log and state. It is created if it does not exist. Only one process may use it at a time.</summary>
@@ -54,7 +54,7 @@ public sealed class ReplicationOptions
     /// <summary>The places of the nodes: node → <c>REGION</c> or <c>REGION/ZONE</c>. Shards have their copies in different zones, because the nodes of one zone may fail together.</summary>
     public IDictionary<string, string> Zones { get; } = new SortedDictionary<string, string>(StringComparer.Ordinal);
 
-    /// <summary>How long a node must be down before other nodes take over its copies of shards. Default 5 min; above 0.</summary>
+    /// <summary>How long a node must be down before other nodes take over its copies. Default 5 min; above 0.</summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>For trials on one machine: how long a message to a node in another region takes. Zero by default.</summary>
@@ -217,22 +217,23 @@ public sealed class ReplicationOptions
     {
         if (Cluster.Length is 0 or > 64 || !char.IsAsciiLetterOrDigit(Cluster[0]) || !Cluster.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-'))
             throw new ConfigurationException($"actors.cluster = '{Cluster}' is not a cluster name: 1 to 64 of a-z, 0-9 and '-', beginning with a letter or digit");
-        if (Nodes.Count == 0)
+        if (Nodes.Count == 0 && !IsOpen)
             throw new ConfigurationException("actors.nodes is missing: it names every node and its address, such as n1 = \"127.0.0.1:4051\"");
         var tls = LoadIdentity();
         var nodes = new SortedDictionary<NodeId, NodeAddress>();
         foreach (var (name, text) in Nodes)
-            nodes.Add(new NodeId(name), Address(name, text));
+            nodes.Add(new NodeId(name), AddressOf($"actors.nodes.{name}", text));
         if (nodes.Where(n => n.Value != NodeAddress.FromCluster).GroupBy(n => n.Value).FirstOrDefault(same => same.Count() > 1) is { } twice)
             throw new ConfigurationException($"actors.nodes: {string.Join(" and ", twice.Select(n => n.Key))} have the same address {twice.Key}");
         RequireKnown("actors.node", Node);
+        var own = OwnAddress(nodes);
         if (string.IsNullOrWhiteSpace(DataDirectory))
             throw new ConfigurationException("actors.data-directory is missing: the folder of this node's log and state, such as data/n1");
         var isSecured = tls is not null && (tls.Token.Length > 0 || File.Exists(HttpAccess.TokensIn(TlsFolder)));
         if (Http is { } http)
             Listening.RequireAllowed("actors.http", http.ToString(), http.Host, Insecure || isSecured);
-        if (Nodes[Node] != FromCluster)
-            tls?.RequireHost($"actors.nodes.{Node}", nodes[new NodeId(Node)].Host);
+        if (Nodes.ContainsKey(Node) && own != NodeAddress.FromCluster)
+            tls?.RequireHost($"actors.nodes.{Node}", own.Host);
         if (nodes.FirstOrDefault(n => n.Value == Http) is { Key.IsNone: false } taken)
             throw new ConfigurationException($"actors.http = {Http} is the address of {taken.Key} in actors.nodes: HTTP needs a port of its own");
         if (_groups.FirstOrDefault(g => g.Name.StartsWith(ReservedGroups.Prefix, StringComparison.Ordinal)) is { Name: { } reserved })
@@ -255,7 +256,7 @@ public sealed class ReplicationOptions
             throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
         if (_stateMachines is not null && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
-        var groups = Groups([.. nodes.Keys]);
+        var groups = Groups(DefaultMembers);
         var keyspaces = Keyspaces(groups);
         var broadcastGroups = _broadcastGroups.ConvertAll(g => BroadcastGroup(g.Name, g.With));
         if (broadcastGroups.Exists(g => g.MayJoin is not null))
@@ -263,14 +264,15 @@ public sealed class ReplicationOptions
         if (keyspaces.Count > 0)
             groups.Add(Registers(ShardMaps.Group));
         var logs = broadcastGroups.Where(g => g.Spec.OrderedBy is Orderer.Log).Select(g => ReplicatedOrderer.GroupFor(g.Id, g.Members, g.HeartbeatInterval, g.ElectionTimeout).Validated());
-        return new NodeSettings(Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure) { Keyspaces = keyspaces, ReplaceAfter = ReplaceAfter, DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null, Note = Notes.Count > 0 ? string.Join("; ", Notes) : null };
+        var settings = new NodeSettings(Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure) { Keyspaces = keyspaces, ReplaceAfter = ReplaceAfter, DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null, Note = Notes.Count > 0 ? string.Join("; ", Notes) : null };
+        return WithCluster(settings with { Address = own });
     }
 
     /// <summary>The added groups, and the directory's group if one of them needs it or its members are set.</summary>
     private List<GroupSettings> Groups(IReadOnlyList<NodeId> nodes)
     {
         var groups = _groups.ConvertAll(g =>
-            NodeSettings.GroupOf(new GroupId(g.Name), g.Make, group => NodeSettings.WithKnownMembers(g.With(group), nodes), nodes));
+            NodeSettings.GroupOf(new GroupId(g.Name), g.Make, group => WithKnownMembers(g.With(group)), nodes, InitialNodes.Count > 0));
         if (DirectoryMembers.Count == 0 && !groups.Exists(g => g.Authority is ViewAuthority.Directory))
             return groups;
         List<NodeId> members = DirectoryMembers.Count > 0 ? [.. DirectoryMembers.Select(m => new NodeId(m))] : FewNodes();
@@ -295,8 +297,8 @@ public sealed class ReplicationOptions
     /// <remarks>Edges come last. Otherwise five new edges would find each other empty, and found these groups a second time.</remarks>
     private List<NodeId> FewNodes()
     {
-        var most = Math.Min(5, Nodes.Count);
-        return [.. Nodes.Keys.OrderBy(Edges.Contains).Take(most % 2 == 0 ? most - 1 : most).Select(n => new NodeId(n))];
+        var most = Math.Min(5, DefaultMembers.Count);
+        return [.. DefaultMembers.OrderBy(node => Edges.Contains(node.Value)).Take(most % 2 == 0 ? most - 1 : most)];
     }
 
     private TimeSpan DelayTo(NodeId node) => node.IsNone || RegionOf(node.Value) == RegionOf(Node) ? TimeSpan.Zero : RegionDelay;
@@ -318,7 +320,8 @@ public sealed class ReplicationOptions
         var defaults = new KeyspaceSettings
         {
             Name = name,
-            Nodes = [.. Nodes.Keys.Select(n => new NodeId(n))],
+            IsOpen = IsOpen,
+            Nodes = [.. Nodes.Keys.Union(Zones.Keys).Union([Node]).Order(StringComparer.Ordinal).Select(n => new NodeId(n))],
             Zones = Zones.ToDictionary(zone => new NodeId(zone.Key), zone => zone.Value),
             StateMachine = make,
         };
@@ -330,28 +333,28 @@ public sealed class ReplicationOptions
 
     private BroadcastSettings BroadcastGroup(string name, Func<BroadcastSettings, BroadcastSettings> with)
     {
-        var settings = with(new BroadcastSettings { Id = new GroupId(name), Members = [.. Nodes.Keys.Select(n => new NodeId(n))] });
+        var settings = with(new BroadcastSettings { Id = new GroupId(name), Members = DefaultMembers });
         foreach (var member in settings.Members)
             RequireKnown($"actors.broadcast.{name}.members", member.Value);
         // A node outside a Byzantine group has no keys for it, and the members check the settings.
         return settings.Spec.IsByzantine && !settings.Includes(new NodeId(Node)) ? settings : settings.Validated();
     }
 
-    private NodeAddress Address(string name, string text)
+    private NodeAddress AddressOf(string setting, string text)
     {
         if (text == FromCluster)
             return NodeAddress.FromCluster;
         if (!NodeAddress.TryParse(text, out var address, out var error))
-            throw new ConfigurationException($"actors.nodes.{name} = {text} {error}");
-        Listening.RequireAllowed($"actors.nodes.{name}", text, address.Host, Insecure || HasOwnTls || TlsFolder.Length > 0);
+            throw new ConfigurationException($"{setting} = {text} {error}");
+        Listening.RequireAllowed(setting, text, address.Host, Insecure || HasOwnTls || TlsFolder.Length > 0);
         if (address.IsWildcard)
-            throw new ConfigurationException($"actors.nodes.{name} = {text} is not an address that other nodes can connect to: write the address of the machine, such as \"10.0.0.1:{address.Port}\"");
+            throw new ConfigurationException($"{setting} = {text} is not an address that other nodes can connect to: write the address of the machine, such as \"10.0.0.1:{address.Port}\"");
         return address;
     }
 
     private void RequireKnown(string setting, string node)
     {
-        if (Nodes.ContainsKey(node))
+        if (IsOpen || Nodes.ContainsKey(node))
             return;
         throw new ConfigurationException($"{setting} = '{node}' is not one of actors.nodes; {Nearest.Hint(node, Nodes.Keys)}");
     }

@@ -20,7 +20,13 @@ internal static class IdentityFile
     /// <summary>In this format, the files of the log end in <c>.wal</c>, and the log must have a note of its last segment.</summary>
     public const int FormatWithLast = 6;
 
-    public const int NewestFormat = FormatWithLast;
+    /// <summary>Format 4 with the id of the cluster. The folder gets its log and the next format at its next start.</summary>
+    public const int FormatWithIdWithoutLog = 7;
+
+    /// <summary>In this format, the folder may have the id of its cluster. Only the root begins groups then.</summary>
+    public const int FormatWithId = 8;
+
+    public const int NewestFormat = FormatWithId;
 
     public static byte[] Encode(StoreIdentity identity, Incarnation incarnation, int format) =>
         ChecksummedText.Encode($"{Title}{format}\ncluster {identity.Cluster}\nnode {identity.Node}\nincarnation {incarnation}\n");

@@ -23,12 +23,12 @@ public sealed class RocksDbStore : IStore
     {
         (_folder, Incarnation, _format) = (folder, incarnation, format);
         RocksDbLogs.Check(folder.Database);
-        if (format < IdentityFile.FormatWithLog)
+        if (format is < IdentityFile.FormatWithLog or IdentityFile.FormatWithIdWithoutLog)
             RocksDbLogs.RequireLog(folder.Database);
 
         // Folders of version 0.1.0 stay as they are while the groups are at the first level, so that the node can return to that version.
-        if (format == IdentityFile.FormatWithLevels)
-            AddLog(memory);
+        if (format is IdentityFile.FormatWithLevels or IdentityFile.FormatWithIdWithoutLog)
+            AddLog(memory, format == IdentityFile.FormatWithLevels ? IdentityFile.FormatWithLog : IdentityFile.FormatWithId);
         _files = _format >= IdentityFile.FormatWithLog ? new LogFiles(folder.Log, _format) : null;
         if (_format >= IdentityFile.FormatWithLast)
         {
@@ -103,9 +103,25 @@ public sealed class RocksDbStore : IStore
     /// <remarks>All nodes of the group know that level. So the folder takes its format, which older programs refuse.</remarks>
     /// <exception cref="DataFolderException">The folder cannot be written.</exception>
     /// <exception cref="StoreFailedException">The files of the log cannot be renamed.</exception>
-    internal void LevelBegins(int level)
+    internal void LevelBegins(int level) =>
+        Require(level >= GroupLevel.Purges && _files is not null ? IdentityFile.FormatWithLast : IdentityFile.FormatWithLevels);
+
+    /// <summary>Called before the store gets the id of its cluster. An older program would begin groups without the root.</summary>
+    /// <exception cref="StoreFailedException">The folder cannot be written.</exception>
+    internal void RootBegins()
     {
-        var format = level >= GroupLevel.Purges && _files is not null ? IdentityFile.FormatWithLast : IdentityFile.FormatWithLevels;
+        try
+        {
+            Require(_files is null ? IdentityFile.FormatWithIdWithoutLog : IdentityFile.FormatWithId);
+        }
+        catch (DataFolderException e)
+        {
+            throw new StoreFailedException(e.Message, e);
+        }
+    }
+
+    private void Require(int format)
+    {
         using var gate = _formatGate.EnterScope();
         if (_format >= format)
             return;
@@ -190,12 +206,12 @@ public sealed class RocksDbStore : IStore
         _folder.Dispose();
     }
 
-    private void AddLog(MemoryBudget memory)
+    private void AddLog(MemoryBudget memory, int format)
     {
         using var tables = new RocksDbTables(_folder.FullPath, _folder.Database, isLogged: true, memory);
         tables.Flush();
-        LoggedStore.Create(new LogFiles(_folder.Log, IdentityFile.FormatWithLog));
-        _folder.Require(_format = IdentityFile.FormatWithLog);
+        LoggedStore.Create(new LogFiles(_folder.Log, format));
+        _folder.Require(_format = format);
     }
 
     private static string OneLine(Exception e) => e.Message.ReplaceLineEndings(" ").Trim();

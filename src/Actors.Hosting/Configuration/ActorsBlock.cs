@@ -15,7 +15,10 @@ internal static class ActorsBlock
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
         // Akka reads the dispatchers. WithReliableLinks reads the block links, and the delivery network the block edges.
-        var actors = SettingsBlock.Of(config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "regions", "region-delay", "tags", "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
+        var actors = SettingsBlock.Of(
+            config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
+            "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
+            "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
         var notes = new List<string>();
         var options = new ReplicationOptions
         {
@@ -29,6 +32,10 @@ internal static class ActorsBlock
             Client = Client(actors.Block("client", "request-timeout", "window", "max-queued", "min-retransmit")),
             DirectoryMembers = actors.Has("directory") ? actors.Block("directory", "members").List("members") : [],
             Direct = DirectBlock.Read(config),
+            Address = actors.Has("address") ? actors.Text("address", "") : "",
+            Seeds = actors.Has("seeds") ? actors.List("seeds") : [],
+            InitialNodes = actors.Has("initial-nodes") ? actors.List("initial-nodes") : [],
+            ClusterId = actors.Has("cluster-id") ? actors.Text("cluster-id", "") : "",
         };
         var http = actors.Block("http", "host", "port", "hosts", "origins", "tokens");
         options.HttpAccess = HttpAccess.Read(http);
@@ -99,10 +106,14 @@ internal static class ActorsBlock
         GroupSettings With(GroupSettings defaults)
         {
             IReadOnlyList<NodeId> members = block.Has("members") ? [.. block.List("members").Select(m => new NodeId(m))] : defaults.InitialMembers;
-            if (members.Count == 1 && defaults.MinInView > 1 && !block.Has("min-in-view"))
+            if (block.Has("members") && members.Count == 1 && defaults.MinInView > 1 && !block.Has("min-in-view"))
                 throw block.Fault("members", $"names one node, and min-in-view is {defaults.MinInView} unless set: name more nodes, or write min-in-view = 1");
+            var copies = block.Has("copies") ? block.Count("copies", 0) : defaults.Copies;
+            if (block.Has("copies") && block.Has("members"))
+                throw block.Fault("copies", "lets the cluster choose the nodes, so it does not go with members: write one of them");
             return Kind(block, defaults) with
             {
+                Copies = copies,
                 LeaseDuration = block.Duration("lease-duration", defaults.LeaseDuration),
                 MaxClockDrift = block.Share("max-clock-drift", defaults.MaxClockDrift),
                 InitialMembers = members,

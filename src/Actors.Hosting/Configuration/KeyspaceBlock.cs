@@ -7,7 +7,7 @@ namespace Actors.Hosting.Configuration;
 internal static class KeyspaceBlock
 {
     // The map of a keyspace decides on the members of its groups, and the groups are all of one kind.
-    private static readonly string[] Keys = ["by", "shard-key", "shards", "copies", "on", "home", "survive", "near-copies", "split-above", "split-above-writes", .. ActorsBlock.GroupKeys.Except(["members", "protocol", "authority", "durability"])];
+    private static readonly string[] Keys = ["by", "shard-key", "shards", "copies", "on", "home", "survive", "near-copies", "split-above", "split-above-writes", .. ActorsBlock.GroupKeys.Except(["members", "copies", "protocol", "authority", "durability"])];
 
     private const string HomeInKey = "key";
 
@@ -45,7 +45,7 @@ internal static class KeyspaceBlock
     {
         var home = keyspace.Text("home", "");
         var regions = options.Zones.ToLookup(node => node.Value.Split('/')[0], node => new NodeId(node.Key));
-        return regions.Contains(home) ? [.. regions[home]]
+        return regions.Contains(home) || options.IsOpen ? [.. regions[home]]
             : throw keyspace.Fault("home", $"= {home} has no nodes in actors.regions; " + (regions.Count == 0 ? $"write such as actors.regions.{home} = [n1, n2, n3]" : $"there are {string.Join(", ", regions.Select(region => region.Key).Order(StringComparer.Ordinal))}"));
     }
 

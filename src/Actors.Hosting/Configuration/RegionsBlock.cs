@@ -20,9 +20,12 @@ internal static class RegionsBlock
                 Add(zones, zone, $"{region}/{zone}");
         }
 
+        if (actors.Has("zone"))
+            ReadOwnZone(options, actors);
+        options.Tags = [.. tags.Names.Where(tag => tags.List(tag).Contains(options.Node))];
         foreach (var tag in tags.Names)
         {
-            if (tags.List(tag).FirstOrDefault(node => !options.Nodes.ContainsKey(node)) is { } unknown)
+            if (tags.List(tag).FirstOrDefault(node => !options.IsOpen && !options.Nodes.ContainsKey(node)) is { } unknown)
                 throw tags.Fault(tag, $"names '{unknown}', which is not one of actors.nodes: {string.Join(", ", options.Nodes.Keys)}");
         }
 
@@ -30,7 +33,7 @@ internal static class RegionsBlock
         options.Roles = [
             .. place.Take(1).Select(region => $"region-{region}"),
             .. place.Skip(1).Select(zone => $"zone-{place[0]}-{zone}"),
-            .. tags.Names.Where(tag => tags.List(tag).Contains(options.Node))];
+            .. options.Tags];
 
         void Add(SettingsBlock block, string key, string zone)
         {
@@ -40,5 +43,16 @@ internal static class RegionsBlock
                     throw block.Fault(key, $"names {node}, which is in {options.Zones[node]} already: a node is in one place");
             }
         }
+    }
+
+    private static void ReadOwnZone(ReplicationOptions options, SettingsBlock actors)
+    {
+        var zone = actors.Text("zone", "");
+        if (!options.IsOpen)
+            throw actors.Fault("zone", "needs actors.seeds: with actors.nodes, name the places of all nodes in actors.regions");
+        if (zone.Length > 128 || zone.Split('/') is not ([[_, ..]] or [[_, ..], [_, ..]]))
+            throw actors.Fault("zone", $"= {zone} is not a place: write REGION or REGION/ZONE, such as eu/a");
+        if (!options.Zones.TryAdd(options.Node, zone) && options.Zones[options.Node] != zone)
+            throw actors.Fault("zone", $"= {zone}, but actors.regions has {options.Node} in {options.Zones[options.Node]}: write one of them");
     }
 }

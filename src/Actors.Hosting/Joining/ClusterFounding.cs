@@ -71,7 +71,7 @@ internal sealed class ClusterFounding
     public JoinQuestion Ask(string cluster, TimeSpan now)
     {
         var isItsTurn = _isNew ? _place == 0 : now - _start >= _place * Turn;
-        return new JoinQuestion(_self, now, cluster.Length == 0 && isItsTurn && VotesFor(_self, now));
+        return new JoinQuestion(_self, now, cluster.Length == 0 && isItsTurn && _place < _nodes.Count && VotesFor(_self, now));
     }
 
     /// <summary>This node's answer to a question.</summary>

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
@@ -20,19 +21,17 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
     private readonly SortedDictionary<NodeId, IActorRef> _others = [];
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly RemotePeers _peers;
-    private readonly ClusterFounding _founding;
+    private readonly ReplicationExtension _replication;
     private readonly Action _restart;
+    private readonly HashSet<Address> _nodeAddresses = [];      // an application may add members that are no nodes
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private IReadOnlyList<NodeId> _voters = [];
+    private ClusterFounding? _founding;     // null until the voters are known
 
     public ClusterJoin(ReplicationExtension replication, Action restart)
     {
         _restart = restart;
-        var nodes = replication.Settings.Nodes;
-        _self = replication.Settings.Node;
-        _peers = replication.Peers;
-        _founding = new ClusterFounding(_self, nodes.Keys, replication.IsNew, SystemClock.Instance.Elapsed, _cluster.Settings.SeedNodeTimeout);
-        foreach (var (node, at) in nodes.Where(node => node.Key != _self))
-            _others[node] = ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(new RootActorPath(_peers.AddressOf(at)) / "user" / Name);
+        (_replication, _self, _peers) = (replication, replication.Settings.Node, replication.Peers);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -44,8 +43,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (_others.Count > 0)
-            _cluster.JoinSeedNodes(_others.Values.Select(other => other.Path.Address));
+        FindVoters();
         // Joining a running cluster takes less than one interval. Then this node asks no questions. Nodes of earlier versions would not understand them.
         Timers.StartPeriodicTimer(Name, Tick.Instance, _others.Count > 0 ? Interval : TimeSpan.Zero, Interval);
     }
@@ -55,14 +53,65 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         switch (message)
         {
             case Tick: OnTick(); break;
-            case JoinQuestion m when _others.TryGetValue(m.From, out var asker): asker.Tell(_founding.Answer(m, Membership(), SystemClock.Instance.Elapsed), ActorRefs.NoSender); break;
+            case JoinMessage when _founding is null: break;
+            case JoinQuestion m when _peers.Find(m.From) is { } asker:
+                At(asker).Tell(_founding!.Answer(m, Membership(), SystemClock.Instance.Elapsed), ActorRefs.NoSender);
+                break;
             case JoinAnswer m: OnAnswer(m); break;
             default: Unhandled(message); break;
         }
     }
 
+    private static IActorRef At(Address node) =>
+        ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(new RootActorPath(node) / "user" / Name);
+
+    // The listed nodes vote, or else those of the root. Their addresses count once the root is heard, because old ones may be reused.
+    private void FindVoters()
+    {
+        var (settings, root) = (_replication.Settings, _replication.Node.Root!.Local);
+        if (settings.Joining.IsOpen && !root.IsCurrent)
+            return;
+        List<NodeId> voters = [.. settings.Joining.IsOpen ? root.HoldersOf(ReservedGroups.Root)!.Order() : settings.Nodes.Keys];
+        if (!voters.SequenceEqual(_voters))
+        {
+            var isNew = _replication.IsNew && !settings.Joining.IsOpen;
+            _founding = new ClusterFounding(_self, _voters = voters, isNew, SystemClock.Instance.Elapsed, _cluster.Settings.SeedNodeTimeout);
+        }
+
+        var before = _others.Values.Select(other => other.Path.Address).ToList();
+        _others.Clear();
+        foreach (var node in voters.Where(node => node != _self))
+        {
+            if (_peers.Find(node) is { } address)
+                _others[node] = At(address);
+        }
+
+        var addresses = _others.Values.Select(other => other.Path.Address).ToList();
+        if (!addresses.SequenceEqual(before) && Membership().Length == 0)
+            _cluster.JoinSeedNodes(addresses);
+    }
+
+    // Akka takes no new member in while an old one is unreachable. The root says which addresses will not come back.
+    private void DownFormerNodes()
+    {
+        var root = _replication.Node.Root!.Local;
+        foreach (var member in root.IsCurrent ? _cluster.State.Unreachable : [])
+        {
+            var node = _peers.NodeAt(member.Address);
+            if (member.Status is not MemberStatus.Down && (node.IsNone ? _nodeAddresses.Contains(member.Address) : root.IsRemoved(node)))
+                _cluster.Down(member.Address);
+        }
+
+        _nodeAddresses.IntersectWith(_cluster.State.Members.Select(member => member.Address));
+        _nodeAddresses.UnionWith(root.Nodes.Select(_peers.Find).OfType<Address>());
+    }
+
     private void OnTick()
     {
+        FindVoters();
+        DownFormerNodes();
+        if (_founding is null)
+            return;
         var question = _founding.Ask(Membership(), SystemClock.Instance.Elapsed);
         var state = _cluster.State;
         var together = state.Members.Except(state.Unreachable).Select(member => _peers.NodeAt(member.Address)).ToHashSet();
@@ -77,13 +126,13 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
 
     private void OnAnswer(JoinAnswer answer)
     {
-        _founding.Hear(answer);
+        _founding!.Hear(answer);
         Act();
     }
 
     private void Act()
     {
-        switch (_founding.Next(Membership(), SystemClock.Instance.Elapsed))
+        switch (_founding!.Next(Membership(), SystemClock.Instance.Elapsed))
         {
             case JoinStep.Found:
                 _log.Info("{0} founds the Akka cluster", _self);

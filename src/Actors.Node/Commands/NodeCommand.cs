@@ -65,7 +65,8 @@ internal static class NodeCommand
         await node.StartAsync();
         await SayAsync(terminal, $"serving {config}");
         await node.WaitForShutdownAsync();
-        return node.Services.GetRequiredService<NodeRestart>().IsNeeded;
+        var restart = node.Services.GetRequiredService<NodeRestart>();
+        return restart.Refusal is { } why ? throw new CommandException(ExitCode.Usage, why) : restart.IsNeeded;
     }
 
     /// <summary>Prints a line. If the disk with the output is full, the node continues without it.</summary>

@@ -23,6 +23,20 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     private ReplicationHandle Groups => self.Replication;
 
+    public Task<NodeList> NodesAsync(CancellationToken cancellation = default) => Root(cancellation).ListAsync().WaitAsync(cancellation);
+
+    public Task DecommissionAsync(IReadOnlyCollection<NodeId> nodes, bool isDead = false, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(nodes);
+        return Root(cancellation).Decommissions.BeginAsync(nodes, isDead).WaitAsync(cancellation);
+    }
+
+    public Task<DecommissionProgress> GetDecommissionAsync(NodeId node, CancellationToken cancellation = default) =>
+        Root(cancellation).Decommissions.ProgressAsync(node).WaitAsync(cancellation);
+
+    public Task RecommissionAsync(NodeId node, CancellationToken cancellation = default) =>
+        Root(cancellation).Decommissions.CancelAsync(node).WaitAsync(cancellation);
+
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation = default) =>
         Groups.StatusAsync(StatusLimit).WaitAsync(cancellation);
 
@@ -149,6 +163,12 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         return nodes.Contains(node)
             ? balance.DrainAsync(node, isDrained).WaitAsync(cancellation)
             : throw new KeyNotFoundException($"node '{node}' may hold no shards anyway: {string.Join(", ", nodes)} may");
+    }
+
+    private ClusterRoot Root(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        return self.Root ?? throw Refused("this client is no node of the cluster: ask a node");
     }
 
     private BalanceSwitch Balance(CancellationToken cancellation)

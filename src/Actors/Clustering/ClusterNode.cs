@@ -29,16 +29,27 @@ internal sealed class ClusterNode
     {
         _parts = parts;
         Jobs = new Jobs(parts.Time, parts.Log);
-        Replication = new ReplicationHandle(parts.Node, parts.Nodes);
+        Replication = new ReplicationHandle(parts.Node, () => Nodes);
         Admin = new ClusterAdmin(this);
-        if (parts.Disk is { } disk)
-            Replicas = parts.ActorOf(ReplicationNode.Props(EnvironmentOf(disk), groups, parts.Client), ReplicationNode.Name);
         _send = parts.Between(parts.Disk is null ? new GroupClients(parts).Tell : message => Replicas.Tell(message, ActorRefs.NoSender));
+        if (parts.Disk is { } disk)
+        {
+            Root = parts.Cluster is { } cluster ? new ClusterRoot(this, parts, cluster, disk) : null;
+            Replicas = parts.ActorOf(ReplicationNode.Props(EnvironmentOf(disk), groups, parts.Client), ReplicationNode.Name);
+            Root?.Start();
+        }
+
         foreach (var group in groups)
             Know(group, isShard: false);
     }
 
     public NodeId Id => _parts.Node;
+
+    /// <summary>The present nodes.</summary>
+    public IReadOnlyList<NodeId> Nodes => Root?.Local.Nodes ?? _parts.Nodes;
+
+    /// <summary>Null without <see cref="NodeParts.Cluster"/>.</summary>
+    public ClusterRoot? Root { get; }
 
     public TimeProvider Time => _parts.Time;
 
@@ -64,7 +75,10 @@ internal sealed class ClusterNode
     public GroupHandle AddGroup(GroupSettings group) => Start(group, isShard: false);
 
     /// <summary>The client of a group that this node has, or that a node without replicas knows only by its name.</summary>
-    public GroupHandle Connect(GroupId group) => _parts.Disk is null ? HandleOf(group, _send) : Replication.Find(group);
+    public GroupHandle Connect(GroupId group) => _parts.Disk is null ? ClientOf(group) : Replication.Find(group);
+
+    /// <summary>The client of any group, also of one that is not in the settings of this node.</summary>
+    public GroupHandle ClientOf(GroupId group) => HandleOf(group, _send);
 
     /// <summary>The settings of a group, with its present mode as far as this node knows it. Null for an unknown group.</summary>
     public GroupSettings? SettingsOf(GroupId group) =>
@@ -78,9 +92,10 @@ internal sealed class ClusterNode
         if (settings.SharesNearCopies)
             ShareNearCopies(keyspace, settings.RegionAround(Id));
         Replication.AddKeyspace(keyspace);
-        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log).Start(Jobs);
+        Root?.Greeter.AddKeyspace(settings.Name, settings.Nodes.Contains(Id));
+        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log) { Self = Id, Cluster = Root }.Start(Jobs);
 
-        var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, Jobs, _parts.Log);
+        var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, Jobs, _parts.Log) { Cluster = Root };
         _balancers = [.. _balancers, balancer];
         RepeatAsLeader(ShardMaps.Group, $"balance {settings.Name}", settings.Pace.Balance, balancer.BalanceAsync, balancer.Rest);
         RepeatAsLeader(ShardMaps.Group, $"look for hand-overs in {settings.Name}", settings.Pace.HandOver, _ =>
@@ -142,6 +157,13 @@ internal sealed class ClusterNode
         _participants.Tell(new PeerHint(peer, isSuspected), ActorRefs.NoSender);
     }
 
+    /// <summary>Takes a message of another node.</summary>
+    public void Receive(object message)
+    {
+        if (message is ReplicationMessage or BroadcastMessage)
+            (message is ReplicationMessage ? Replicas : _participants).Tell(message, ActorRefs.NoSender);
+    }
+
     private ReplicationEnvironment EnvironmentOf(NodeDisk disk) => _parts.Environment(new ReplicationEnvironment
     {
         Cluster = disk.Cluster,
@@ -156,8 +178,16 @@ internal sealed class ClusterNode
         Seed = _parts.Random.Next(),
         ViewAuthority = client => new DirectoryClient(client),
         ModeFound = (group, mode) => _modes[group] = mode,
-        RoleFound = (group, role) => _roles[group] = role,
+        RoleFound = OnRole,
+        Root = Root?.Local,
     });
+
+    private void OnRole(GroupId group, ReplicaRole role)
+    {
+        _roles[group] = role;
+        if (role is ReplicaRole.OutOfService)
+            Root?.Local.NoteFailed(group);
+    }
 
     // The actor hears of the group first, because a caller that finds it may use it at once.
     private GroupHandle Start(GroupSettings group, bool isShard)
@@ -170,6 +200,7 @@ internal sealed class ClusterNode
     {
         var handle = Replication.Add(HandleOf(group.Id, _send), isShard);
         _settings.TryAdd(group.Id, group);
+        Root?.Greeter.Add(group);
         return handle;
     }
 

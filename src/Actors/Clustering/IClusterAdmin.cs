@@ -18,6 +18,21 @@ public interface IClusterAdmin
     /// <summary>The replicas of one group. It may also be a group of the cluster itself, such as the directory.</summary>
     Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation = default);
 
+    /// <summary>The nodes of the cluster. It needs no quorum.</summary>
+    Task<NodeList> NodesAsync(CancellationToken cancellation = default);
+
+    /// <summary>Begins to move all copies away from these nodes for good. The cluster continues by itself, also after restarts.</summary>
+    /// <param name="nodes">The nodes. The call is refused when too few would remain. It may be repeated.</param>
+    /// <param name="isDead">True for machines that are gone. Their data folders can never come back.</param>
+    /// <param name="cancellation">Ends the waiting.</param>
+    Task DecommissionAsync(IReadOnlyCollection<NodeId> nodes, bool isDead = false, CancellationToken cancellation = default);
+
+    /// <summary>How far a decommission has come. The machine may be turned off only when it is done.</summary>
+    Task<DecommissionProgress> GetDecommissionAsync(NodeId node, CancellationToken cancellation = default);
+
+    /// <summary>Takes back a decommission that has not ended. Groups with named members that have moved stay where they are.</summary>
+    Task RecommissionAsync(NodeId node, CancellationToken cancellation = default);
+
     /// <summary>Makes a member the primary, and waits until it serves.</summary>
     Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation = default);
 

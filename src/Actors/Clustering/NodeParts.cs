@@ -18,6 +18,9 @@ internal sealed record NodeParts
 
     public required IPeers Peers { get; init; }
 
+    /// <summary>Null where the nodes are fixed and there is no root, as in a simulation of one protocol. It needs a disk.</summary>
+    public ClusterSettings? Cluster { get; init; }
+
     /// <summary>Null for a node without replicas.</summary>
     public NodeDisk? Disk { get; init; }
 
@@ -39,7 +42,7 @@ internal sealed record NodeParts
 
     public ClientSettings Client { get; init; } = new();
 
-    /// <summary>How long a node must be down before other nodes take over its copies of shards.</summary>
+    /// <summary>How long a node must be down before other nodes take over its copies.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Changes the environment of the replicas, for example to give it labels.</summary>

@@ -84,6 +84,27 @@ public sealed record GroupSettings
     /// <summary>For the cluster's own groups: no setting names the members. So <see cref="InitialMembers"/> changes when the cluster grows, and may not be the founders.</summary>
     internal bool HasDefaultMembers { get; init; }
 
+    /// <summary>The number of nodes that hold the group, from 1 to 32. The cluster chooses them, and replaces those that are lost.</summary>
+    /// <remarks>
+    /// With null, the default, the group stays on <see cref="InitialMembers"/>. But in a cluster with <c>initial-nodes</c>, a new durable
+    /// group has three copies, unless its settings name members.
+    /// </remarks>
+    public int? Copies { get; init; }
+
+    internal const int DefaultCopies = 3;
+
+    internal Placing Placing
+    {
+        get => field is not Placing.Members ? field : HasDefaultMembers ? Placing.System : Copies is null ? field : Placing.Copies;
+        init;
+    }
+
+    /// <summary>For a shard: true when its keyspace lets this node hold it.</summary>
+    internal bool MayBeHere { get; init; }
+
+    /// <summary>True for a shard that came to be while this node ran. So it cannot have begun long ago on other nodes.</summary>
+    internal bool IsNew { get; init; }
+
     /// <summary>Default primary-backup.</summary>
     public Protocol Protocol { get; init; } = Protocol.PrimaryBackup;
 
@@ -236,7 +257,10 @@ public sealed record GroupSettings
         if (Conflict is var (setting, rule))
             Require(false, setting, rule);
         Require(MaxClockDrift is >= 0 and <= 0.5, "max-clock-drift", $"must be from 0 to 0.5, is {MaxClockDrift}");
-        Require(MinInView >= 1 && MinInView <= InitialMembers.Count, "min-in-view", $"must be from 1 to the number of members ({InitialMembers.Count}), is {MinInView}");
+        Require(Copies is null or (> 0 and <= ViewRecord.MaxMembers), "copies", $"must be from 1 to {ViewRecord.MaxMembers}, is {Copies}");
+        Require(Copies is null || !IsLossy, "copies", "needs durability = fsync: name the members of a lossy group");
+        var (size, counted) = Placing is Placing.Copies ? (Copies ?? DefaultCopies, "copies") : (InitialMembers.Count, "members");
+        Require(MinInView >= 1 && MinInView <= size, "min-in-view", $"must be from 1 to the number of {counted} ({size}), is {MinInView}");
         Require(HeartbeatInterval >= TimeSpan.FromMilliseconds(1), "heartbeat-interval", "must be at least 1 ms");
         Require(ElectionTimeout >= 3 * HeartbeatInterval, "election-timeout", $"must be at least three times heartbeat-interval ({HeartbeatInterval.TotalMilliseconds} ms), is {ElectionTimeout.TotalMilliseconds} ms");
         if (HasLeases)

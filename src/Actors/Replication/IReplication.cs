@@ -100,6 +100,9 @@ public sealed record ReplicaStatus(
 
     internal ReplicaLoad Load { get; init; }
 
+    /// <summary>The level of the state machine in the group. From a node outside the group, the highest level that it knows.</summary>
+    internal int MachineLevel { get; init; } = GroupLevel.First;
+
     /// <summary>Null from a replica that is out of service, and from a version that cannot purge.</summary>
     internal PurgeStatus? Purge { get; init; }
 

@@ -53,7 +53,13 @@ public sealed record ReplicationEnvironment
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
     /// <summary>All nodes that can hold replicas, including this one.</summary>
-    public required IReadOnlyList<NodeId> Nodes { get; init; }
+    public required IReadOnlyList<NodeId> Nodes { get => Root?.Nodes ?? field; init; }
+
+    /// <summary>Null where the nodes are fixed and groups found themselves, as in a simulation of one group.</summary>
+    internal IRoot? Root { get; init; }
+
+    /// <summary>True when there are too many nodes to ask all of them about each group.</summary>
+    internal bool IsLarge => Root is { BeginsGroups: true, Nodes.Count: > ViewRecord.MaxMembers };
 
     /// <summary>Makes the view authority for groups that do not decide on views themselves. The argument passes a message to this node's client of the group <see cref="GroupSettings.Directory"/>.</summary>
     internal Func<Action<object>, IViewAuthority>? ViewAuthority { get; init; }

@@ -53,7 +53,7 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
     public async Task<ShardSurvey> SurveyAsync(KeyspaceSettings keyspace, ShardMap? map, IEnumerable<NodeId> drained)
     {
         var homeOf = map?.Groups.ToDictionary(shard => shard.Group, shard => shard.Home) ?? [];
-        var looks = await Task.WhenAll(homeOf.Keys.Select(LookAtAsync)).ConfigureAwait(false);
+        var looks = await Task.WhenAll(homeOf.Keys.Select((shard, index) => LookAtAsync(shard, asksAll: index == 0))).ConfigureAwait(false);
         var up = looks.SelectMany(look => look.Answered).ToHashSet();
         var unused = SilentOf(keyspace.Nodes).Concat(drained).ToList();
         return new ShardSurvey([.. looks.GroupBy(look => homeOf[look.Shard.Group], look => look.Shard).Select(home => (PlacementOf(keyspace.NodesOf(home.Key), home), (IReadOnlyList<PlacedShard>)[.. home]))], looks);
@@ -71,10 +71,13 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
             await operations.HandOverAsync(step.Node, StepLimit, default).ConfigureAwait(false);
         else
             await operations.ChangeMembersAsync(step.Node, joins, StepLimit, default).ConfigureAwait(false);
-        if (!joins)
-            return;
         lock (_lock)
-            _joining[step.Group] = (step.Node, time.GetTimestamp());
+        {
+            if (joins)
+                _joining[step.Group] = (step.Node, time.GetTimestamp());
+            else if (_joining.GetValueOrDefault(step.Group).Node == step.Node)
+                _joining.Remove(step.Group);
+        }
     }
 
     /// <summary>The nodes that have been silent for so long that other nodes take their place.</summary>
@@ -88,10 +91,12 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
         }
     }
 
-    private async Task<ShardLook> LookAtAsync(GroupId id)
+    /// <summary>Asks the replicas of a group. A node with an earlier state machine than the group's does not count as an answer.</summary>
+    public async Task<ShardLook> LookAtAsync(GroupId id, bool asksAll)
     {
-        var replicas = await group(id).StatusAsync(Patience).ConfigureAwait(false);
-        var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch);
+        var replicas = await group(id).StatusAsync(Patience, asksAll).ConfigureAwait(false);
+        var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(replica => replica.Epoch);
+        var able = replicas.Where(each => each is not { Role: ReplicaRole.Outside, Purge: not null } || !(each.MachineLevel < primary?.MachineLevel));
         IReadOnlyList<NodeId> members = primary?.Members ?? [];
         lock (_lock)
         {
@@ -100,7 +105,8 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
             if (_joining.TryGetValue(id, out var joining) && (members.Contains(joining.Node) || time.GetElapsedTime(joining.At) > JoinLimit))
                 _joining.Remove(id);
             var placed = new PlacedShard(id, primary?.Node ?? default, members, primary?.Nodes is { Count: > 0 } nodes ? nodes : members, primary?.Learners.Count > 0 || _joining.ContainsKey(id)) { EntriesPerSecond = primary?.EntriesPerSecond ?? 0 };
-            return new ShardLook(placed, [.. replicas.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
+            placed = placed with { Learners = primary?.Learners ?? [] };
+            return new ShardLook(placed, [.. able.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
         }
     }
 }

@@ -53,6 +53,9 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     /// <summary>Why this node cannot serve the keyspace now; null when it can.</summary>
     public string? Trouble => _fault ?? (_routes is null ? $"{Name}: its shards are not known yet" : null);
 
+    /// <summary>True when the settings of this node do not fit the map.</summary>
+    public bool IsRefused => _fault is not null;
+
     /// <summary>How long a request may take, unless it has its own time-out.</summary>
     public TimeSpan Timeout => timeout;
 

@@ -69,11 +69,12 @@ public sealed record KeyspaceSettings
     {
         Require(Membership.Name.IsValid($"{Name}.s{MaxShards}") && !ReservedGroups.Contains(new GroupId(Name)), "", $"is not a valid name: 1 to {Membership.Name.MaxLength - 6} of a-z, 0-9, '-', '_', '.', beginning with a letter or digit and not with '{ReservedGroups.Prefix}'");
         Require(ShardKeyParts is >= 0 and <= MaxParts, "shard-key ", $"must be from 0 to {MaxParts}, is {ShardKeyParts}");
+        if (IsOpen && Nodes.Count == 0)
+            return ValidatedWithoutNodes();
         Require(Nodes.Count > 0, "", "no node may hold shards: change home or on");
-        Require(Nodes.Count <= ViewRecord.MaxMembers, "", $"at most {ViewRecord.MaxMembers} nodes may hold shards, not {Nodes.Count}: choose them with home or on");
         Require(Shards is >= 0 and <= MaxShards, "shards ", $"must be from 1 to {MaxShards}, is {Shards}");
         RequireRegionsFit();
-        var most = Homes.Min(home => NodesOf(home).Count);
+        var most = IsOpen ? ViewRecord.MaxMembers : Math.Min(ViewRecord.MaxMembers, Homes.Min(home => NodesOf(home).Count));
         Require(Copies >= 0 && Copies <= most, "copies ", $"must be from 1 to the number of nodes that may hold {(HasHomes ? "the shards of a region" : "shards")} ({most}), is {Copies}");
         Require(!IsSorted || Shards == 0 || Shards == Homes.Count, "shards ", $"= {Shards} does not go with by = range: such a keyspace begins with one shard{(HasHomes ? " in each region" : "")}, and is split as it grows");
         Require(Shards == 0 || Shards >= Homes.Count, "shards ", $"must be at least the number of regions ({Homes.Count}), is {Shards}");
@@ -93,7 +94,10 @@ public sealed record KeyspaceSettings
     internal bool Owns(GroupId group) => group.Value == Name || group.Value.StartsWith($"{Name}.s", StringComparison.Ordinal);
 
     /// <summary>The number of copies, also when <see cref="Copies"/> has its default.</summary>
-    internal int CopiesWanted => Copies > 0 ? Copies : Math.Min(3, Homes.Min(home => NodesOf(home).Count));
+    internal int CopiesWanted => Copies > 0 ? Copies : IsOpen ? 3 : Math.Min(3, Homes.Min(home => NodesOf(home).Count));
+
+    /// <summary>True when <see cref="Nodes"/> has only those that this node's settings name. See <see cref="IShardNodes"/>.</summary>
+    internal bool IsOpen { get; init; }
 
     /// <summary>The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</summary>
     internal long NoteBytes { get; init; } = ChangeNotes.MostBytes;
@@ -132,6 +136,8 @@ public sealed record KeyspaceSettings
             Id = defaults.Id,
             InitialMembers = defaults.InitialMembers,
             Founder = defaults.InitialMembers[0],
+            Placing = Placing.Shard,
+            Copies = CopiesWanted,
             MinInView = Math.Min(group.MinInView, defaults.InitialMembers.Count),       // there may be more copies now than at the beginning
             StateMachine = defaults.StateMachine,
         }).Validated();
@@ -160,6 +166,17 @@ public sealed record KeyspaceSettings
         };
     }
 
+    /// <summary>False when the present nodes cannot keep the promise of <see cref="SurvivesRegion"/>.</summary>
+    internal bool HasEnoughRegions => !SurvivesRegion || Nodes.Select(RegionOf).Distinct().Count() >= 3;
+
+    // The nodes that hold the shards are not in this node's settings, so the other settings are checked with an example.
+    private KeyspaceSettings ValidatedWithoutNodes()
+    {
+        var example = new NodeId("example");
+        _ = (this with { Nodes = [example], Zones = new Dictionary<NodeId, string> { [example] = example.Value } }).Validated();
+        return this;
+    }
+
     private void RequireRegionsFit()
     {
         if (!HasHomes && !SurvivesRegion)
@@ -169,6 +186,7 @@ public sealed record KeyspaceSettings
         Require(lost.IsNone, setting, $" needs the region of each node, and {lost} is in none: add it to actors.regions");
         Require(!HasHomes || !SurvivesRegion, setting, " keeps all copies of a key in one region, so it does not go with survive = region");
         var regions = Nodes.CountBy(RegionOf).Select(region => region.Value).Order().ToList();
+        regions = IsOpen ? [CopiesWanted, CopiesWanted, CopiesWanted] : regions;      // see HasEnoughRegions
         Require(!SurvivesRegion || SurvivesLoss(regions), setting, $" needs so many copies and regions that most copies are left when a region is lost: use copies = 3 in three regions, or more; there are {CopiesWanted} copies and {regions.Count} regions");
     }
 

@@ -12,6 +12,9 @@ internal sealed record PlacedShard(GroupId Group, NodeId Primary, IReadOnlyList<
 {
     /// <summary>How many log entries the shard commits per second.</summary>
     public double EntriesPerSecond { get; init; }
+
+    /// <summary>The nodes that fetch its data.</summary>
+    public IReadOnlyList<NodeId> Learners { get; init; } = [];
 }
 
 /// <summary>What to do with a shard.</summary>
@@ -58,6 +61,7 @@ internal sealed class Placement(int copies, IReadOnlySet<NodeId> up, IReadOnlySe
         var joining = shards.Count(shard => shard.IsChanging);
         var steps = Surplus(settled, held).ToList();
         steps.AddRange(Repairs(settled, held).Take(MaxJoins - joining));
+        steps = [.. steps.Concat(Absent(shards)).DistinctBy(step => step.Group)];       // a group takes one request at a time
         if (steps.Count > 0 || joining > 0)
             return steps;
         return Moves(settled, held).Take(1).ToList() is { Count: > 0 } move ? move : HandOvers(settled).ToList();
@@ -87,6 +91,13 @@ internal sealed class Placement(int copies, IReadOnlySet<NodeId> up, IReadOnlySe
             yield return new PlacementStep(shard.Group, PlacementAction.Remove, leaving);
         }
     }
+
+    /// <summary>The nodes that are gone and no members. Such a node would come back by itself, and as a learner it blocks others.</summary>
+    private IEnumerable<PlacementStep> Absent(IReadOnlyList<PlacedShard> shards) =>
+        from shard in shards
+        from node in shard.Nodes.Where(gone.Contains).Except(shard.Members)
+        where shard.Learners.Contains(node) || shard.Members.Count >= copies
+        select new PlacementStep(shard.Group, PlacementAction.Remove, node);
 
     /// <summary>The node that should leave a group with these members.</summary>
     private NodeId Leaving(IReadOnlyList<NodeId> members, NodeId primary, Dictionary<NodeId, int> held)

@@ -13,6 +13,7 @@ internal sealed class ShardBalancer
 {
     private static readonly TimeSpan PausePerShard = TimeSpan.FromMilliseconds(5);     // a round asks every node about every shard
 
+    private readonly KeyspaceSettings _settings;
     private readonly Keyspace _keyspace;
     private readonly BalanceSwitch _switch;
     private readonly Jobs _jobs;
@@ -31,20 +32,27 @@ internal sealed class ShardBalancer
     public ShardBalancer(
         KeyspaceSettings settings, Keyspace keyspace, BalanceSwitch balance, TimeSpan replaceAfter, Jobs jobs, ILoggingAdapter log)
     {
-        (Settings, _keyspace, _switch, _jobs, _log) = (settings, keyspace, balance, jobs, log);
+        (_settings, _keyspace, _switch, _jobs, _log) = (settings, keyspace, balance, jobs, log);
         _placer = new CopyPlacer(id => (GroupHandle)keyspace.Group(id), keyspace.Time, replaceAfter);
         _mover = new RangeMover(
             keyspace.Table!, keyspace.Group, keyspace.Time, line => log.Info("keyspace '{0}': {1}", settings.Name, line))
         {
             ChunkBytes = settings.Pace.ChunkBytes,
         };
-        var reshaper = new ShardReshaper(settings, keyspace, log);
+        var reshaper = new ShardReshaper(() => Settings, keyspace, log);
         _reshape = jobs.OnDemand($"reshape {settings.Name}", stop => reshaper.ContinueAsync(_measured, stop));
     }
 
-    public KeyspaceSettings Settings { get; }
+    /// <summary>Null where the nodes are those of the settings.</summary>
+    public IShardNodes? Cluster { get; init; }
+
+    public KeyspaceSettings Settings => Cluster?.Present(_settings) ?? _settings;
 
     public Keyspace Keyspace => _keyspace;
+
+    /// <summary>The nodes that may hold each shard.</summary>
+    public IEnumerable<(GroupId Shard, IReadOnlyList<NodeId> Nodes)> NodesOfShards() =>
+        Settings is var settings && _keyspace.Map is { } map ? map.Groups.Select(shard => (shard.Group, settings.NodesOf(shard.Home))) : [];
 
     /// <summary>Called while another node leads.</summary>
     public void Rest() => _placer.Rest();
@@ -73,6 +81,12 @@ internal sealed class ShardBalancer
                 _reshape();
             }
         }
+        else
+        {
+            // A decommission is an order of its own.
+            var steps = survey.Homes.SelectMany(home => home.Placement.Plan([.. home.Shards.Where(HasLeavingNode)]));
+            await Task.WhenAll(steps.Where(step => step.Action is not PlacementAction.Lead).Select(TakeAsync)).ConfigureAwait(false);
+        }
 
         await Task.Delay(survey.Looks.Count * PausePerShard, _keyspace.Time, stop).ConfigureAwait(false);
     }
@@ -85,8 +99,10 @@ internal sealed class ShardBalancer
     public async Task<ShardSurvey> SurveyAsync()
     {
         var drained = await _switch.DrainedAsync().ConfigureAwait(false);
-        return await _placer.SurveyAsync(Settings, _keyspace.Map, drained).ConfigureAwait(false);
+        return await _placer.SurveyAsync(Settings, _keyspace.Map, drained.Concat(Cluster?.Leaving ?? [])).ConfigureAwait(false);
     }
+
+    private bool HasLeavingNode(PlacedShard shard) => Cluster?.Leaving.Any(shard.Nodes.Contains) is true;
 
     private async Task MoveAsync()
     {

@@ -299,7 +299,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     {
         var reader = new ByteReader(bytes);
         var (founding, version, forgotten, lossAt) = (FoundingShards.Read(ref reader), reader.Int64(), reader.Int64(), reader.Int64());
-        var nodes = Fields.ReadNodes(ref reader);
+        var nodes = ByteReader.Array(ref reader, 4, Fields.ReadNode);
         var homes = ByteReader.Array(ref reader, 4, (ref ByteReader r) => r.Text());
         var shards = Read(ref reader);
         var spares = Read(ref reader);

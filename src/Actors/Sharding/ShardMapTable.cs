@@ -25,11 +25,11 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
 
     /// <summary>Stores the first map, unless there is one. Another node may be first, and its map counts then.</summary>
     /// <exception cref="OperationFailedException">The group does not answer.</exception>
-    public async Task FoundAsync(KeyspaceSettings settings)
+    public async Task FoundAsync(Func<KeyspaceSettings> settings)
     {
         // Any replica that has a map is enough, even if most are down.
         if (await _table.ReadAsync(keyspace, ReadMode.Stale).ConfigureAwait(false) is null)
-            await _table.ChangeAsync(keyspace, map => map is null ? ShardMap.Found(settings).Encode() : null).ConfigureAwait(false);
+            await _table.ChangeAsync(keyspace, map => map is null ? ShardMap.Found(settings()).Encode() : null).ConfigureAwait(false);
     }
 
     /// <summary>See <see cref="ClusterTable.FollowAsync"/>.</summary>

@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Wire;
 using Akka.Event;
 
@@ -22,6 +23,12 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
     private readonly HashSet<GroupId> _started = [];
     private bool _isRefused;
 
+    /// <summary>This node.</summary>
+    public NodeId Self { get; init; }
+
+    /// <summary>Null where the nodes are those of the settings.</summary>
+    public IShardNodes? Cluster { get; init; }
+
     private ShardMapTable Table => keyspace.Table!;
 
     /// <summary>Reads the map again when a request meets an outdated one. A node also follows it, to start new groups.</summary>
@@ -40,9 +47,13 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
     private async Task FollowAsync(KeyspaceSettings own, CancellationToken stop)
     {
         if (keyspace.Map is null)
-            await Table.FoundAsync(own).ConfigureAwait(false);
+            await Table.FoundAsync(() => FirstSettings(own)).ConfigureAwait(false);
         await Table.FollowAsync(Open, stop).ConfigureAwait(false);
     }
+
+    private KeyspaceSettings FirstSettings(KeyspaceSettings own) => Cluster?.MayBegin(own) is false
+        ? throw new OperationFailedException(Outcome.Unavailable, $"too few nodes know keyspace '{own.Name}' yet")
+        : Cluster?.Present(own) ?? own;
 
     private void Open(ReadOnlyMemory<byte> bytes)
     {
@@ -69,7 +80,7 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
                 }
 
                 foreach (var group in map.Groups.Where(group => _started.Add(group.Group)))
-                    start(settings.GroupOf(map, group));
+                    start(Here(settings.GroupOf(map, group), settings.NodesOf(group.Home)));
                 if (keyspace.Map is null)
                     log.Info("keyspace '{0}' has {1} shards", keyspace.Name, map.Shards.Count);
             }
@@ -77,6 +88,9 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
             keyspace.Open(map);
         }
     }
+
+    private GroupSettings Here(GroupSettings shard, IReadOnlyList<NodeId> nodes) =>
+        shard with { MayBeHere = nodes.Contains(Self), IsNew = keyspace.Map is not null };
 
     private static string? Conflict(ShardMap map, KeyspaceSettings settings)
     {
@@ -86,6 +100,8 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
                 + "use the founding value";
         }
 
+        if (settings.IsOpen)
+            return null;
         return map.Groups.FirstOrDefault(shard => shard.Home.Length > 0 && !settings.Homes.Contains(shard.Home)) is { Home: var home }
             ? $"the keyspace has keys of region {home}, and this node knows no node there that may hold shards: "
                 + $"add nodes to actors.regions.{home}"

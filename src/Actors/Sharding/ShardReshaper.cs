@@ -6,9 +6,9 @@ using Akka.Event;
 namespace Actors.Sharding;
 
 /// <summary>Gives a new region a shard, and splits and merges the shards of a keyspace as <see cref="ShardSizes"/> decides.</summary>
-internal sealed class ShardReshaper(KeyspaceSettings settings, Keyspace keyspace, ILoggingAdapter log)
+internal sealed class ShardReshaper(Func<KeyspaceSettings> present, Keyspace keyspace, ILoggingAdapter log)
 {
-    private readonly ShardSizes _sizes = new(settings);
+    private readonly ShardSizes _sizes = new(present());
 
     private TimeSpan Now => keyspace.Time.GetElapsedTime(0);
 
@@ -19,6 +19,8 @@ internal sealed class ShardReshaper(KeyspaceSettings settings, Keyspace keyspace
     {
         if (keyspace.Map is not { } map || map.Moves.Any(move => move.IsUnderWay))
             return;
+        var settings = present();
+        _sizes.Settings = settings.IsOpen ? settings with { Shards = map.Founding.Count } : settings;
         var measured = looks.ToDictionary(look => look.Shard.Group);
         if (settings.Homes.FirstOrDefault(home => map.Groups.All(shard => shard.Home != home)) is { } home)
             await LogAsync($"region {home} gets a shard", keyspace.ExtendAsync(home, settings)).ConfigureAwait(false);

@@ -32,7 +32,10 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
 
     private readonly Dictionary<(GroupId, Reshaping), TimeSpan> _due = [];      // the steps that the last look asked for, and when each may begin
 
-    private ShardPace Pace => settings.Pace;
+    /// <summary>The settings with the present nodes.</summary>
+    public KeyspaceSettings Settings { get; set; } = settings;
+
+    private ShardPace Pace => Settings.Pace;
 
     /// <summary>The next step; null when the shards should stay as they are.</summary>
     /// <param name="shards">All shards, in the order of their places.</param>
@@ -56,21 +59,21 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
     /// <summary>The steps that the present sizes and loads ask for, among the shards of one home.</summary>
     private IEnumerable<(GroupId Group, Reshaping How)> Wanted(List<ShardSize> shards)
     {
-        foreach (var shard in shards.Where(shard => shard.Bytes > settings.SplitAboveBytes).OrderByDescending(shard => shard.Bytes))
+        foreach (var shard in shards.Where(shard => shard.Bytes > Settings.SplitAboveBytes).OrderByDescending(shard => shard.Bytes))
             yield return (shard.Group, Reshaping.SplitData);
 
         // A shard with more than a node's share overloads any node that leads it. The placement can spread smaller loads.
-        var evenShare = shards.Sum(shard => shard.EntriesPerSecond) / Math.Max(1, settings.NodesOf(shards[0].Home).Count);
-        var most = settings.SplitAboveWrites == 0 ? double.MaxValue : Math.Max(settings.SplitAboveWrites, MostOfEvenShare * evenShare);
+        var evenShare = shards.Sum(shard => shard.EntriesPerSecond) / Math.Max(1, Settings.NodesOf(shards[0].Home).Count);
+        var most = Settings.SplitAboveWrites == 0 ? double.MaxValue : Math.Max(Settings.SplitAboveWrites, MostOfEvenShare * evenShare);
         foreach (var shard in shards.Where(shard => shard.EntriesPerSecond > most).OrderByDescending(shard => shard.EntriesPerSecond))
             yield return (shard.Group, Reshaping.SplitWrites);
 
-        if (shards.Count <= settings.Founding.Count / settings.Homes.Count)
+        if (shards.Count <= Settings.Founding.Count / Settings.Homes.Count)
             yield break;
         foreach (var (_, second) in shards.Zip(shards.Skip(1)).Where(AreSmall))
             yield return (second.Group, Reshaping.Merge);
     }
 
     private bool AreSmall((ShardSize First, ShardSize Second) pair)
-        => pair.First.Bytes + pair.Second.Bytes < settings.SplitAboveBytes / 4 && Math.Max(pair.First.EntriesPerSecond, pair.Second.EntriesPerSecond) < MostWhenIdle;
+        => pair.First.Bytes + pair.Second.Bytes < Settings.SplitAboveBytes / 4 && Math.Max(pair.First.EntriesPerSecond, pair.Second.EntriesPerSecond) < MostWhenIdle;
 }

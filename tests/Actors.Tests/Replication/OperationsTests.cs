@@ -205,7 +205,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         await UntilAsync(cluster, left, s => s.Select(r => r.LastIndex).Distinct().Count() == 1);
         var own = await OwnAsync(cluster, left);
         var last = new LogPosition(own.LastEpoch, own.LastIndex);
-        var replication = new ReplicationHandle(left, []);
+        var replication = new ReplicationHandle(left, () => []);
         var group = replication.Add(cluster.Client(left), isShard: false).Id;
         Assert.Contains("has a primary", await replication.AcceptLossAsync(group, last), StringComparison.Ordinal);
         await Task.WhenAll(lost.Select(cluster.Kill));

@@ -16,7 +16,14 @@ internal sealed record Submit(ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte>
 internal sealed record Query(ReadOnlyMemory<byte> Content, ReadMode Mode, TimeSpan? Timeout, Action<GroupReply> Complete) : INoSerializationVerificationNeeded;
 
 /// <summary>Local → client: ask all replicas for their status. Completes with the replicas that answered in time.</summary>
-internal sealed record CollectStatus(TimeSpan Timeout, Action<IReadOnlyList<ReplicaStatus>> Complete) : INoSerializationVerificationNeeded;
+internal sealed record CollectStatus(TimeSpan Timeout, Action<IReadOnlyList<ReplicaStatus>> Complete) : INoSerializationVerificationNeeded
+{
+    /// <summary>Asks every node, even in a large cluster.</summary>
+    public bool AsksAll { get; init; }
+}
+
+/// <summary>Node → client: the present nodes, with those of the group first, and the nodes that a status asks first.</summary>
+internal sealed record NodesChanged(IReadOnlyList<NodeId> Nodes, IReadOnlyList<NodeId> Asked) : INoSerializationVerificationNeeded;
 
 /// <summary>Local → client: ask <paramref name="Primary"/> to hand over. Completes with an empty text when the hand-over has begun, or with the refusal.</summary>
 internal sealed record Transfer(NodeId Primary, NodeId Target, Action<string> Complete) : INoSerializationVerificationNeeded;

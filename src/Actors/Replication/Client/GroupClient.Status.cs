@@ -7,15 +7,21 @@ namespace Actors.Replication.Client;
 internal sealed partial class GroupClient
 {
     private readonly Dictionary<long, StatusCall> _statusCalls = [];
+    private IReadOnlyList<NodeId> _asked;       // see NodesChanged
     private (long Number, Action<string> Complete) _operatorRequest;      // the operator's request that is under way
 
     private void OnCollectStatus(CollectStatus m)
     {
         var number = _nextRead++;
         _statusCalls.Add(number, new StatusCall(m, Now + m.Timeout));
-        foreach (var node in _nodes)
-            _peers.Replica(node, _group).Tell(new StatusRequest(_group, _address, number), ActorRefs.NoSender);
+        AskForStatus(number, m.AsksAll ? _nodes : _asked);
         TickWhileBusy();
+    }
+
+    private void AskForStatus(long number, IEnumerable<NodeId> nodes)
+    {
+        foreach (var node in nodes.Where(_statusCalls[number].Asked.Add))
+            _peers.Replica(node, _group).Tell(new StatusRequest(_group, _address, number), ActorRefs.NoSender);
     }
 
     private void OnStatusReply(StatusReply m)
@@ -23,7 +29,8 @@ internal sealed partial class GroupClient
         if (!_statusCalls.TryGetValue(m.Number, out var call))
             return;
         call.Replies[m.Status.Node] = m.Status with { RoundTrip = Now - (call.Deadline - call.Request.Timeout) };
-        if (call.Replies.Count == _nodes.Count)
+        AskForStatus(m.Number, m.Status.Nodes.Where(_nodes.Contains));
+        if (call.Replies.Count == call.Asked.Count)
             CompleteStatus(m.Number, call);
     }
 
@@ -51,6 +58,8 @@ internal sealed partial class GroupClient
 
     private sealed record StatusCall(CollectStatus Request, TimeSpan Deadline)
     {
+        public HashSet<NodeId> Asked { get; } = [];
+
         public SortedDictionary<NodeId, ReplicaStatus> Replies { get; } = [];
     }
 }

@@ -27,7 +27,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
     private readonly GroupId _group;
-    private readonly IReadOnlyList<NodeId> _nodes;
+    private IReadOnlyList<NodeId> _nodes;
     private NodeId _home;                       // the node of this client, while it has a replica of the group; none otherwise
     private readonly IPeers _peers;
     private readonly IClock _clock;
@@ -65,7 +65,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     public GroupClient(GroupId group, IReadOnlyList<NodeId> nodes, NodeId home, IPeers peers, IClock clock, ClientSettings settings)
     {
         _group = group;
-        _nodes = nodes;
+        _nodes = _asked = nodes;
         _home = home;
         _peers = peers;
         _clock = clock;
@@ -100,13 +100,23 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             case ContinueFrom m: AskPrimary(m.Node, m.Complete, number => new LossRequest(_group, _address, number, m.Last)); break;
             case OperatorReply m: OnOperatorReply(m); break;
             case HomeChanged m: OnHomeChanged(m); break;
-            case Subscribe m: Context.ActorOf(RemoteWatch.Props(_group, _nodes, m, _peers)); break;
+            case NodesChanged m: OnNodesChanged(m); break;
+            case Subscribe m: Context.ActorOf(RemoteWatch.Props(_group, _asked, m, _peers)); break;
             case Unsubscribe: Forward(message); break;
             case AskRevision m: m.Complete(0); break;
             case Freeze m: m.Refuse(NoReplica); break;
             case AcceptLoss m: m.Complete(NoReplica); break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnNodesChanged(NodesChanged m)
+    {
+        (_nodes, _asked) = m;
+        if (!_nodes.Contains(_target) || (_home.IsNone && _runs.Count == 0))
+            _target = _nodes[0];
+        _outside.Clear();
+        Forward(m);
     }
 
     private void OnHomeChanged(HomeChanged m)
@@ -174,7 +184,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     }
 
     private NodeId ChooseNear() =>
-        !_home.IsNone ? _home : _nodes.Where(node => !_outside.Contains(node)).ToList() is { Count: > 0 } inside ? _near.Choose(inside, Now) : _target;
+        !_home.IsNone ? _home : _asked.Where(node => !_outside.Contains(node)).ToList() is { Count: > 0 } inside ? _near.Choose(inside, Now) : _target;
 
     private TimeSpan Deadline(TimeSpan? timeout) => Now + (timeout ?? _settings.RequestTimeout);
 

@@ -88,10 +88,10 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
             throw CompactedException.Ahead(index, present);
     }
 
-    public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout)
+    public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout, bool asksAll = false)
     {
         var done = new TaskCompletionSource<IReadOnlyList<ReplicaStatus>>(Continuations);
-        client(new CollectStatus(timeout, statuses => done.TrySetResult(statuses)));
+        client(new CollectStatus(timeout, statuses => done.TrySetResult(statuses)) { AsksAll = asksAll });
         return done.Task;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class RemoteWatch : UntypedActor, IWithTimers
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly GroupId _group;
-    private readonly IReadOnlyList<NodeId> _nodes;
+    private IReadOnlyList<NodeId> _nodes;
     private readonly Subscribe _watch;
     private readonly IPeers _peers;
     private readonly string _address;
@@ -42,6 +42,7 @@ internal sealed class RemoteWatch : UntypedActor, IWithTimers
             case Changes m when m.Number == _number: OnChanges(m); break;
             case Changes: break;        // late
             case AskNext: AskNextNode(); break;
+            case NodesChanged m: (_nodes, _node) = (m.Asked, Math.Max(0, m.Asked.ToList().IndexOf(_nodes[_node]))); break;
             case Unsubscribe m when m.Writer == _watch.Writer: Context.Stop(Self); break;
             case Unsubscribe: break;
             default: Unhandled(message); break;

@@ -9,6 +9,7 @@ internal abstract partial class DirectedReplica
 {
     protected readonly HashSet<NodeId> _suspected = [];       // nodes that are gone according to membership events, which are only hints
     private readonly AuthorityTalk _talk = new();
+    private int _foundings;
 
     // ---- Asking ----
 
@@ -49,6 +50,7 @@ internal abstract partial class DirectedReplica
             Save();
         }
 
+        ReportToRoot();
         if (isNews || !record.IsActive || IsLonely)
             Tell(record, former);       // the members that others wait for may not know the view yet
     }
@@ -166,10 +168,22 @@ internal abstract partial class DirectedReplica
 
     private AuthorityRequest Wish()
     {
-        var founds = _log.Last.Index == 0 && _records.Genesis.IsEmpty && _record is null && _settings.InitialMembers.Contains(_environment.Node);
+        var isEmpty = _log.Last.Index == 0 && _records.Genesis.IsEmpty && _record is null;
+        if (isEmpty && _environment.Root?.FirstEntryOf(_settings.Id) is { } first)
+            return FoundAsRecorded(ViewRecord.Decode(first.Payload));
+        var founds = isEmpty && _settings.InitialMembers.Contains(_environment.Node) && _environment.Root?.MayFound(_settings, null) != false;
         return founds
             ? new FoundGroup(_settings.Id, _environment.Node, _environment.Incarnation, _settings.InitialMembers, _settings.MinInView, GroupLimits.Of(_settings))
             : new TakeIn(_settings.Id, _environment.Node, _environment.Incarnation);
+    }
+
+    // The root has heard from all first members. So each of them speaks for the others in turn, and one that dies now blocks nothing.
+    private FoundGroup FoundAsRecorded(ViewRecord first)
+    {
+        var members = first.View.Members;
+        var own = members.Index().First(member => member.Item.Node == _environment.Node).Index;
+        var next = members[(own + _foundings++) % members.Count];
+        return new FoundGroup(_settings.Id, next.Node, next.Incarnation, first.View.Nodes, _settings.MinInView, first.Limits);
     }
 
     // ---- Operators ----

@@ -54,6 +54,7 @@ internal static class StatusCodec
         w.Text(purge.Failure);
         w.Bool(purge.HasData);
         w.Int64(purge.Aside);
+        w.Byte((byte)status.MachineLevel);
     }
 
     private static void WriteMode(ByteWriter w, ReplicaStatus status)
@@ -96,6 +97,8 @@ internal static class StatusCodec
             status = status with { Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
         }
 
-        return r.Remaining > 0 && r.Bool() ? status with { Purge = new PurgeStatus(r.Int64(), r.Text(), r.Bool(), r.Int64()) } : status;
+        return r.Remaining > 0 && r.Bool()
+            ? status with { Purge = new PurgeStatus(r.Int64(), r.Text(), r.Bool(), r.Int64()), MachineLevel = r.Byte() }
+            : status;
     }
 }

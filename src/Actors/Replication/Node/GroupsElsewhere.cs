@@ -9,7 +9,7 @@ namespace Actors.Replication;
 /// When an operator takes the node in, the group's leader sends it a message, and the node starts a replica. That message can get lost, and an idle group does not repeat it. So the node
 /// also asks these groups, one after the other, whether it belongs to them by now.
 /// </remarks>
-internal sealed class GroupsElsewhere(ReplicationEnvironment environment)
+internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<GroupId, int> machineLevel)
 {
     /// <summary>No group is asked more often.</summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(10);
@@ -63,6 +63,7 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment)
     private ReplicaStatus Status(GroupId group) =>
         new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], "", environment.Labels)
         {
+            MachineLevel = machineLevel(group),
             Purge = new PurgeStatus(0, "", HasData: environment.Store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null, 0),
         };
 

@@ -8,7 +8,7 @@ namespace Actors.Replication;
 /// <summary>The replicated groups of a node, for applications.</summary>
 /// <param name="node">This node; none for a client outside the cluster.</param>
 /// <param name="nodes">All nodes.</param>
-internal sealed class ReplicationHandle(NodeId node, IReadOnlyList<NodeId> nodes) : IReplication
+internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>> nodes) : IReplication
 {
     private readonly ConcurrentDictionary<GroupId, GroupHandle> _groups = [];
     private readonly ConcurrentDictionary<GroupId, GroupHandle> _shards = [];       // groups of keyspaces
@@ -65,7 +65,7 @@ internal sealed class ReplicationHandle(NodeId node, IReadOnlyList<NodeId> nodes
     public Task<GroupCheck> CheckAsync(GroupId id, TimeSpan timeout, CancellationToken cancellation) => Find(id).Operations.CheckAsync(timeout, cancellation);
 
     public Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation) =>
-        new Purge(nodes, timeout, cancellation)
+        new Purge(nodes(), timeout, cancellation)
             .RunAsync(_groups.Values.Concat(_shards.Values).Where(group => ReservedGroups.HasUserData(group.Id)));
 
     public Task<string> AcceptLossAsync(GroupId id, LogPosition last) =>

@@ -12,7 +12,7 @@ public sealed partial class ReplicationNode
 
     private void OnMessageWithoutReplica(ReplicationMessage m)
     {
-        if (!_elsewhere.Contains(m.Group))
+        if (!_elsewhere.Contains(m.Group) || (m is Probe && HasRoot && !_groups[m.Group].IsLossy && !IsRecordedHere(m.Group)))
             return;
         if (m is Awake or Append or RequestVote || (m is Probe && _groups[m.Group].InitialMembers.Contains(_environment.Node) && _elsewhere.MayAsk(m.Group, Now)))
             AskAgain(m.Group);      // the sender counts on this node, or needs the answers of all initial members
@@ -35,6 +35,8 @@ public sealed partial class ReplicationNode
         if (_elsewhere.AskedFirst is not { } group)
             return;
         AskAgain(group);
+        foreach (var missed in _groups.Keys.Where(id => _elsewhere.Contains(id) && IsRecordedHere(id)).ToList())
+            AskAgain(missed);
         Timers.StartSingleTimer(ElsewhereTick.Instance, ElsewhereTick.Instance, _elsewhere.Pause);
     }
 
@@ -45,13 +47,13 @@ public sealed partial class ReplicationNode
             if (!_elsewhere.Contains(group))
                 _logger.Info("[{0}] {1} does not belong to the group", group, _environment.Node);
             _elsewhere.Asked(group, Now);
-            _clients[group].Tell(new HomeChanged(default));
+            _clients.GetValueOrDefault(group)?.Tell(new HomeChanged(default));
             if (!Timers.IsTimerActive(ElsewhereTick.Instance))
                 Timers.StartSingleTimer(ElsewhereTick.Instance, ElsewhereTick.Instance, _elsewhere.Pause);
         }
         else if (role is not ReplicaRole.Joining && _elsewhere.Remove(group))
         {
-            _clients[group].Tell(new HomeChanged(_environment.Node));
+            _clients.GetValueOrDefault(group)?.Tell(new HomeChanged(_environment.Node));
         }
     }
 

@@ -11,11 +11,11 @@ public sealed partial class ReplicationNode
 
     private void OnForReplica(ForReplica m)
     {
-        var client = _clients[m.Group];
+        var client = ClientOf(m.Group);
         var replica = _replicas.GetValueOrDefault(m.Group);
 
         // A replica that only asks whether this node belongs to the group gets no changes, and may ask for a long time.
-        if (replica is null || (m.Message is Subscribe or AskRevision && _elsewhere.Contains(m.Group)))
+        if (replica is null or Nobody || (m.Message is Subscribe or AskRevision && _elsewhere.Contains(m.Group)))
         {
             client.Tell(m.Message);     // the client finds a replica on another node
             return;

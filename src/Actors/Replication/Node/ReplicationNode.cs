@@ -50,7 +50,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         _environment = environment with { Store = new VolatileStore(environment.Store) };
         _client = client;
-        _elsewhere = new GroupsElsewhere(_environment);
+        _elsewhere = new GroupsElsewhere(_environment, MachineLevelOf);
         _replicaRun = _run = _started = (Math.Max(environment.Start, environment.Clock.UtcNow.UtcTicks) - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerMillisecond;      // higher than that of any earlier process
         foreach (var group in groups)
             _groups.Add(group.Id, group.Validated());
@@ -109,7 +109,10 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private void Begin(GroupId group)
     {
-        StartClient(group);
+        if (_clients.TryGetValue(group, out var client))
+            client.Tell(new HomeChanged(Holds(group) ? _environment.Node : default));
+        else if (!HasRoot)
+            StartClient(group);     // with a root, it starts on first use, because most groups of a large cluster are elsewhere
         if (!Holds(group))
             return;
         if (MayBelongTo(group))
@@ -122,6 +125,10 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     private bool MayBelongTo(GroupId group)
     {
         var keys = new GroupKeys(group, _groups[group].IsLossy);
+        if (!_groups[group].IsLossy && _environment.Root?.HoldersOf(group) is not null)
+            return IsRecordedHere(group) || _environment.Store.Get(Table.Meta, keys.Genesis) is not null;
+        if (IsRecordedHere(group))
+            return true;
         return _groups[group].InitialMembers.Contains(_environment.Node) || _environment.Store.Scan(Table.Meta, keys.Begin, keys.End).Any();
     }
 
@@ -149,7 +156,11 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case StartGroup m: OnStartGroup(m.Settings); break;
             case ForClient { Message: Submit call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
             case ForClient { Message: Query call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
-            case ForClient m: _clients[m.Group].Tell(m.Message); break;
+            case ForClient m: ClientOf(m.Group).Tell(m.Message); break;
+            case RootChanged m: OnRootChanged(m); break;
+            case StoreWrite: _writer.Tell(message); break;
+            case DeleteCopy m: OnDeleteCopy(m); break;
+            case CopyDeleted m: OnCopyDeleted(m.Group); break;
             case ForNextRun m: (_kept.GetValueOrDefault(m.Group) ?? (_kept[m.Group] = [])).AddRange(m.Messages); break;
             case ForReplica m when _kept.TryGetValue(m.Group, out var kept): kept.Add(m.Message); break;
             case ForReplica m: OnForReplica(m); break;
@@ -179,7 +190,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     private IActorRef ReplicaOf(GroupId group) => _replicas.GetValueOrDefault(group, ActorRefs.Nobody);
 
     // When the settings name the members of the directory, only these have a replica. Any other group decides on the nodes that belong to it.
-    private bool HasFixedNodes(GroupId group) => group == GroupSettings.Directory && !_groups[group].HasDefaultMembers;
+    private bool HasFixedNodes(GroupId group) => group == GroupSettings.Directory && !HasRoot && !_groups[group].HasDefaultMembers;
 
     private bool Holds(GroupId group) => !HasFixedNodes(group) || _groups[group].InitialMembers.Contains(_environment.Node);
 
@@ -209,7 +220,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         try
         {
-            StartReplica(group, LoadMode(group));
+            if (!Bar(group))
+                StartReplica(group, LoadMode(group));
         }
         catch (Exception e) when (e is StoreFailedException or InvariantViolation or Wire.MalformedException)
         {
@@ -219,7 +231,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private void StartReplica(GroupId group, ModeRecord? changed)
     {
-        var settings = _groups[group];
+        var settings = WithPresentFounders(_groups[group]);
         var environment = _environment with { Run = ++_replicaRun, Incarnation = settings.IsLossy ? IncarnationOf(group) : _environment.Incarnation };
         environment = environment with { Directory = HasDirectory ? Authority() : null, Changed = changed, IsFirstRunOfMode = _kept.ContainsKey(group) };
         environment = environment with { MemoryShare = ShareMemory() };
@@ -256,11 +268,12 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     // When a client fails, its calls are answered as it stops. The new client opens its own session.
     private void StartClient(GroupId group)
     {
-        var first = _groups[group].InitialMembers;
-        var nodes = HasFixedNodes(group) ? first : [.. first, .. _environment.Nodes.Except(first)];
-        var home = Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
-        var props = GroupClient.Props(group, nodes, home, _environment.Peers, _environment.Clock, _client);
+        var nodes = NodesFor(group);
+        var home = _groups.ContainsKey(group) && Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
+        var props = GroupClient.Props(group, nodes.Nodes, home, _environment.Peers, _environment.Clock, _client);
         Context.Watch(_clients[group] = Context.ActorOf(props, $"c-{group}"));
+        if (_environment.IsLarge)
+            _clients[group].Tell(nodes);
     }
 
     private void OnRoleChanged(RoleChanged m)

@@ -32,6 +32,7 @@ internal sealed partial class PrimaryBackupReplica
         }
 
         EndIfMisnamed();
+        LookForMovedGroup();
         if (DiskStalls || _isStopping || !MayElect)
         {
             TickAfter(RandomElectionTimeout());

@@ -25,6 +25,8 @@ internal sealed partial class PrimaryBackupReplica
         switch (message)
         {
             case ProbeTick: OnProbeTick(); break;
+            case RootChanged when IsBegunByRoot: BeginOrJoin(); break;
+            case Probed when IsBegunByRoot: break;
             case Probed m: OnProbed(m); break;
             case Append m: OnAppendWhileJoining(m); break;
             default: Common(message); break;
@@ -47,6 +49,12 @@ internal sealed partial class PrimaryBackupReplica
     private void OnProbeTick()
     {
         _quorumLost = Now - _joiningSince > 10 * _settings.ElectionTimeout;     // before that, clients may look elsewhere
+        if (IsBegunByRoot)
+        {
+            BeginOrJoin();
+            return;
+        }
+
         WarnWhenUnanswered(_joiningSince);
         if (IsEmpty && _records.Genesis.IsEmpty && Changed is null)
             AskWhoIsEmpty();
@@ -135,8 +143,11 @@ internal sealed partial class PrimaryBackupReplica
         var position = new LogPosition(past.Epoch.Next(), 1);
         var record = new ViewRecord(new View(members, []), _settings.Commit, GroupLimits.Of(_settings)) { Losses = past.Epoch > Epoch.Zero ? WithLoss(LossAt(position, _settings.InitialMembers.Max(n => _empty[n].Past.Index))) : [] };
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
+        var first = LogEntry.Create(position, default, _environment.Clock.UtcNow.ToUnixTimeMilliseconds(), draft);
+        if (!_settings.IsLossy && _environment.Root?.MayFound(_settings, first) is false)
+            return;
         _logger.Info("[{0}] founding the group with {1}", _settings.Id, record.View);
-        StartWith(LogEntry.Create(position, default, _environment.Clock.UtcNow.ToUnixTimeMilliseconds(), draft));
+        StartWith(first);
     }
 
     // Every founding member starts with the same entry, so their logs agree although no primary sent it.
@@ -169,6 +180,8 @@ internal sealed partial class PrimaryBackupReplica
             return;
         if (IsEmpty ? !IsJoining : _log.Durable == 0)
             return;     // a crash might lose the log, or its first entries are about to come
+        if (IsEmpty && IsBegunByRoot)
+            return;     // the sender must not found the group
         if (IsEmpty && m.Node == Founder)
             _probes.AskAnew();
         Send(m.Node, new Probed(_settings.Id, _environment.Cluster, _environment.Node, _environment.Incarnation, m.Round, _records.Genesis) { Past = Past });

@@ -149,6 +149,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case ModeChanged m: OnModeChanged(m.Change); break;
             case Checked m: _check = m.Result; break;
             case GroupMemory m: Use(m); break;
+            case RootChanged: break;        // only a replica that waits for its group acts on it
             case DeletionTick m: OnDeletionTick(m); break;
             case PurgeTick: OnPurgeTick(); break;
             case HistoryDropped m: OnHistoryDropped(m); break;
@@ -349,6 +350,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Nodes = View?.Nodes ?? [],
         StateBytes = StateBytes,
         Purge = PurgeStatus,
+        MachineLevel = _applier.MachineLevel,
         EntriesPerSecond = _rate.Measure(_commit, Now),
         Mode = GroupMode.Of(_settings),
         HasDirectory = _environment.Directory is not null,
@@ -382,7 +384,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected void SendToOthers(ReplicationMessage message)
     {
-        foreach (var node in _environment.Nodes)
+        var near = _environment.IsLarge ? _environment.Root!.HoldersOf(_settings.Id)?.Union(View?.Nodes ?? []) : null;
+        foreach (var node in near ?? _environment.Nodes)
         {
             if (node != _environment.Node)
                 Send(node, message);
@@ -418,9 +421,13 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected void ReportStanding()
     {
+        ReportToRoot();
         if (Standing.IsWatched)
             new Standing(_settings.Id, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []]) { IsHandedOver = IsHandedOver }.Report();
     }
+
+    protected void ReportToRoot() => _environment.Root?.Note(
+        new ReplicaNote(_settings, _role, Epoch, View?.Nodes ?? [], _log.Last, _losses is [.., var loss] ? loss.At.Epoch : Epoch.Zero));
 
     private sealed record Saved(long Number) : INoSerializationVerificationNeeded;
 

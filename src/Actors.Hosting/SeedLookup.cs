@@ -1,0 +1,41 @@
+using System.Net;
+using System.Net.Sockets;
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace Actors.Hosting;
+
+/// <summary>Finds the addresses at which a node looks for its cluster: the seeds, and the members of the Akka cluster.</summary>
+internal sealed class SeedLookup(ExtendedActorSystem system, NodeSettings settings)
+{
+    /// <summary>See <see cref="Clustering.ClusterSettings.Seeds"/>.</summary>
+    public async Task<(IReadOnlyList<string> Addresses, bool IsComplete)> FindAsync(CancellationToken stop)
+    {
+        List<List<NodeAddress>> found = [.. await Task.WhenAll(settings.Seeds.Select(seed => AddressesAsync(seed, stop))).ConfigureAwait(false)];
+        if (settings.Joining.IsOpen && system.Provider is IClusterActorRefProvider)
+        {
+            var cluster = Cluster.Get(system);
+            var members = cluster.State.Members.Select(member => member.Address).Union(cluster.Settings.SeedNodes).ToList();
+            if (members.Count > 0 || found.Count == 0)
+                found.Add(members.ConvertAll(member => new NodeAddress(member.Host, member.Port ?? 0)));
+        }
+
+        return ([.. found.SelectMany(each => each).Select(address => address.ToString()).Distinct()], !found.Exists(each => each is []));
+    }
+
+    // Akka.Remote accepts only the spelling of its own address. So a name stays a name where the nodes have names.
+    private async Task<List<NodeAddress>> AddressesAsync(NodeAddress seed, CancellationToken stop)
+    {
+        if (IPAddress.TryParse(seed.Host, out _) || !IPAddress.TryParse(system.Provider.DefaultAddress.Host, out var own))
+            return [seed];
+        try
+        {
+            var addresses = await Dns.GetHostAddressesAsync(seed.Host, own.AddressFamily, stop).ConfigureAwait(false);
+            return [.. addresses.Select(address => seed with { Host = address.ToString() })];
+        }
+        catch (SocketException)
+        {
+            return [];
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Sharding;
+
+namespace Actors.Clustering;
+
+/// <summary>The parts of a node that deal with the root, and their jobs. <c>docs/cluster.md</c> has the rules.</summary>
+internal sealed class ClusterRoot : IShardNodes
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly ClusterNode _self;
+    private readonly NodeParts _parts;
+
+    /// <summary>Reads what the store has. Nothing runs before <see cref="Start"/>.</summary>
+    public ClusterRoot(ClusterNode self, NodeParts parts, ClusterSettings settings, NodeDisk disk)
+    {
+        (_self, _parts, Settings) = (self, parts, settings);
+        var store = new RootStore(disk.Store);
+        var card = new NodeCard(parts.Node, disk.Incarnation, disk.Start, settings.Network.Address)
+        {
+            Zone = settings.Zone,
+            Tags = settings.Tags,
+            IsEdge = settings.IsEdge,
+        };
+        Local = new LocalRoot(settings, card, store);
+        Greeter = new Greeter(self, parts, Local, store);
+        Decommissions = new Decommissions(self, this);
+    }
+
+    public ClusterSettings Settings { get; }
+
+    public LocalRoot Local { get; }
+
+    public Greeter Greeter { get; }
+
+    public RootTable Table => Greeter.Table;
+
+    public Decommissions Decommissions { get; }
+
+    public IEnumerable<NodeId> Leaving => Local.Copy.Nodes.Values.Where(node => node.IsLeaving).Select(node => node.Name);
+
+    public void Start()
+    {
+        Greeter.Start();
+        var placer = new GroupPlacer(_self, Local, Greeter.Keeper, _parts.ReplaceAfter, _parts.Log);
+        var moved = new MovedCopies(_self, Local, _parts.Disk!.Store);
+        _self.RepeatAsLeader(ReservedGroups.Root, "place the groups", Pause, _ => placer.PlaceAsync());
+        _self.RepeatAsLeader(ReservedGroups.Root, "end decommissions", 2 * Pause, _ => Decommissions.EndAsync());
+        _self.Jobs.Repeat("delete moved copies", 4 * Pause, _ => moved.DeleteAsync());
+        _self.Jobs.Repeat("look up the seeds", 2 * Pause, LookUpSeedsAsync);
+        if (Settings.Listed.Count > 0)
+            _self.Jobs.Start("look for released nodes", SurveyAsync);
+    }
+
+    /// <summary>The nodes that answer now.</summary>
+    public async Task<IReadOnlySet<NodeId>> UpAsync()
+    {
+        // A released node does not know the root.
+        IEnumerable<GroupId> groups = Local.Copy.Cluster.IsSettled ? [ReservedGroups.Root] : [ReservedGroups.Root, .. Local.Replicas.Keys];
+        var answers = await Task.WhenAll(groups.Select(StatusAsync)).ConfigureAwait(false);
+        return answers.SelectMany(replicas => replicas).Select(replica => replica.Node).Append(_self.Id).ToHashSet();
+    }
+
+    public async Task<NodeList> ListAsync()
+    {
+        IReadOnlyList<(NodeId Name, bool IsUp)> awaited = [];
+        await Greeter.RunAsync(() => awaited = Local.Identity is null ? Greeter.AwaitedNodes() : []).ConfigureAwait(false);
+        var (up, copy) = (await UpAsync().ConfigureAwait(false), Local.Copy);
+        var groups = copy.Groups.Values.SelectMany(group => group.Nodes, (group, node) => (node, group.Group))
+            .ToLookup(held => held.node, held => held.Group);
+        var nodes =
+            from name in Local.Nodes.Union(copy.Nodes.Keys).Union(awaited.Select(node => node.Name)).Order()
+            let record = copy.Node(name) ?? new NodeRecord(name == _self.Id ? Local.Card : new NodeCard(name), NodeState.Joining)
+            select new NodeStatus(name, record.State, up.Contains(name) || awaited.Contains((name, true)))
+            {
+                Address = Settings.Network.AddressOf(name) ?? record.Card.Address,
+                Zone = record.Card.Zone,
+                Tags = record.Card.Tags,
+                Groups = [.. groups[name]],
+            };
+        return new NodeList(copy.Cursor > 0 ? ClusterIdentity.TextOf(Local.Identity!.Id) : "", Local.Condition, [.. nodes]);
+    }
+
+    // Each node says itself whether it may hold shards, because the settings of older nodes do not name it.
+    public KeyspaceSettings Present(KeyspaceSettings keyspace)
+    {
+        var cards = Local.Copy.Nodes.Values.Where(node => node.State is not NodeState.Removed).Select(node => node.Card).ToList();
+        var holders = cards.FindAll(card => card.Keyspaces.Contains((keyspace.Name, true)));
+        return !keyspace.IsOpen || holders.Count == 0 || !Local.Copy.Cluster.IsSettled ? keyspace : keyspace with
+        {
+            Nodes = [.. holders.Select(card => card.Name)],
+            Zones = cards.Where(card => card.Zone.Length > 0).ToDictionary(card => card.Name, card => card.Zone),
+        };
+    }
+
+    // In a roll-out that adds the keyspace, its first node would get all shards.
+    public bool MayBegin(KeyspaceSettings keyspace)
+    {
+        var said = Local.Copy.Usable.Select(card => (card.Name, Word: card.Keyspaces.FirstOrDefault(each => each.Name == keyspace.Name)))
+            .ToList();
+        var holders = said.Count(node => node.Word.MayHold);
+        return !keyspace.IsOpen || (Local.Copy.Cluster.IsSettled && holders > 0 && Present(keyspace).HasEnoughRegions
+            && (holders >= Quorum.Majority(said.Count) || said.TrueForAll(node => node.Word.Name is not null)));
+    }
+
+    private Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group) =>
+        _self.ClientOf(group).StatusAsync(CopyPlacer.Patience, asksAll: true);
+
+    private async Task LookUpSeedsAsync(CancellationToken stop)
+    {
+        if (!Greeter.Searches)
+            return;
+        var (addresses, isComplete) = await Settings.Seeds(stop).ConfigureAwait(false);
+        Greeter.SetSeeds(addresses, isComplete);
+    }
+
+    // Released nodes answer no greeting. Until the root exists, their status shows that they run and which groups they hold.
+    private async Task SurveyAsync(CancellationToken stop)
+    {
+        await Task.Delay(Pause, _self.Time, stop).ConfigureAwait(false);
+        while (Local.Identity is null)
+        {
+            var asked = Local.Absent.Keys.Concat(Local.IsReleased ? [] : Local.Replicas.Keys.Take(3)).Distinct().Order();
+            await Task.WhenAll(asked.Select(SurveyAsync).Append(Task.Delay(Pause, _self.Time, stop))).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SurveyAsync(GroupId group)
+    {
+        var answers = (await StatusAsync(group).ConfigureAwait(false)).Where(each => each.Role is not ReplicaRole.OutOfService).ToList();
+        if (answers.Exists(each => each.Purge is null))
+            Local.IsReleased = true;
+        var asked = _self.SettingsOf(group) is { HasDefaultMembers: false } named && group == GroupSettings.Directory
+            ? named.InitialMembers
+            : Settings.InitialNodes;
+        if (answers.Exists(each => each.LastIndex > 0 || each.Purge is { HasData: true } && each.Role is ReplicaRole.Outside))
+            Local.Absent.TryRemove(group, out _);
+        else
+            Local.Absent[group] = !asked.Except(answers.Select(each => each.Node)).Any();
+    }
+}

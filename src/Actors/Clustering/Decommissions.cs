@@ -1,0 +1,125 @@
+using Actors.Membership;
+using Actors.Replication;
+using static Actors.Replication.Operations.GroupOperator;
+
+namespace Actors.Clustering;
+
+/// <summary>Begins and ends the decommission of nodes. It is a state in the root, so it outlives the command and every node.</summary>
+internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
+{
+    private RootCopy Copy => root.Local.Copy;
+
+    /// <summary>Marks the nodes, so that the placers move their copies. Nothing changes when the call is refused.</summary>
+    public async Task BeginAsync(IReadOnlyCollection<NodeId> nodes, bool isDead)
+    {
+        var up = await root.UpAsync().ConfigureAwait(false);
+        if (isDead && nodes.FirstOrDefault(node => up.Contains(node) && !IsOver(Copy, node)) is { IsNone: false } alive)
+            throw Refused($"{alive} answers, so it is not dead: leave out --dead");
+        if (isDead && root.Local.Identity is null)
+        {
+            await root.Greeter.RunAsync(() => root.Greeter.DeclareDead(nodes)).ConfigureAwait(false);
+            if (root.Local.Identity is null)
+                return;
+        }
+
+        await root.Table.ChangeAsync(copy =>
+        {
+            List<NodeRecord> next = [.. nodes.Where(node => isDead ? !IsOver(copy, node) : !copy.IsLeaving(node)).Select(RecordIn)];
+            if (!isDead && next.Find(node => !up.Contains(node.Name)) is { } silent)
+                throw Refused($"{silent.Name} does not answer: start it, or add --dead if the machine is gone");
+
+            // A root in doubt must hear of dead nodes, however few remain.
+            if (next.Exists(node => !node.IsLeaving) && (copy.Cluster.IsSettled || !isDead))
+                RequireEnough(copy, nodes);
+            return next.SelectMany(node => RowsOf(node with { State = NodeState.Draining, IsDead = isDead }));
+
+            NodeRecord RecordIn(NodeId name) => copy.Node(name) ?? (copy.Groups.Values.Any(group => group.Nodes.Contains(name))
+                ? new NodeRecord(new NodeCard(name), NodeState.Joining)
+                : throw Unknown(name));
+        }).ConfigureAwait(false);
+
+        static bool IsOver(RootCopy copy, NodeId node) => copy.Node(node) is { IsDead: true } or { State: NodeState.Removed };
+    }
+
+    /// <summary>Lets a draining node hold copies again.</summary>
+    public Task CancelAsync(NodeId name) => root.Table.ChangeAsync(copy => copy.Node(name) switch
+    {
+        null => throw Unknown(name),
+        { IsDead: true } or { State: NodeState.Removed } =>
+            throw Refused($"the decommission of {name} is final: start the node with an empty data folder to add it again"),
+        { State: NodeState.Draining } node => [(node with { State = NodeState.Active }).ToRow()],
+        _ => [],
+    });
+
+    public async Task<DecommissionProgress> ProgressAsync(NodeId name)
+    {
+        if (!Copy.Cluster.IsSettled)
+            return new DecommissionProgress(name, false, root.Local.Condition is { Length: > 0 } condition ? [condition] : []);
+        return (Copy.IsLeaving(name) ? Copy : await root.Table.ReadAsync().ConfigureAwait(false)).Node(name) switch
+        {
+            null => throw Unknown(name),
+            { State: NodeState.Removed } => new DecommissionProgress(name, true, []),
+            { State: NodeState.Draining } node => new DecommissionProgress(name, false, await ObstaclesAsync(node).ConfigureAwait(false)),
+            _ => throw Refused($"{name} is not being decommissioned"),
+        };
+    }
+
+    /// <summary>Removes the draining nodes that no group needs any more. The leader of the root runs it.</summary>
+    public async Task EndAsync()
+    {
+        var before = Copy;
+        foreach (var node in before.Nodes.Values.Where(node => node.State is NodeState.Draining && before.Cluster.IsSettled))
+        {
+            if (await ObstaclesAsync(node).ConfigureAwait(false) is [])
+                await root.Table.ChangeAsync(copy => Removed(copy, node)).ConfigureAwait(false);
+        }
+
+        IEnumerable<RootRow> Removed(RootCopy copy, NodeRecord node) =>
+            copy.Cluster == before.Cluster && copy.VersionOf(node.Name) == before.VersionOf(node.Name)
+                ? RowsOf(node with { State = NodeState.Removed })
+                : [];
+    }
+
+    private static IEnumerable<RootRow> RowsOf(NodeRecord node) => node.Former.Append(node.Card.Incarnation).Distinct()
+        .Where(folder => folder != default && (node.IsDead || node.State is NodeState.Removed))
+        .Select(folder => new RootRow(NodeRecord.TombstoneOf(folder), [])).Append(node.ToRow());
+
+    private KeyNotFoundException Unknown(NodeId name) =>
+        new($"the cluster has no node '{name}': it has {string.Join(", ", root.Local.Nodes)}");
+
+    private void RequireEnough(RootCopy copy, IReadOnlyCollection<NodeId> leaving)
+    {
+        List<NodeId> usable = [.. copy.Usable.Select(node => node.Name)];
+        var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
+        foreach (var group in copy.Groups.Values.Where(group => group.Nodes.Any(Leaves)))
+        {
+            var needed = Math.Max(group.LeastCopies, self.SettingsOf(group.Group)?.MinInView ?? 1);
+            var remaining = group.Nodes.Union(homes.GetValueOrDefault(group.Group, usable)).Count(node => !Leaves(node));
+            if (remaining < needed)
+            {
+                throw Refused($"group '{group.Group}' needs {needed} nodes, and would have {remaining} without "
+                    + $"{string.Join(", ", leaving)}: start a new node first");
+            }
+        }
+
+        bool Leaves(NodeId node) => leaving.Contains(node) || copy.IsLeaving(node);
+    }
+
+    // The groups that the records name come first. All others are asked only once, at the end.
+    private async Task<IReadOnlyList<string>> ObstaclesAsync(NodeRecord node)
+    {
+        foreach (var groups in Copy.Groups.Values.GroupBy(group => group.Nodes.Contains(node.Name)).OrderByDescending(named => named.Key))
+        {
+            if ((await Task.WhenAll(groups.Select(ObstacleAsync)).ConfigureAwait(false)).OfType<string>().ToList() is [_, ..] obstacles)
+                return obstacles;
+        }
+
+        return [];
+
+        async Task<string?> ObstacleAsync(PlaceRecord group)
+        {
+            var departure = await Departure.CheckAsync(self.ClientOf(group.Group), group, node.Name).ConfigureAwait(false);
+            return departure.Obstacle is null || (departure.IsUnknown && node.IsDead) ? null : $"{group.Group}: {departure.Obstacle}";
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Storage;
+using Akka.Actor;
+
+namespace Actors.Clustering;
+
+/// <summary>Deletes this node's copies of groups that have moved away.</summary>
+/// <remarks>A copy stays when an operator has taken the node from a group with named members, or when it left before the root.</remarks>
+internal sealed class MovedCopies(ClusterNode self, LocalRoot local, IStore store)
+{
+    public Task DeleteAsync()
+    {
+        var copy = local.Copy;
+        return !copy.Cluster.IsSettled ? Task.CompletedTask : Task.WhenAll(
+            from note in local.Replicas.Values
+            where note is { Role: ReplicaRole.Outside, Last.Index: > 0, Settings.IsLossy: false }
+            let record = copy.Group(note.Settings.Id)
+            where record is not null && record.Left.Contains(self.Id) && (record.Placing is not Placing.Members || copy.IsLeaving(self.Id))
+            select DeleteAsync(record, note.Last));
+    }
+
+    private async Task DeleteAsync(PlaceRecord record, LogPosition last)
+    {
+        if (MembershipOf(new GroupKeys(record.Group)) is not { } membership)
+            return;
+        var departure = await Departure.CheckAsync(self.ClientOf(record.Group), record, self.Id).ConfigureAwait(false);
+
+        // A copy from before an accepted loss may have the only record of the lost writes.
+        if (departure is { Obstacle: null, Leader: { } leader } && leader.Losses.All(loss => loss.At.Epoch <= last.Epoch))
+        {
+            var order = new DeleteCopy(record.Group, membership, new LogPosition(leader.LastEpoch, leader.LastIndex));
+            self.Replicas.Tell(order, ActorRefs.NoSender);
+        }
+    }
+
+    private byte[]? MembershipOf(GroupKeys keys)
+    {
+        try
+        {
+            return store.Get(Table.Meta, keys.Genesis) is null ? null : store.Get(Table.Meta, keys.Membership);
+        }
+        catch (StoreFailedException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using Actors.Membership;
+
+namespace Actors.Clustering;
+
+/// <summary>Where a node is in its life.</summary>
+public enum NodeState : byte
+{
+    /// <summary>The cluster knows its name. It gets no copies yet.</summary>
+    Joining = 0,
+
+    /// <summary>It may hold copies. A stop does not change that.</summary>
+    Active = 1,
+
+    /// <summary>Its decommission has begun, and its copies move away.</summary>
+    Draining = 2,
+
+    /// <summary>No group has it, and the machine may be turned off. Its name can be used again with an empty data folder.</summary>
+    Removed = 3,
+}
+
+/// <summary>One node of the cluster.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="State">Its state.</param>
+/// <param name="IsUp">True when it has answered just now.</param>
+public sealed record NodeStatus(NodeId Name, NodeState State, bool IsUp)
+{
+    /// <summary>The address of its last start; empty when none is known.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary><c>REGION</c>, <c>REGION/ZONE</c>, or empty.</summary>
+    public string Zone { get; init; } = "";
+
+    /// <summary>Its tags.</summary>
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
+    /// <summary>The groups that it belongs to, with the shards and the system groups.</summary>
+    public IReadOnlyList<GroupId> Groups { get; init; } = [];
+}
+
+/// <summary>The nodes of the cluster, as one of them knows them.</summary>
+/// <param name="ClusterId">The value for <c>actors.cluster-id</c>; empty until the cluster has begun.</param>
+/// <param name="Condition">What the cluster waits for, in one line; usually empty.</param>
+/// <param name="Nodes">In the order of their names, with those that were decommissioned.</param>
+public sealed record NodeList(string ClusterId, string Condition, IReadOnlyList<NodeStatus> Nodes);
+
+/// <summary>How far the decommission of a node has come.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="IsDone">True when the machine may be turned off.</param>
+/// <param name="Waiting">One line for each group that the decommission still waits for.</param>
+public sealed record DecommissionProgress(NodeId Node, bool IsDone, IReadOnlyList<string> Waiting);

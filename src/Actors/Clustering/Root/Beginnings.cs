@@ -1,0 +1,89 @@
+using Actors.Membership;
+using Actors.Replication;
+
+namespace Actors.Clustering;
+
+/// <summary>Chooses the first members of new groups among the nodes that offer themselves, and writes their first entries.</summary>
+/// <param name="time">Measures how long a group has waited.</param>
+/// <param name="isUp">False for a node that is silent.</param>
+internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
+{
+    /// <summary>After this time, a group with copies begins without the nodes that have not offered. It gets the others later.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
+
+    private Dictionary<GroupId, long> _offeredAt = [];
+
+    /// <summary>The size of a system group in a cluster with so many usable nodes.</summary>
+    public static int SystemCopies(int nodes) => nodes >= 5 ? 5 : nodes >= 3 ? 3 : 1;
+
+    /// <summary>Takes the preferred nodes first, then those in other zones, and then those with the least load.</summary>
+    public static List<NodeCard> Choose(IReadOnlyList<NodeCard> nodes, int count, IReadOnlyList<NodeId> preferred, Func<NodeId, int> load)
+    {
+        List<NodeCard> chosen = [.. preferred.SelectMany(name => nodes.Where(node => node.Name == name)).Take(count)];
+        while (chosen.Count < Math.Min(count, nodes.Count))
+        {
+            chosen.Add(nodes.Except(chosen).MinBy(node => (
+                chosen.Count(other => other.Zone.Split('/')[0] == node.Zone.Split('/')[0]),
+                chosen.Count(other => other.FailureZone == node.FailureZone),
+                load(node.Name),
+                node.Name))!);
+        }
+
+        return chosen;
+    }
+
+    public static LogEntry FirstEntry(IEnumerable<NodeCard> members, CommitRule commit, GroupLimits limits, Epoch epoch, DateTimeOffset now)
+    {
+        var view = new View([.. members.Select(node => new MemberId(node.Name, node.Incarnation, LogPosition.Zero))], []);
+        var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, new ViewRecord(view, commit, limits).Encode());
+        return LogEntry.Create(new LogPosition(epoch, 1), default, now.ToUnixTimeMilliseconds(), draft);
+    }
+
+    /// <summary>The records of the groups that can begin now.</summary>
+    public IEnumerable<PlaceRecord> Next(RootCopy copy, List<Reporter> present)
+    {
+        var groups = present.Where(node => copy.Node(node.Card.Name)!.State is NodeState.Active)
+            .SelectMany(node => node.Report.Offers, (node, offer) => (node.Card, Offer: offer))
+            .Where(each => copy.MayBegin(each.Offer.Group)).GroupBy(each => each.Offer.Group).ToList();
+        _offeredAt = groups.ToDictionary(group => group.Key, group => _offeredAt.GetValueOrDefault(group.Key, time.GetTimestamp()));
+        if (groups.Count == 0)
+            yield break;
+        var load = copy.Groups.Values.Where(group => group.Placing is Placing.Copies).SelectMany(group => group.Nodes)
+            .CountBy(node => node).ToDictionary();
+        foreach (var group in groups)
+        {
+            var offer = group.First().Offer;
+            if (MembersOf(copy, offer, [.. group.Select(each => each.Card)], load) is not [_, ..] members)
+                continue;
+            members.ForEach(node => load[node.Name] = load.GetValueOrDefault(node.Name) + 1);
+            var epoch = (copy.Group(group.Key)?.Epoch ?? Epoch.Zero).Next();
+            yield return new PlaceRecord(
+                group.Key, GroupOrigin.Begun, FirstEntry(members, offer.Commit, offer.Limits, epoch, time.GetUtcNow()))
+            {
+                Tickets = [.. group.Where(each => members.Contains(each.Card)).Select(each => each.Offer.Ticket)],
+                Epoch = new Epoch(1),
+                Placing = offer.Placing,
+                Copies = offer.Placing is Placing.Copies or Placing.Shard ? offer.Copies : members.Count,
+            };
+        }
+    }
+
+    private List<NodeCard> MembersOf(RootCopy copy, Offer offer, List<NodeCard> offering, Dictionary<NodeId, int> load)
+    {
+        var named = offer.Placing is Placing.System ? copy.Group(ReservedGroups.Root)?.Nodes ?? [] : offer.Members;
+        List<NodeId> preferred = [.. named.Where(node => !copy.IsLeaving(node))];
+        if (offer.Placing is Placing.Members)
+            return preferred.Count >= offer.MinInView && preferred.All(Offers) ? Choose(offering, preferred.Count, preferred, _ => 0) : [];
+
+        List<NodeId> usable = [.. copy.Usable.Select(node => node.Name).Union(offering.Select(node => node.Name))];
+        var copies = offer.Placing is Placing.System ? Math.Max(offer.MinInView, SystemCopies(usable.Count)) : offer.Copies;
+        var wanted = Math.Min(copies, usable.Count);
+        var isBest = usable.Where(isUp).All(Offers) || (offering.Count >= wanted && preferred.Count > 0 && preferred.Where(isUp).All(Offers));
+        var isEnough = offering.Count >= Math.Max(Quorum.Majority(wanted), Math.Min(wanted, offer.MinInView));
+        return isEnough && (isBest || time.GetElapsedTime(_offeredAt[offer.Group]) >= Patience)
+            ? Choose(offering, wanted, preferred, load.GetValueOrDefault)
+            : [];
+
+        bool Offers(NodeId name) => offering.Exists(node => node.Name == name);
+    }
+}

@@ -1,0 +1,93 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Clustering;
+
+/// <summary>Makes this node's <see cref="NodeReport"/>, and draws the tickets for its offers.</summary>
+internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
+{
+    /// <summary>The bytes of each list in a report. The rest follows when the root has recorded these.</summary>
+    private const int ListBytes = 16 << 10;
+
+    /// <summary>Other nodes than those in the map offer themselves for a shard only when it has not begun after this time.</summary>
+    private static readonly TimeSpan SubstituteAfter = Beginnings.Patience / 2;
+
+    private readonly SortedDictionary<GroupId, (GroupSettings Settings, TimeSpan? WaitsSince)> _groups = [];
+
+    /// <summary>Notes a group that this node has started.</summary>
+    public void Add(GroupSettings group)
+    {
+        if (!group.IsLossy && group.Id != ReservedGroups.Root)
+            _groups.TryAdd(group.Id, (group, null));
+    }
+
+    /// <summary>Draws a ticket. It must be durable before another node hears of it.</summary>
+    public long TicketOf(GroupId group)
+    {
+        if (local.Tickets.TryGetValue(group, out var ticket))
+            return ticket;
+        local.Tickets[group] = ticket = random.NextInt64();
+        store.Put(RootStore.Tickets + group, w =>
+        {
+            w.Text(group.Value);
+            w.Int64(ticket);
+        });
+        return ticket;
+    }
+
+    /// <summary>Forgets the ticket of a group that has begun without this node, or has left it.</summary>
+    public void Tidy(PlaceRecord group)
+    {
+        if (group.First is not null && !group.Nodes.Contains(local.Card.Name) && local.Tickets.TryRemove(group.Group, out _))
+            store.Delete(RootStore.Tickets + group.Group);
+    }
+
+    public NodeReport Make(TimeSpan now)
+    {
+        var (copy, name) = (local.Copy, local.Card.Name);
+        var report = new NodeReport(copy.VersionOf(name))
+        {
+            Recalled = copy.Cluster.Census == ClusterRecord.First.Census ? [] : RootRow.Batch(copy.Rows.Values.Where(copy.Cluster.HasLost)),
+        };
+        if (!local.IsRegistered || report.Recalled.Count > 0)
+            return report;
+        var held = local.Held.Where(group => RootRules.Adopted(copy, name, group.Key, group.Value) is not null).OrderBy(group => group.Key);
+        var leads = local.Replicas.Values.Where(note => note.Leads).Select(Lead.Of).Where(lead => lead.NewsFor(copy) is not null);
+        report = report with
+        {
+            Held = Fitting(held.Select(group => (group.Key, group.Value)), (group, w) => w.Raw(group.Value.Frame.Span)),
+            Leads = Fitting(leads, (lead, w) => lead.Write(w)),
+            Offers = Fitting(Unbegun(now).Select(group => Offer.Of(group, TicketOf(group.Id))), (offer, w) => offer.Write(w)),
+        };
+        return report.Held.Count > 0 ? report : report with { Told = copy.Cluster.Census };
+    }
+
+    private static List<T> Fitting<T>(IEnumerable<T> items, Action<T, ByteWriter> write)
+    {
+        var size = new ByteWriter();
+        return [.. items.TakeWhile(item =>
+        {
+            write(item, size);
+            return size.Length <= ListBytes;
+        })];
+    }
+
+    // Groups that wait for a named member come last, so that they cannot keep the others out of the report.
+    private IEnumerable<GroupSettings> Unbegun(TimeSpan now)
+    {
+        var waiting = _groups.Values.Where(group => local.Copy.MayBegin(group.Settings.Id)).Select(group => group.Settings).ToList();
+        waiting.ForEach(group => _groups[group.Id] = (group, _groups[group.Id].WaitsSince ?? now));
+        return waiting.Where(MayOffer).OrderBy(group => (group.Placing is Placing.Members, !IsNamed(group)));
+
+        bool IsNamed(GroupSettings group) => group.InitialMembers.Contains(local.Card.Name);
+
+        bool MayOffer(GroupSettings group) => group.Placing switch
+        {
+            Placing.Members => IsNamed(group),
+            Placing.Shard => IsNamed(group)
+                || (group.MayBeHere && (!local.Copy.Cluster.IsSettled || now - _groups[group.Id].WaitsSince >= SubstituteAfter)),
+            _ => !local.Card.IsEdge,
+        };
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Actors.Membership;
+
+namespace Actors.Clustering;
+
+/// <summary>The rows of the root up to a sequence number. Every node stores such a copy. An immutable value.</summary>
+internal sealed record RootCopy
+{
+    public static RootCopy Empty { get; } = new();
+
+    /// <summary>0 until the root has committed its first rows.</summary>
+    public long Cursor { get; private init; }
+
+    public ImmutableSortedDictionary<string, RootRow> Rows { get; private init; } =
+        ImmutableSortedDictionary.Create<string, RootRow>(StringComparer.Ordinal);
+
+    public ClusterRecord Cluster { get; private init; } = ClusterRecord.First;
+
+    public ImmutableSortedDictionary<NodeId, NodeRecord> Nodes { get; private init; } = ImmutableSortedDictionary<NodeId, NodeRecord>.Empty;
+
+    public ImmutableSortedDictionary<GroupId, PlaceRecord> Groups { get; private init; } =
+        ImmutableSortedDictionary<GroupId, PlaceRecord>.Empty;
+
+    /// <summary>The nodes to which the root may give copies.</summary>
+    public IEnumerable<NodeCard> Usable =>
+        Nodes.Values.Where(node => node is { State: NodeState.Active, Card.IsEdge: false }).Select(node => node.Card);
+
+    /// <summary>The nodes that must still say what they hold.</summary>
+    public IEnumerable<NodeId> Awaited => Nodes.Values
+        .Where(node => node is { IsDead: false, State: not NodeState.Removed } && node.Told != Cluster.Census).Select(node => node.Name);
+
+    public NodeRecord? Node(NodeId name) => Nodes.TryGetValue(name, out var node) ? node : null;
+
+    public PlaceRecord? Group(GroupId id) => Groups.TryGetValue(id, out var group) ? group : null;
+
+    public bool IsLeaving(NodeId node) => Node(node) is { IsLeaving: true };
+
+    public bool IsRemoved(Incarnation folder) => Rows.ContainsKey(NodeRecord.TombstoneOf(folder));
+
+    /// <summary>True while nothing keeps a durable group from beginning.</summary>
+    public bool MayBegin(GroupId group) => Group(group) is null or { Origin: GroupOrigin.None };
+
+    public long VersionOf(NodeId node) => Rows.TryGetValue(NodeRecord.Prefix + node, out var row) ? row.Version : 0;
+
+    public RootPage PageAfter(long cursor) =>
+        RootPage.Of(cursor, Rows.Values.Where(row => row.Sequence > cursor).OrderBy(row => row.Sequence), Cursor);
+
+    /// <summary>This copy with the rows of a page. The same copy when the page has no news, or would leave a gap.</summary>
+    /// <exception cref="Wire.MalformedException">A row cannot be read.</exception>
+    public RootCopy With(RootPage page) =>
+        page.After > Cursor || page.Cursor <= Cursor ? this : page.Rows.Aggregate(this with { Cursor = page.Cursor }, WithNewer);
+
+    // After a loss, this copy may have a later version of a row than the root.
+    private static RootCopy WithNewer(RootCopy copy, RootRow row)
+    {
+        if (copy.Rows.TryGetValue(row.Key, out var known) && (known.Version, known.Sequence).CompareTo((row.Version, row.Sequence)) >= 0)
+            return copy;
+        copy = copy with { Rows = copy.Rows.SetItem(row.Key, row) };
+        if (row.Key.StartsWith(NodeRecord.Prefix, StringComparison.Ordinal))
+        {
+            var node = RootFields.Decode(row.Value, NodeRecord.Read);
+            return copy with { Nodes = copy.Nodes.SetItem(node.Name, node) };
+        }
+
+        if (row.Key.StartsWith(PlaceRecord.Prefix, StringComparison.Ordinal))
+        {
+            var group = RootFields.Decode(row.Value, PlaceRecord.Read);
+            return copy with { Groups = copy.Groups.SetItem(group.Group, group) };
+        }
+
+        return row.Key == ClusterRecord.Key ? copy with { Cluster = RootFields.Decode(row.Value, ClusterRecord.Read) } : copy;
+    }
+}

@@ -1,0 +1,45 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
+
+namespace Actors.Clustering;
+
+/// <summary>Reads and changes the root through its quorum. Each failure is an <see cref="OperationFailedException"/>.</summary>
+/// <param name="group">The client of the root.</param>
+/// <param name="local">What this node knows.</param>
+/// <param name="learn">Adds a page to this node's copy.</param>
+internal sealed class RootTable(IReplicatedGroup group, LocalRoot local, Func<RootPage, Task> learn)
+{
+    /// <summary>A copy with every change that was made before the call.</summary>
+    public async Task<RootCopy> ReadAsync()
+    {
+        if (local.Identity is null)
+            throw new OperationFailedException(Outcome.Unavailable, local.Condition);
+        while (true)
+        {
+            var reply = await group.QueryAsync(RootMachine.After(local.Copy.Cursor)).ConfigureAwait(false);
+            var page = RootFields.Decode(PayloadOf(reply), RootPage.Read);
+            if (page.Cursor < page.After)
+                throw new OperationFailedException(Outcome.Unavailable, "the root was given up by an accepted loss, and does not know yet");
+            await learn(page).ConfigureAwait(false);
+            if (page.IsLast)
+                return local.Copy;
+        }
+    }
+
+    /// <summary>Writes the rows that <paramref name="change"/> returns, until it returns none. Returns the copy after that.</summary>
+    /// <remarks>The rows of one call are written atomically, as far as they fit <see cref="RootRow.Batch"/>.</remarks>
+    public async Task<RootCopy> ChangeAsync(Func<RootCopy, IEnumerable<RootRow>> change)
+    {
+        while (true)
+        {
+            var copy = await ReadAsync().ConfigureAwait(false);
+            if (RootRow.Batch(change(copy)) is not [_, ..] rows)
+                return copy;
+            _ = PayloadOf(await group.SubmitAsync(RootMachine.Write(copy.Cursor, rows)).ConfigureAwait(false));
+        }
+    }
+
+    private static ReadOnlyMemory<byte> PayloadOf(GroupReply reply) => reply.Outcome is Outcome.Ok
+        ? reply.Payload
+        : throw new OperationFailedException(reply.Outcome, $"group '{ReservedGroups.Root}': {reply.Error}");
+}

@@ -1,0 +1,61 @@
+using Actors.Membership;
+using Akka.Actor;
+
+namespace Actors.Replication;
+
+/// <summary>What a node knows of the cluster's root, for its replicas. Thread-safe.</summary>
+internal interface IRoot
+{
+    /// <summary>True when only the root may begin a durable group. False in a released cluster that has no root yet.</summary>
+    bool BeginsGroups { get; }
+
+    /// <summary>The present nodes, in the order of their names.</summary>
+    IReadOnlyList<NodeId> Nodes { get; }
+
+    /// <summary>The nodes that belong to a group, as last recorded; null without a record. The group itself may know better.</summary>
+    IReadOnlyList<NodeId>? HoldersOf(GroupId group);
+
+    /// <summary>True for a node that is decommissioned.</summary>
+    bool IsRemoved(NodeId node);
+
+    /// <summary>Asks whether a replica may found its group without the root. If so, the root will hear of the first entry.</summary>
+    bool MayFound(GroupSettings group, LogEntry? first);
+
+    /// <summary>The first entry of a group, if this data folder may serve from its first view.</summary>
+    LogEntry? FirstEntryOf(GroupId group);
+
+    /// <summary>The reason why this node must not run a replica of a group; usually null.</summary>
+    string? WhyBarred(GroupId group);
+
+    /// <summary>Called when a replica has another role or view.</summary>
+    void Note(ReplicaNote note);
+}
+
+/// <summary>Where a replica stands.</summary>
+/// <param name="Nodes">The nodes that belong to the group.</param>
+/// <param name="Last">The end of the replica's log.</param>
+/// <param name="LostAt">The epoch of the last accepted loss; zero for none.</param>
+internal sealed record ReplicaNote(
+    GroupSettings Settings, ReplicaRole Role, Epoch Epoch, IReadOnlyList<NodeId> Nodes, LogPosition Last, Epoch LostAt)
+{
+    public bool Leads => Role is ReplicaRole.Primary or ReplicaRole.Head;
+}
+
+/// <summary>Local → node → replica: the root has news about these groups. Null stands for all groups.</summary>
+internal sealed record RootChanged(IReadOnlyList<GroupId>? Groups) : INoSerializationVerificationNeeded;
+
+/// <summary>What decides on the nodes of a group.</summary>
+internal enum Placing : byte
+{
+    /// <summary>The settings and the operator. Only a decommission replaces a node.</summary>
+    Members,
+
+    /// <summary>The root keeps a number of copies.</summary>
+    Copies,
+
+    /// <summary>The balancer of the keyspace keeps a number of copies.</summary>
+    Shard,
+
+    /// <summary>The root keeps three copies, or five where there are five nodes.</summary>
+    System,
+}

@@ -1,0 +1,30 @@
+namespace Actors.Replication.PrimaryBackup;
+
+/// <summary>In a cluster with a root, no replica founds a durable group. The root gives the first entry to the first members.</summary>
+internal sealed partial class PrimaryBackupReplica
+{
+    private bool IsBegunByRoot => !_settings.IsLossy && _environment.Root is { BeginsGroups: true };
+
+    private void BeginOrJoin()
+    {
+        // A folder that has deleted its copy is empty again, and the first entry still names it.
+        if (IsEmpty && _records.Genesis.IsEmpty && _environment.Root!.FirstEntryOf(_settings.Id) is { } first
+            && first.Position > _records.LeftOutBy)
+        {
+            StartWith(first);
+            if (_views.Newest.Members[0] == Id)
+                OnPeerHint(new Membership.PeerHint(default, Suspected: true));      // there is no primary to wait for
+        }
+        else if (_environment.Root!.HoldersOf(_settings.Id) is not null || !IsEmpty)
+        {
+            SendToOthers(JoinRequest());
+        }
+    }
+
+    // All members that this replica knows may have been replaced. The present primary then tells it where it stands.
+    private void LookForMovedGroup()
+    {
+        if (_role is ReplicaRole.Candidate && _environment.Root is { BeginsGroups: true })
+            SendToOthers(JoinRequest());
+    }
+}

@@ -15,6 +15,16 @@ internal sealed class FakeAdmin(FakeReplication replication) : IClusterAdmin
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation) =>
         Groups.StatusAsync(group, TimeSpan.Zero);
 
+    public Task<NodeList> NodesAsync(CancellationToken cancellation = default) => throw new NotSupportedException();
+
+    public Task DecommissionAsync(IReadOnlyCollection<NodeId> nodes, bool isDead = false, CancellationToken cancellation = default) =>
+        throw new NotSupportedException();
+
+    public Task<DecommissionProgress> GetDecommissionAsync(NodeId node, CancellationToken cancellation = default) =>
+        throw new NotSupportedException();
+
+    public Task RecommissionAsync(NodeId node, CancellationToken cancellation = default) => throw new NotSupportedException();
+
     public Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation) =>
         RequireAsync(Groups.TransferAsync(group, node, default));
 

@@ -30,8 +30,9 @@ internal sealed class GroupInvariants
     private bool _areTwo;       // see OnHistoriesPart
     private readonly Dictionary<NodeId, TimeSpan> _blockedUntil = [];       // when each node last stopped in the middle of a query
 
-    public GroupInvariants(Simulation simulation, GroupSettings settings, IReadOnlyList<NodeId> nodes, bool changesMode)
+    public GroupInvariants(Simulation simulation, GroupSettings settings, IReadOnlyList<NodeId> nodes, SimGroupOptions options)
     {
+        var changesMode = options.ChangesMode;
         (_simulation, _settings, _nodes, _keys) = (simulation, settings, nodes, new GroupKeys(settings.Id, settings.IsLossy));
         var sent = new SentLogs(simulation, _keys);
         if (settings.IsLossy)
@@ -43,7 +44,7 @@ internal sealed class GroupInvariants
         if (settings.Authority is ViewAuthority.Directory && !changesMode)
             _directed = new DirectedInvariants(simulation, _keys, settings);
         else if (_sightings is not null)
-            _quorums = new QuorumInvariants(simulation, _keys, sent, _sightings);
+            _quorums = new QuorumInvariants(simulation, _keys, sent, _sightings, id => options.IsReplaced(default, id, Epoch));
         if (settings.Protocol is Protocol.PrimaryBackup && _sightings is not null)
             _reads = new ReadConfirmations(simulation);
         if (_quorums is not null)

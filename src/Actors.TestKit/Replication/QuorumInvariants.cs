@@ -9,7 +9,8 @@ namespace Actors.TestKit;
 /// An election or commit needs a majority of the last committed view. It also needs a majority of each later view up to the commit. So committed views intersect. An entry
 /// is committed by a primary of its own epoch, or together with a later entry (Ongaro and Ousterhout, ATC 2014, section 5.4.2).
 /// </remarks>
-internal sealed class QuorumInvariants(Simulation simulation, GroupKeys keys, SentLogs sent, GroupSightings sightings)
+internal sealed class QuorumInvariants(
+    Simulation simulation, GroupKeys keys, SentLogs sent, GroupSightings sightings, Func<MemberId, bool> isReplaced)
 {
     private readonly Dictionary<(Epoch Epoch, MemberId From), long> _acknowledged = [];
     private readonly Dictionary<(Epoch Epoch, NodeId Node, Incarnation Folder), MemberId> _votes = [];      // votes count for each data folder, because its member id can change
@@ -197,6 +198,11 @@ internal sealed class QuorumInvariants(Simulation simulation, GroupKeys keys, Se
         _commit = index;
         RequireNoReturn(before, _view!);
         RequireMajority(_view!, id => Holds(id, last, last.Epoch), "Commit Quorum", last);
+        if (_view!.Members.Count == 2 && _view.Members.Any(isReplaced))
+        {
+            var isCopied = _acknowledged.Any(answer => answer.Key.Epoch == last.Epoch && answer.Value >= last.Index);
+            Require(isCopied, "Two Copies", $"{last} is committed, and only the primary has it");
+        }
     }
 
     private void OnCommitted(View view, Epoch by, long index)
@@ -240,8 +246,11 @@ internal sealed class QuorumInvariants(Simulation simulation, GroupKeys keys, Se
 
     private static (Epoch, NodeId, Incarnation) Vote(Epoch epoch, MemberId id) => (epoch, id.Node, id.Incarnation);
 
-    private static bool IsMajority(View view, Func<MemberId, bool> agrees)
+    // In a view of two, a member is a quorum alone when the other one is replaced.
+    private bool IsMajority(View view, Func<MemberId, bool> agrees)
     {
+        if (view.Members is [var one, var other] && ((isReplaced(other) && agrees(one)) || (isReplaced(one) && agrees(other))))
+            return true;
         var missing = view.Members.Count - Quorum.Majority(view.Members.Count);
         foreach (var member in view.Members)
         {

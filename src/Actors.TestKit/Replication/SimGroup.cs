@@ -19,6 +19,7 @@ public sealed class SimGroup
     private readonly Simulation _simulation;
     private readonly GroupSettings _settings;
     private readonly Func<SimNodeContext, GroupSettings, GroupSettings> _settingsAt;
+    private readonly SimGroupOptions _options;
     private readonly GroupInvariants _invariants;
     private readonly Func<IStateMachine> _machine;
     private readonly List<NodeId> _nodes;
@@ -50,7 +51,8 @@ public sealed class SimGroup
         IsMixed = levelKnown is not null;
         _levelKnown = levelKnown ?? (_ => GroupLevel.Newest);
         _nodes = [.. settings.InitialMembers, .. Enumerable.Range(settings.InitialMembers.Count + 1, spares).Select(i => new NodeId($"n{i}"))];
-        _invariants = new GroupInvariants(simulation, _settings, _nodes, options.ChangesMode);
+        _invariants = new GroupInvariants(simulation, _settings, _nodes, options);
+        _options = options;
         if (!_settings.IsLossy)
             simulation.Sometimes(WatchResumed);
         simulation.Sometimes(Rested);
@@ -226,7 +228,8 @@ public sealed class SimGroup
         };
         _invariants.Views?.OnStart(context.Id, machine);
         var node = Run(
-            _simulation, context, _nodes, _directory is null ? [machine] : [machine, _directory], _levelKnown(context), _invariants.Views);
+            _simulation, context, _nodes, _directory is null ? [machine] : [machine, _directory], _levelKnown(context), _invariants.Views,
+            (_, member, loss) => _options.IsReplaced(context.Id, member, loss));
         context.ActorOf(Akka.Actor.Props.Create(() => new Stopper(node.Replicas)), Stopper.Name);
         SimParts.PassHints(context, node);
         _started?.Invoke(this, context);
@@ -237,13 +240,14 @@ public sealed class SimGroup
     /// <summary>Starts a node with replicas.</summary>
     internal static ClusterNode Run(
         Simulation simulation, SimNodeContext context, IReadOnlyList<NodeId> nodes, IReadOnlyList<GroupSettings> groups, int levelKnown,
-        ViewInvariants? views = null) => new(
+        ViewInvariants? views = null, Func<GroupId, MemberId, Epoch, bool>? isReplaced = null) => new(
         SimParts.Of(context, nodes) with
         {
             Disk = SimParts.DiskOf(simulation, context),
             Environment = shipped => shipped with
             {
                 LevelKnown = levelKnown,
+                IsReplaced = isReplaced ?? shipped.IsReplaced,
                 ViewAuthority =
                     views is null ? shipped.ViewAuthority : client => new WatchedAuthority(shipped.ViewAuthority!(client), views),
             },
@@ -279,6 +283,9 @@ public sealed class SimGroupOptions
 
     /// <summary>True when the group may change its mode. It then has a directory, and the checks of single protocols give way to <see cref="ChangeInvariants"/>.</summary>
     internal bool ChangesMode { get; init; }
+
+    /// <summary><see cref="ReplicationEnvironment.IsReplaced"/> as a node knows it; without a node, as the root does.</summary>
+    internal Func<NodeId, MemberId, Epoch, bool> IsReplaced { get; set; } = (_, _, _) => false;
 
     /// <summary>Creates the key-value machine of a replica.</summary>
     internal Func<IStateMachine> Machine { get; init; } = () => new KeyValueMachine();

@@ -21,6 +21,9 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>A group that changes its protocol, commit rule, authority and reads while clients write.</summary>
     public static readonly Swarm Change = new("change", ChangeSwarm.Run) { HasMembers = false };
 
+    /// <summary>A view of two that loses a disk.</summary>
+    internal static readonly Swarm Disks = new("disks", DiskSwarm.Run) { HasMembers = false };
+
     /// <summary>Reliable links between two actors; see <see cref="DeliverySwarm"/>.</summary>
     public static readonly Swarm Delivery = new("delivery", DeliverySwarm.Run) { HasMembers = false };
 
@@ -37,7 +40,8 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     public static readonly Swarm Keyspace = new("keyspace", KeyspaceSwarm.Run) { HasMembers = false };
 
     /// <summary>All protocols, the default one first.</summary>
-    public static readonly IReadOnlyList<Swarm> All = [PrimaryBackup, Chain, Craq, Change, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace];
+    public static readonly IReadOnlyList<Swarm> All =
+        [PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>
     public bool HasMembers { get; init; } = true;

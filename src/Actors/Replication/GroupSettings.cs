@@ -232,6 +232,9 @@ public sealed record GroupSettings
     /// <summary>The number of heartbeats without work before a group goes idle, so that work that comes and goes does not start and stop timers. Only simulations use fewer.</summary>
     internal int QuietHeartbeats { get; init; } = 4;
 
+    /// <summary>The region of each node, for a group that must survive the loss of a region; otherwise null.</summary>
+    internal Func<NodeId, string>? RegionOf { get; init; }
+
     internal const int MaxCommandBytesLimit = 72 << 10;
 
     /// <summary>No lease is longer, so no replica needs to promise more.</summary>

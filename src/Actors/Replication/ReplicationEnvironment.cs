@@ -64,6 +64,16 @@ public sealed record ReplicationEnvironment
     /// <summary>Makes the view authority for groups that do not decide on views themselves. The argument passes a message to this node's client of the group <see cref="GroupSettings.Directory"/>.</summary>
     internal Func<Action<object>, IViewAuthority>? ViewAuthority { get; init; }
 
+    /// <summary>
+    /// True when the root has recorded another incarnation for the member's node, and no accepted loss of the group after the epoch.
+    /// Null means never.
+    /// </summary>
+    /// <remarks>
+    /// That incarnation must be a later one. A member that this node's copy of the root does not know yet is not replaced, and a replaced
+    /// one never counts again. Otherwise each member of a view of two could continue without the other.
+    /// </remarks>
+    internal Func<GroupId, MemberId, Epoch, bool>? IsReplaced { get; init; }
+
     /// <summary>Called when a replica starts with a stored mode.</summary>
     internal Action<GroupId, GroupMode>? ModeFound { get; init; }
 

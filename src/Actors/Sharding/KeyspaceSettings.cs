@@ -159,6 +159,7 @@ public sealed record KeyspaceSettings
         return !SurvivesRegion ? group : group with
         {
             Commit = CommitRule.Majority,
+            RegionOf = RegionOf,
             HeartbeatInterval = TimeSpan.FromMilliseconds(250),
             ElectionTimeout = TimeSpan.FromMilliseconds(1_500),
             LeaseDuration = TimeSpan.FromMilliseconds(1_200),

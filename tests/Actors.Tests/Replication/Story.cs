@@ -145,6 +145,9 @@ internal sealed class Story : IDisposable
         return statuses!;
     }
 
+    /// <summary>Begins an orderly stop of a node.</summary>
+    public void PrepareToStop(NodeId node, Action ready) => _group.PrepareToStop(node, ready);
+
     public string Transfer(NodeId at, NodeId target)
     {
         string? refusal = null;

@@ -108,14 +108,19 @@ internal sealed partial class GroupClient
 
     private void OnRedirect(Redirect m)
     {
+        var gathered = _toSend.Count;
         foreach (var call in Outstanding())
         {
             if (!call.Refused(m.Number) || call.Number != m.Number)
                 continue;       // a later copy is on its way, and its own answer decides whether to send another
             call.RetryAt = Now;
+            if (!call.Near.IsNone && m.From != _target)
+                _toSend.Add(call);      // at the next tick, it would look as if the target had left this read unanswered
             LeaveNear(call);
         }
 
+        if (_toSend.Count > gathered)
+            SendAll();
         if (m.From == _reader && m.From != _target)
         {
             _reader = default;      // it does not answer reads at present

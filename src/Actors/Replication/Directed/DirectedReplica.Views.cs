@@ -15,7 +15,7 @@ internal abstract partial class DirectedReplica
 
     protected void Ask(AuthorityRequest request)
     {
-        if (_talk.IsAsking)
+        if (_talk.IsAsking || (_isStopping && request is TakeIn))
             return;
         _talk.Asked(Now);
         AskDirectory(request, reply => new AuthorityAnswered(reply));

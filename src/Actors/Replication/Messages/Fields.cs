@@ -6,6 +6,8 @@ namespace Actors.Replication;
 /// <summary>The byte layout of the values that many messages and stored records contain.</summary>
 internal static class Fields
 {
+    public const int SmallestId = 4 + 16 + 16;
+
     public static void WritePosition(ByteWriter writer, LogPosition position)
     {
         writer.Int64(position.Epoch.Value);
@@ -68,7 +70,6 @@ internal static class Fields
 
     public static List<MemberId> ReadIds(ref ByteReader reader)
     {
-        const int SmallestId = 4 + 16 + 16;
         var count = reader.Count(SmallestId);
         if (count > ViewRecord.MaxMembers)
             throw new MalformedException($"a view lists {count} ids; at most {ViewRecord.MaxMembers} are allowed");

@@ -290,7 +290,12 @@ internal sealed record Changes(GroupId Group, long Number, long CompleteAfter, E
 }
 
 /// <summary>Client → replica: hand over to <paramref name="Target"/>. When that is none, hand over to the member with the most complete log.</summary>
-internal sealed record HandOverRequest(GroupId Group, string ReplyTo, long Number, NodeId Target) : ReplicationMessage(Group);
+internal sealed record HandOverRequest(GroupId Group, string ReplyTo, long Number, NodeId Target) : ReplicationMessage(Group)
+{
+    /// <summary>A member whose node stops, and that asks for a view without it; otherwise none.</summary>
+    /// <remarks>The target is then the primary itself. So a program that does not know this field changes nothing, and answers.</remarks>
+    public MemberId Leaving { get; init; }
+}
 
 /// <summary>Client → primary or a member of a chain: take <paramref name="Node"/> into the group (<paramref name="Join"/>), or remove it.</summary>
 internal sealed record MembersRequest(GroupId Group, string ReplyTo, long Number, NodeId Node, bool Join) : ReplicationMessage(Group);

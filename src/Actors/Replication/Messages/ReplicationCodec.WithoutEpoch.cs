@@ -91,6 +91,8 @@ internal static partial class ReplicationCodec
                 w.Text(m.ReplyTo);
                 w.Int64(m.Number);
                 w.Text(m.Target.Value);
+                if (!m.Leaving.IsNone)
+                    Fields.WriteId(w, m.Leaving);
                 break;
             case MembersRequest m:
                 w.Text(m.ReplyTo);
@@ -153,7 +155,10 @@ internal static partial class ReplicationCodec
         "d" => new Redirect(group, Fields.ReadNode(ref r), Fields.ReadNode(ref r), r.Int64(), r.Bool()) { Run = ReadRun(ref r) },
         "Q" => new StatusRequest(group, r.Text(), r.Int64()),
         "q" => new StatusReply(group, r.Int64(), StatusCodec.Read(ref r, group)),
-        "T" => new HandOverRequest(group, r.Text(), r.Int64(), Fields.ReadNode(ref r)),
+        "T" => new HandOverRequest(group, r.Text(), r.Int64(), Fields.ReadNode(ref r))
+        {
+            Leaving = r.Remaining >= Fields.SmallestId ? Fields.ReadId(ref r) : default,
+        },
         "M" => new MembersRequest(group, r.Text(), r.Int64(), Fields.ReadNode(ref r), r.Bool()),
         "Y" => new ModeRequest(group, r.Text(), r.Int64(), ModeChange.Read(ref r)),
         "L" => new LossRequest(group, r.Text(), r.Int64(), CheckedPosition(ref r)),

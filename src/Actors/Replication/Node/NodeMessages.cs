@@ -28,7 +28,7 @@ internal sealed record StartGroup(GroupSettings Settings) : INoSerializationVeri
 /// <summary>Local → node: pass the requests of other nodes for <paramref name="Name"/>, which is not a group, to <paramref name="Server"/>.</summary>
 internal sealed record ServeRequests(GroupId Name, IActorRef Server) : INoSerializationVerificationNeeded;
 
-/// <summary>Asks a node's replicas to hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/> when they have done so, or when that has taken too long.</summary>
+/// <summary>Asks a node's replicas to leave their views and hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/> when they have done so, or when that has taken too long.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PrepareToStop : INoSerializationVerificationNeeded
 {
@@ -36,7 +36,7 @@ public sealed class PrepareToStop : INoSerializationVerificationNeeded
     public static readonly PrepareToStop Instance = new();
 }
 
-/// <summary>The node leads no group any more, or has waited long enough for the hand-over.</summary>
+/// <summary>The node's groups can continue without it, or it has waited long enough. Each replica tells its node the same.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadyToStop : INoSerializationVerificationNeeded
 {

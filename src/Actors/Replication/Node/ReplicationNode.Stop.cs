@@ -1,31 +1,45 @@
-using Actors.Membership;
 using Akka.Actor;
 
 namespace Actors.Replication;
 
-// Before the node stops, it hands over the groups that it leads.
+// Before the node stops, its replicas leave their views and hand over the groups that they lead.
 public sealed partial class ReplicationNode
 {
-    private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(3);
+    /// <summary>The longest time for which a stop waits for the replicas.</summary>
+    internal static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
+
+    private Dictionary<IActorRef, bool>? _isReady;      // for each replica that was told of the stop; null until the node stops
     private IActorRef _stopper = ActorRefs.Nobody;
 
     private void OnPrepareToStop()
     {
         _stopper = Sender;
-        ForwardToReplicas(PrepareToStop.Instance);
-        foreach (var group in Led)
-            ReplicaOf(group).Tell(new HandOverRequest(group, _environment.Peers.AddressOf(Self), 0, default));
-
-        Timers.StartSingleTimer(StopTimeout.Instance, StopTimeout.Instance, HandOverLimit);
-        StopWhenNothingIsLed();
+        _isReady ??= [];
+        Timers.StartSingleTimer(StopTimeout.Instance, StopTimeout.Instance, StopLimit);
+        StopWhenReady();
     }
 
-    /// <summary>The groups that this node leads and can hand over. A group under the directory has no hand-over.</summary>
-    private IEnumerable<GroupId> Led => _roles.Where(r => r.Value is ReplicaRole.Primary && _groups[r.Key].Authority is ViewAuthority.Self).Select(r => r.Key);
-
-    private void StopWhenNothingIsLed()
+    private void OnReplicaReady()
     {
-        if (!_stopper.IsNobody() && !Led.Any())
+        _isReady?[Sender] = true;
+        StopWhenReady();
+    }
+
+    // A replica that starts during the stop is told too.
+    private void StopWhenReady()
+    {
+        if (_isReady is null)
+            return;
+        var waits = false;
+        foreach (var (group, replica) in _replicas)
+        {
+            if (_isReady.TryAdd(replica, false))
+                replica.Tell(PrepareToStop.Instance);
+            waits = waits || (!_isReady[replica] && _roles.TryGetValue(group, out var role)
+                && role is not (ReplicaRole.Joining or ReplicaRole.Outside or ReplicaRole.OutOfService));
+        }
+
+        if (!waits && !_stopper.IsNobody())
             OnStopTimeout();
     }
 

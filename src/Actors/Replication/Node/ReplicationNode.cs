@@ -182,6 +182,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case StoreFailed: break;        // the replicas of this node have got the same message, and stop
             case PeerHint: ForwardToReplicas(message); break;
             case PrepareToStop: OnPrepareToStop(); break;
+            case ReadyToStop: OnReplicaReady(); break;
             case StopTimeout: OnStopTimeout(); break;
             default: Unhandled(message); break;
         }
@@ -285,7 +286,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         ShareMemory();
         if (m.Role is ReplicaRole.Primary or ReplicaRole.Backup or ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail)
             _pauses.Remove(m.Group);        // the replica works again
-        StopWhenNothingIsLed();
+        StopWhenReady();
     }
 
     private void NoteRole(GroupId group, ReplicaRole role)
@@ -356,7 +357,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         if (_environment.Nodes is [var only])
             _hopeless[group] = new GroupReply(Outcome.Unavailable, default, 0, default, $"{only} is out of service: {fault}");
         _replicas[group] = Context.ActorOf(RetiredReplica.Props(_environment, group, fault), ReplicaName(group));
-        StopWhenNothingIsLed();
+        StopWhenReady();
     }
 
     private void ForwardToReplicas(object message)

@@ -75,6 +75,12 @@ internal sealed partial class PrimaryBackupReplica
             return;
         _logger.Info("[{0}] {1} hands over to {2}", _settings.Id, m.From.Node, _environment.Node);
         _primary.HandedOver();
+        _candidacy.Begin(Now, ElectionTimeout);     // the voters get time to answer before clients hear that there is no quorum
         StartElection(handOver: true);
+        if (_views.IsRemoved(m.From, CommittedView))        // it is asked for no vote, so it would keep its clients waiting
+        {
+            var id = _views.Committed.Nodes.Contains(m.From.Node) ? m.From : default;
+            Send(m.From.Node, new NotMember(_settings.Id, Epoch, Id, id, CommittedView));
+        }
     }
 }

@@ -176,6 +176,8 @@ internal sealed partial class PrimaryBackupReplica
             return;
         }
 
+        OfferVacancy(m.From);
+
         // A replica votes even when it was told that it is out of the group. Members that do not know yet that the view without it is committed need its vote.
         var me = Id.IsNone ? new MemberId(_environment.Node, _environment.Incarnation, LogPosition.Zero) : Id;
         var upToDate = m.Last >= MustHave;

@@ -36,8 +36,26 @@ internal sealed partial class PrimaryBackupReplica
             if (change.Index == 0 && MayChangeMembers)
                 Begin(change);
             else if (change.Index > 0 && change.Index <= _commit)
-                Answer(change, "");
+                Complete(change);
         }
+    }
+
+    private void Complete(MembersChange change)
+    {
+        if (!_views.Committed.Nodes.Contains(change.Request.Node))
+            Dismiss(change.Request.Node, default);
+        Answer(change, "");
+    }
+
+    /// <summary>
+    /// Tells all at once that the committed view is without <paramref name="id"/>, or without the node when the id is none. The members
+    /// then need its vote no longer, and the node does not take the primary's silence for a lost quorum.
+    /// </summary>
+    private void Dismiss(NodeId node, MemberId id)
+    {
+        ShipToAll(greet: true);
+        if (node != _environment.Node && (id.IsNone || _views.IsRemoved(id, CommittedView)))
+            Send(node, new NotMember(_settings.Id, Epoch, Id, id, CommittedView));
     }
 
     private void Begin(MembersChange change)
@@ -74,7 +92,7 @@ internal sealed partial class PrimaryBackupReplica
         var left = view.WithoutNode(node).Members;
         if (left.Count == view.Members.Count)
             return null;
-        var alive = left.Count(id => id == Id || HeardWithin(id, _settings.ElectionTimeout));
+        var alive = left.Count(Answers);
         return left.Count == 0 ? $"{node} is the last member of group '{_settings.Id}'"
             : left.Count < _settings.MinInView ? $"without {node} group '{_settings.Id}' would have {left.Count} of at least {_settings.MinInView} members (min-in-view)"
             : alive < Quorum.Majority(left.Count) ? $"without {node} only {alive} of the other {left.Count} members of group '{_settings.Id}' would answer, which is no majority"

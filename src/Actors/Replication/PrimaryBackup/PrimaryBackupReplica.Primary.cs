@@ -7,7 +7,7 @@ namespace Actors.Replication.PrimaryBackup;
 /// <summary>The primary orders requests and sends them to all members in parallel. It commits by the group's rule, answers the clients, and steps down when it hears no quorum.</summary>
 internal sealed partial class PrimaryBackupReplica
 {
-    private long _firstIndex;               // the first index of this epoch: nothing is served before the entry there is committed
+    private long _firstIndex;               // nothing is served before its commit: the epoch's first entry, or a view that fills a vacancy
     private TimeSpan _leadsSince;
 
     private void Primary(object message)
@@ -21,6 +21,7 @@ internal sealed partial class PrimaryBackupReplica
             case FetchState m: OnFetchState(m); break;
             case HeartbeatTick: OnHeartbeatTick(); break;
             case Join m: OnJoin(m); break;
+            case HandOverRequest { Leaving.IsNone: false } m: OnLeaveRequest(m); break;
             case HandOverRequest m: OnHandOverRequest(m); break;
             case MembersRequest m: OnMembersRequest(m); break;
             case PeerHint m: OnMemberHint(m); break;
@@ -60,6 +61,7 @@ internal sealed partial class PrimaryBackupReplica
         _pending.Clear();
         _followers.Clear();
         _changes.Clear();       // the client learns from the next primary whether its request was carried out
+        _leaves.Clear();
         _successor = default;
         EndPump();
     }
@@ -120,6 +122,7 @@ internal sealed partial class PrimaryBackupReplica
         if (wasChanging)
             _followers.KeepOnly(_views.Everyone.ToHashSet());
         PursueChanges();
+        DecideLeaves();
     }
 
     private long DurableAt(MemberId member) => IsOwn(member) ? _log.Durable : FollowerOf(member)?.Match ?? 0;

@@ -55,10 +55,14 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>Names the silent member that <c>min-in-view</c> keeps in the view. Null when writes wait for no such member.</summary>
     private string? WhyWritesWait()
     {
+        if (IsLeading && Vacancy is { IsNone: false } lost)
+            return $"writes wait until a learner has caught up, because {lost.Node} has lost its disk";
         if (_role is not ReplicaRole.Primary || _settings.Commit is not CommitRule.All || _commit == _log.Last.Index || _views.Newest.Members.Count > _settings.MinInView)
             return null;
         var silent = _views.Newest.Members.FirstOrDefault(member => !IsOwn(member) && !HeardWithin(member, _settings.KickAfter));
-        return silent.IsNone ? null : $"writes wait for {silent.Node}, because min-in-view is {_settings.MinInView}: start it; if it has lost its data, lower min-in-view and restart all nodes";
+        return silent.IsNone ? null
+            : $"writes wait for {silent.Node}, because min-in-view is {_settings.MinInView}: start it; "
+                + "if it has lost its data, its empty disk takes the place once all nodes run this version";
     }
 
     /// <summary>Appends a view entry. The view is in force from now on, and joint with the views before it until it is committed.</summary>
@@ -76,8 +80,10 @@ internal sealed partial class PrimaryBackupReplica
 
     private void OnJoin(Join m)
     {
+        NoteSubstitute(m);
+
         // Most members of a lossy group may have lost their memory. Nothing is committed until they are taken in again as learners, so a join does not wait for a commit.
-        if (m.Cluster != _environment.Cluster || (!_settings.IsLossy && !MayChangeMembers))
+        if (m.Cluster != _environment.Cluster || (!_settings.IsLossy && !MayChangeMembers && !MaySubstitute(m)))
             return;
         if (!_views.Newest.Nodes.Contains(m.Node))
         {
@@ -94,6 +100,8 @@ internal sealed partial class PrimaryBackupReplica
     // The entries that the learner still lacks fit the window, so commits may wait for it from now on.
     protected override void PromoteIfCaughtUp(Progress learner)
     {
+        if (FillVacancy(learner))
+            return;
         if (!_views.Newest.Learners.Contains(learner.Id) || !_views.MembersSettled || learner.Match < _commit || learner.Id.Joined.Index > _commit)
             return;
         ChangeView(_views.Newest.WithPromoted(learner.Id));

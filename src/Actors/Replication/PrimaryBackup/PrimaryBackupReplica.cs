@@ -19,13 +19,14 @@ namespace Actors.Replication.PrimaryBackup;
 /// </remarks>
 internal sealed partial class PrimaryBackupReplica : Replica
 {
-    private readonly Views _views = new();
+    private readonly Views _views;
     private readonly PrimaryWatch _primary = new();
     private readonly Timing.Patience _patience;
     private bool _quorumLost;                   // this replica tried to reach a quorum and failed, so clients on this side need not wait
 
     public PrimaryBackupReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
     {
+        _views = new Views { Electors = Electors };
         _patience = new Timing.Patience(settings.ElectionTimeout);
     }
 
@@ -83,7 +84,8 @@ internal sealed partial class PrimaryBackupReplica : Replica
             Wake(message);
         if (message is ReplicaMessage between && !(IsOfThisGroup(between) && Admit(between)))
             return;
-        _table(message);
+        if (!WouldJoinWhileStopping(message))
+            _table(message);
     }
 
     // ---- What every role answers alike ----
@@ -102,10 +104,12 @@ internal sealed partial class PrimaryBackupReplica : Replica
             case Probe m: OnProbe(m); break;
             case HandOverRequest m: RefuseOperator(m.ReplyTo, m.Number); break;
             case MembersRequest m: RefuseOperator(m.ReplyTo, m.Number); break;
+            case OperatorReply m: OnLeaveAnswered(m); break;
+            case Join m: NoteSubstitute(m); break;
             case PeerHint m: OnPeerHint(m); break;
             case AcceptLoss m: OnAcceptLoss(m); break;
             case MeetTick: OnMeetTick(); break;
-            case Appended or Mismatch or Vote or Append or TakeOver or Join or Probed or StateOffer or FetchState or StateChunk or StateReceived or Pump or ElectionTick or ProbeTick: break;    // late: meant for a role that this replica has left
+            case Appended or Mismatch or Vote or Append or TakeOver or Probed or StateOffer or FetchState or StateChunk or StateReceived or Pump or ElectionTick or ProbeTick: break;    // late: meant for a role that this replica has left
             default: base.Common(message); break;
         }
     }
@@ -161,7 +165,8 @@ internal sealed partial class PrimaryBackupReplica : Replica
             return;
         if (m.View <= CommittedView && _views.CommittedIndex > 0 && _views.Committed.Includes(Id))
             return;     // the sender did not know the later committed view that includes this member; a removed id never comes back, so this one was not removed
-        _logger.Warning("[{0}] {1} is no longer a member; joining again", _settings.Id, Id);
+        if (!_isStopping && !m.Removed.IsNone)
+            _logger.Warning("[{0}] {1} is no longer a member; joining again", _settings.Id, Id);
         JoinAnew(m.View);
     }
 

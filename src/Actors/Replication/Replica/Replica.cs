@@ -108,6 +108,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             Dispatch(admitted);
         if (_closedAt is not null && !_isChangingOver)
             PursueChange();
+        ContinueStop();
     }
 
     /// <summary>Checks the epoch of each message before the table of the present role sees it.</summary>
@@ -140,7 +141,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case AskChanges m: OnAskChanges(m); break;
             case QuestionsDue: OnQuestionsDue(); break;
             case ReceiverSilent m: StopSender(m.Receiver); break;
-            case PrepareToStop: _isStopping = true; break;
+            case PrepareToStop: BeginStop(); break;
             case Freeze m: OnFreeze(m); break;
             case ModeRequest m: OnModeRequest(m); break;
             case DirectoryReached m: OnDirectoryReached(m); break;

@@ -12,6 +12,9 @@ internal sealed class Views
 {
     private readonly List<(long Index, View View)> _views = [];
 
+    /// <summary>The members of a view of which a quorum needs a majority. Commits and reads count all members of the newest view.</summary>
+    public Func<View, IReadOnlyList<MemberId>> Electors { get; init; } = view => view.Members;
+
     /// <summary>True before the first view entry. There are no members to ask then.</summary>
     public bool IsEmpty => _views.Count == 0;
 
@@ -82,7 +85,8 @@ internal sealed class Views
     {
         foreach (var (_, view) in _views)
         {
-            if (view.Members.Count(agrees) < Quorum.Majority(view.Members.Count))
+            var electors = Electors(view);
+            if (electors.Count(agrees) < Quorum.Majority(electors.Count))
                 return false;
         }
 
@@ -96,9 +100,10 @@ internal sealed class Views
         Span<long> buffer = stackalloc long[ViewRecord.MaxMembers];
         foreach (var (_, view) in _views)
         {
-            var values = buffer[..view.Members.Count];
-            for (var i = 0; i < view.Members.Count; i++)
-                values[i] = reached(view.Members[i]);
+            var members = ReferenceEquals(view, Newest) ? view.Members : Electors(view);
+            var values = buffer[..members.Count];
+            for (var i = 0; i < members.Count; i++)
+                values[i] = reached(members[i]);
             result = Math.Min(result, Quorum.ReachedByMajority(values));
         }
 

@@ -99,6 +99,7 @@ internal static class Cli
         ListenCommand.Create(terminal),
         LoadCommand.Create(terminal),
         StatusCommand.Create(terminal),
+        NodesCommand.Create(terminal),
         KillCommand.Create(terminal),
         StopCommand.Create(terminal),
         StartCommand.Create(terminal),

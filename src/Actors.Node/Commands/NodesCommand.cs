@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Http.Json;
+using Actors.Hosting.Http;
+
+namespace Actors.Node.Commands;
+
+/// <summary><c>actors nodes</c> lists the nodes. <c>decommission</c> retires them, and <c>recommission</c> takes that back.</summary>
+internal static class NodesCommand
+{
+    private const int MaxNamed = 3;      // how many obstacles a line of progress names
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    public static Command Create(Terminal terminal)
+    {
+        var json = new Option<bool>("--json") { Description = "Prints the JSON document of /v1/nodes" };
+        var command = ClientCommand.Create(terminal, "nodes", "Prints the nodes of the cluster", [json], async context =>
+        {
+            var answer = await context.ReadAsync("/v1/nodes");
+            var list = answer.As<NodesDocument>();
+            if (context.Parsed.GetValue(json))
+            {
+                await terminal.Text.WriteLineAsync(answer.Text);
+                return ExitCode.Ok;
+            }
+
+            terminal.Print(TextTable.Lines([["node", "state", "up", "address", "zone", "groups", "tags"], .. list.Nodes.Select(Row)]));
+            if (list.ClusterId.Length > 0)
+                await terminal.Error.WriteLineAsync($"cluster-id = {list.ClusterId}");
+            if (list.Condition.Length > 0)
+                await terminal.Error.WriteLineAsync(list.Condition);
+            return ExitCode.Ok;
+        }, hasGroup: false);
+        command.Add(Decommission(terminal));
+        command.Add(Recommission(terminal));
+        return command;
+    }
+
+    private static string[] Row(ListedNode node)
+    {
+        string[] cells =
+        [
+            node.Name, node.State, node.Up ? "yes" : "no", node.Address, node.Zone, TextTable.Number(node.Groups.Count),
+            string.Join(',', node.Tags),
+        ];
+        return [.. cells.Select(cell => cell.Length > 0 ? cell : "-")];
+    }
+
+    private static Command Decommission(Terminal terminal)
+    {
+        var names = new Argument<string[]>("NAME") { Description = "The nodes", Arity = ArgumentArity.OneOrMore };
+        var dead = new Option<bool>("--dead") { Description = "The machines are gone. Their data folders can never come back" };
+        const string Description = "Moves all copies away from nodes for good, and says when their machines may be turned off";
+        return ClientCommand.Create(terminal, "decommission", Description, [names, dead], async context =>
+        {
+            var wanted = new NewDecommission([.. context.Parsed.GetValue(names)!.Distinct()], context.Parsed.GetValue(dead));
+            await context.Client.RequireAsync(HttpMethod.Post, "/v1/decommissions", () => JsonContent.Create(wanted));
+            await terminal.Error.WriteLineAsync("the decommission continues if this command ends; run it again to see the progress");
+            await FollowAsync(context, wanted);
+            return ExitCode.Ok;
+        }, hasGroup: false);
+    }
+
+    private static Command Recommission(Terminal terminal)
+    {
+        var name = new Argument<string>("NAME") { Description = "The node" };
+        return ClientCommand.Create(terminal, "recommission", "Takes back a decommission that has not ended", [name], async context =>
+        {
+            var node = context.Parsed.GetValue(name)!;
+            await context.Client.RequireAsync(HttpMethod.Delete, PathOf(node));
+            await terminal.Error.WriteLineAsync($"{node} may hold copies again");
+            return ExitCode.Ok;
+        }, hasGroup: false);
+    }
+
+    private static async Task FollowAsync(ClientContext context, NewDecommission wanted)
+    {
+        for (var said = wanted.Nodes.ToDictionary(node => node, _ => ""); ; await Task.Delay(Pause))
+        {
+            foreach (var node in wanted.Nodes.Where(said.ContainsKey))
+            {
+                var (isDone, waiting) = await ProgressAsync(context.Client, node);
+                var more = waiting.Count > MaxNamed ? $"; and {waiting.Count - MaxNamed} more" : "";
+                var line = isDone ? $"{node} is decommissioned{(wanted.Dead ? "" : ": its machine may be turned off")}"
+                    : $"{node} waits: {string.Join("; ", waiting.Take(MaxNamed))}{more}";
+                if (line != said[node] && (isDone || waiting.Count > 0))
+                    await context.Terminal.Error.WriteLineAsync(said[node] = line);
+                if (isDone)
+                    said.Remove(node);
+            }
+
+            if (said.Count == 0)
+                return;
+        }
+    }
+
+    // The root moves too, so it may be without a leader for a moment.
+    private static async Task<DecommissionDocument> ProgressAsync(NodeClient client, string node) =>
+        await client.SendAsync(PathOf(node), uri => new HttpRequestMessage(HttpMethod.Get, uri)) switch
+        {
+            { IsOk: true } answer => answer.As<DecommissionDocument>(),
+            { Status: HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout } late => new(false, [late.ToException().Message]),
+            var refusal => throw refusal.ToException(),
+        };
+
+    private static string PathOf(string node) => $"/v1/decommissions/{Uri.EscapeDataString(node)}";
+}

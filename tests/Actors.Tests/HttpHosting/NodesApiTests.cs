@@ -1,0 +1,53 @@
+using Actors.Hosting.Http;
+using Actors.Tests.NodeTests;
+
+namespace Actors.Tests.HttpHostingTests;
+
+/// <summary>The routes and commands for the nodes of a cluster.</summary>
+public sealed class NodesApiTests
+{
+    [Fact]
+    public async Task The_only_node_is_listed_and_wrong_decommissions_are_refused_in_one_line()
+    {
+        await using var node = new WebNode();
+        await StartAsync(node);
+
+        Assert.Matches(@"\nn1 +active +yes +\S*127\.0\.0\.1:\d+ +- +\d +-$", await WebNode.RunAsync("nodes", "--at", node.Url));
+        Assert.Contains("start a new node first", await RunAsync(node, "nodes decommission n1", exitCode: 1));
+        Assert.Contains("leave out --dead", await RunAsync(node, "nodes decommission n1 --dead", exitCode: 1));
+        Assert.Equal("the cluster has no node 'n9': it has n1\n", await RunAsync(node, "nodes recommission n9", exitCode: 2));
+        await (await node.SendAsync("GET /v1/decommissions/n1")).ProblemAsync(409, "refused");
+        foreach (var body in (string[])["", "null", "{}", """{"nodes":[]}""", """{"nodes":[null]}""", """{"nodes":["a b"]}"""])
+            await (await node.SendAsync("POST /v1/decommissions", body)).ProblemAsync(400, "bad-parameter");
+    }
+
+    [Fact]
+    public async Task A_leaving_node_says_itself_when_it_may_be_turned_off_and_says_it_again()
+    {
+        var ports = Ports.Free(4);
+        await using WebNode n1 = Node("n1"), n2 = Node("n2"), n3 = Node("n3"), n4 = Node("n4");
+        await Task.WhenAll(StartAsync(n1), StartAsync(n2), StartAsync(n3), StartAsync(n4));
+
+        const string Done = "n1 is decommissioned: its machine may be turned off\n";
+        Assert.EndsWith(Done, await RunAsync(n1, "nodes decommission n1"));
+        Assert.EndsWith(Done, await RunAsync(n1, "nodes decommission n1"));
+        Assert.Contains("is final", await RunAsync(n2, "nodes recommission n1", exitCode: 1));
+        Assert.Matches(@"\nn1 +removed ", await WebNode.RunAsync("nodes", "--at", n2.Url));
+
+        WebNode Node(string name) => new() { Name = name, Cluster = ports };
+    }
+
+    private static async Task StartAsync(WebNode node)
+    {
+        await node.StartWorkerAsync(akka => akka.WithReplicationApi(node.Port));
+        await node.ReadyAsync("");
+    }
+
+    /// <summary>Runs a command, and returns what it says to a person.</summary>
+    private static async Task<string> RunAsync(WebNode node, string line, int exitCode = 0)
+    {
+        var (code, _, error) = await TestTerminal.RunAsync([.. line.Split(' '), "--at", node.Url]).WaitAsync(TimeSpan.FromSeconds(90));
+        Assert.True(code == exitCode, $"{line}: {code} {error}");
+        return error;
+    }
+}

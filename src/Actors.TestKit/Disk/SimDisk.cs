@@ -142,7 +142,17 @@ public sealed class SimDisk
 
     internal IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => _tables[(int)table].Scan(from, to);
 
-    internal IStoreSnapshot Snapshot() => new View([.. _tables.Select(table => table.Copy())]);
+    internal IStoreSnapshot Snapshot() => new View(Image());
+
+    internal SortedTable[] Image() => [.. _tables.Select(table => table.Copy())];
+
+    /// <summary>Replaces everything on the disk by an <see cref="Image"/>. No store may be open.</summary>
+    internal void Restore(SortedTable[] image)
+    {
+        MakeDurable();
+        for (var i = 0; i < _tables.Length; i++)
+            _tables[i] = image[i].Copy();
+    }
 
     /// <summary>Applies a write set; throws when the disk is full.</summary>
     internal void Write(WriteSet writes)

@@ -35,6 +35,9 @@ internal sealed class SimLink : MinimalActorRef
     /// <summary>The node of the actor. Null when the node has not been added yet.</summary>
     public SimNode? To => _to ??= _simulation.Find(Channel.To);
 
+    /// <summary>The run that sends through this ref.</summary>
+    public Life From => _life;
+
     public Channel Channel { get; }
 
     /// <summary><c>node/actor</c>, and the number of the actor when it is a return address.</summary>

@@ -80,6 +80,12 @@ public sealed class SimNetwork
     /// <summary>A message is dropped before it reaches the codec.</summary>
     internal event Action<object>? DroppedAtSender;
 
+    /// <summary>A message of the first run reaches a mailbox of the second one.</summary>
+    internal event Action<Life, Life, object>? Arrived;
+
+    /// <summary>Returns true for a message to a node that must be lost. Null for none.</summary>
+    internal Func<NodeId, object, bool>? Drops { get; set; }
+
     /// <summary>The present instant, in ticks.</summary>
     internal long Now => _simulation.World.LocalNow;
 
@@ -104,7 +110,7 @@ public sealed class SimNetwork
 
         _sent++;
         var faults = channel.Faults ?? Faults;
-        if (channel.IsCut)
+        if (channel.IsCut || Drops?.Invoke(channel.To, message) is true)
         {
             DroppedAtSender?.Invoke(message);
             Drop("cut", ref _cut, link, message, Now);
@@ -164,6 +170,7 @@ public sealed class SimNetwork
         {
             link.Channel.ArrivedOver = delivery.Path;
             _delivered++;
+            Arrived?.Invoke(link.From, target.Life!, message);
             Record(delivery.SentAt, link, message, "");
             target.Ref!.Tell(message, link.ReplyTo(delivery.Sender));
         }

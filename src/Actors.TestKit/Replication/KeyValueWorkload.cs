@@ -34,6 +34,19 @@ internal sealed class KeyValueWorkload : UntypedActor, IWithTimers
         context.ActorOf(Props.Create(() => new KeyValueWorkload(load, client, group, random)), $"workload-{client}");
     }
 
+    /// <summary>Starts a client of anything that looks like a group, such as a keyspace.</summary>
+    public static void Start(SimNodeContext context, KeyValueLoad load, int client, IReplicatedGroup group)
+    {
+        Start(context, load, client, message => _ = message switch
+        {
+            Submit m => AnswerAsync(group.SubmitAsync(m.Command, m.Token, m.Timeout), m.Complete),
+            Query m => AnswerAsync(group.QueryAsync(m.Content, m.Mode, m.Timeout), m.Complete),
+            _ => throw new ArgumentException($"a group has no answer to {message.GetType().Name}", nameof(message)),
+        });
+
+        static async Task AnswerAsync(Task<GroupReply> reply, Action<GroupReply> complete) => complete(await reply.ConfigureAwait(false));
+    }
+
     protected override void PreStart() => Next();
 
     protected override void OnReceive(object message)

@@ -39,9 +39,12 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>Ranges that move between the shards of a keyspace; see <see cref="KeyspaceSwarm"/>.</summary>
     public static readonly Swarm Keyspace = new("keyspace", KeyspaceSwarm.Run) { HasMembers = false };
 
+    /// <summary>A cluster whose machines come and go; see <see cref="ClusterSwarm"/>.</summary>
+    public static readonly Swarm Cluster = new("cluster", ClusterSwarm.Run) { HasMembers = false };
+
     /// <summary>All protocols, the default one first.</summary>
     public static readonly IReadOnlyList<Swarm> All =
-        [PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace];
+        [PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>
     public bool HasMembers { get; init; } = true;

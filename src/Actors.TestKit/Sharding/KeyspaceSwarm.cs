@@ -251,7 +251,7 @@ internal sealed class KeyspaceSwarm
         context.Node.Disk.ReportsSizes = _reshapesItself;
         _operator.Reshape(node, context.Random, _pause * _settings.Nodes.Count * (_reshapesItself ? 3 : 1), _isToAndFro, Note);
         if (_hosts.IndexOf(context.Id) is >= 0 and var host)
-            KeyValueWorkload.Start(context, _load, 100 + host, Requests(keyspace));
+            KeyValueWorkload.Start(context, _load, 100 + host, keyspace.Keys);
     }
 
     /// <summary>Builds the shipped node. It has a disk, unless it is outside and needs none to share near copies.</summary>
@@ -301,7 +301,7 @@ internal sealed class KeyspaceSwarm
     {
         var (node, keyspace) = StartOutside(context);
         for (var user = 1; user <= _users; user++)
-            KeyValueWorkload.Start(context, _load, user, Requests(keyspace));
+            KeyValueWorkload.Start(context, _load, user, keyspace.Keys);
         if (_hasSleepyMover)
             StartSleepyMover(context, node);
         if (_isDrained)
@@ -341,16 +341,6 @@ internal sealed class KeyspaceSwarm
 
     /// <summary>How long a busy process leaves a task alone; usually 0.</summary>
     private int DelayMs(SimNodeContext context, double share, int longest) => !_isCalm && context.Random.NextDouble() < share ? context.Random.Next(longest) : 0;
-
-    /// <summary>Lets a workload for groups use the keyspace.</summary>
-    private static Action<object> Requests(Keyspace keyspace) => message => _ = message switch
-    {
-        Submit m => AnswerAsync(keyspace.Keys.SubmitAsync(m.Command, m.Token, m.Timeout), m.Complete),
-        Query m => AnswerAsync(keyspace.Keys.QueryAsync(m.Content, m.Mode, m.Timeout), m.Complete),
-        _ => throw new ArgumentException($"a keyspace has no answer to {message.GetType().Name}", nameof(message)),
-    };
-
-    private static async Task AnswerAsync(Task<GroupReply> reply, Action<GroupReply> complete) => complete(await reply.ConfigureAwait(false));
 
     /// <summary>Begins a task. An exception that it does not handle ends the run.</summary>
     private void Begin(Func<Task> task)

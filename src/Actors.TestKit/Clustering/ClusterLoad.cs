@@ -1,0 +1,70 @@
+using System.Text;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+
+namespace Actors.TestKit;
+
+/// <summary>Gives each group and keyspace of a cluster a user on every node. Create it before the first node.</summary>
+internal sealed class ClusterLoad
+{
+    private const int MaxStates = 200_000;
+
+    private readonly SimCluster _cluster;
+    private readonly List<(string Name, Func<SimMember, IReplicatedGroup> At, KeyValueLoad Load)> _targets = [];
+    private int _users;
+
+    /// <param name="think">The longest pause of a user.</param>
+    public ClusterLoad(SimCluster cluster, TimeSpan think)
+    {
+        _cluster = cluster;
+        foreach (var group in cluster.Settings.Groups)
+            Add(group.Id.Value, member => member.Node.ClientOf(group.Id));
+        foreach (var keyspace in cluster.Settings.Keyspaces)
+            Add(keyspace.Name, member => member.Node.Replication.Keyspace(keyspace.Name).Keys);
+        cluster.Started += (member, context) =>
+        {
+            foreach (var (_, at, load) in member.Settings.IsStranger ? [] : _targets)
+                KeyValueWorkload.Start(context, load, ++_users, at(member));
+        };
+
+        void Add(string name, Func<SimMember, IReplicatedGroup> at)
+        {
+            var random = cluster.Simulation.RandomFor($"load {name}");
+            _targets.Add((name, at, new KeyValueLoad(cluster.Simulation, random) { Crowd = 0, LongestValue = 0, Think = think }));
+        }
+    }
+
+    /// <summary>The number of operations with a known outcome.</summary>
+    public int Known => _targets.Sum(target => target.Load.Known);
+
+    /// <summary>Writes once, and reads all keys into the histories. Returns the first failure, or null.</summary>
+    public string? UseAll(SimMember member) =>
+        _cluster.Await(Task.WhenAll(_targets.Select(target => UseAsync(target.Name, new KeyValueClient(target.At(member)), target.Load))))
+            .FirstOrDefault(failure => failure is not null);
+
+    public void RequireLinearizable()
+    {
+        foreach (var (name, _, load) in _targets)
+        {
+            var check = Linearizability.Check(new KeyValueModel(), load.History, MaxStates);
+            if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
+                _cluster.Simulation.Fail("Linearizability", $"{name}: {check.Explanation}");
+        }
+    }
+
+    private static async Task<string?> UseAsync(string name, KeyValueClient client, KeyValueLoad load)
+    {
+        if (await client.IncrementAsync("uses"u8.ToArray()).ConfigureAwait(false) is { Outcome: not Outcome.Ok } failed)
+            return $"a write to {name}: {failed.Error}";
+        foreach (var key in load.KeyNames)
+        {
+            var entry = load.History.Begin(0, new KeyValueOperation.Get(key));
+            var read = await client.GetAsync(Encoding.UTF8.GetBytes(key)).ConfigureAwait(false);
+            if (read.Outcome is not Outcome.Ok)
+                return $"a read of {name}: {read.Error}";
+            load.History.Done(entry, new KeyValueResult(true, read.Found ? Encoding.UTF8.GetString(read.Value.Span) : null));
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,283 @@
+using Actors.Clustering;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+
+namespace Actors.TestKit;
+
+/// <summary>Maintains a cluster at random, and often does the wrong thing. Each method runs the simulation while it waits.</summary>
+/// <remarks>A disk is destroyed only while all groups are whole, because no replication survives the loss of most copies.</remarks>
+internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, SeededRandom random)
+{
+    private const int MostNodes = 6;
+    private const string Retired = "a node was decommissioned";
+    private const string RetiredDead = "a dead node was decommissioned";
+    private const string Refused = "an order was refused";
+    private const string Wiped = "a node got a new disk";
+    private const string Lost = "a machine was lost";
+    private const string Moved = "all addresses changed";
+    private const string OldImage = "a node started from an old image";
+    private const string RootLost = "a loss of the root was accepted";
+
+    public static readonly string[] Events = [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost];
+
+    /// <summary>The addresses that nodes get. There are few, so that they are used again.</summary>
+    public static readonly NodeId[] Machines = SimSettings.Names(9);
+
+    private readonly List<SimMember> _leaving = [];
+    private readonly List<SimMember> _lost = [];
+    private readonly List<SimMember> _doomed = [];      // these run, but their folders may be refused at any time
+    private (SimMember Of, SortedTable[] Disk)? _image;
+
+    /// <summary>The nodes that have lost a data folder.</summary>
+    public HashSet<NodeId> Damaged { get; } = [];
+
+    private Simulation Simulation => cluster.Simulation;
+
+    private List<SimMember> On => [.. cluster.Members.Where(member => member is { IsOn: true, Settings.IsStranger: false })];
+
+    private List<SimMember> Staying => [.. On.Except(_leaving)];
+
+    /// <summary>Chooses what this operator does, so that each seed has another mix.</summary>
+    public List<Action> DrawHabits()
+    {
+        Action[] all =
+        [
+            Add, Decommission, Wipe, Lose, DeclareDeadWrongly, UseImage, MoveAll, MoveOne, LoseRoot, RemoveCopy, Split, StopInOrder,
+        ];
+        return [.. all.Where(_ => random.Chance(0.5)).DefaultIfEmpty(Decommission)];
+    }
+
+    /// <summary>Continues the work that was begun. Returns what is left of it, or null.</summary>
+    public string? Tend()
+    {
+        foreach (var member in On.Where(member => member.Machine.IsUp && member.Machine.Disk.HasFailed))
+            member.Start();
+        foreach (var member in On.Where(member => member is { IsUp: true, Local.Refusal: not null }).Except(_leaving))
+        {
+            if (!_doomed.Remove(member))
+                Simulation.Fail("A Stop Removes No Node", member.Local.Refusal!);
+            member.StartEmpty();
+        }
+
+        // Groups with members and a census wait for a word about a lost machine.
+        var root = cluster.Root;
+        var awaited = root.Groups.Values.Where(group => group.Placing is Placing.Members).SelectMany(group => group.Nodes)
+            .Concat(root.Cluster.IsSettled ? [] : root.Awaited);
+        _leaving.AddRange([.. _lost.Where(member => awaited.Contains(member.Name)).Except(_leaving)]);
+        _leaving.ToList().ForEach(Pursue);
+        if (Staying.Count < GroupSettings.DefaultCopies)
+            AddNode();
+        return _leaving is [var next, ..] ? $"{next} is {root.Node(next.Name)?.State}" : null;
+    }
+
+    /// <summary>Restarts all nodes at other addresses. A second cluster takes some of the former ones.</summary>
+    public void MoveAll()
+    {
+        var images = cluster.Members.Where(member => member.IsOn).ToList().ConvertAll(member => (member, member.TakeImage()));
+        foreach (var (member, image) in images)
+            member.StartFrom(image, FreeAddress());
+        Simulation.Reached(Moved);
+    }
+
+    private void Pursue(SimMember member)
+    {
+        var record = cluster.Root.Node(member.Name);
+        if (record is { State: NodeState.Removed })
+        {
+            Simulation.Reached(record.IsDead ? RetiredDead : Retired);
+            member.Stop();
+            foreach (var list in (List<SimMember>[])[_leaving, _lost, _doomed])
+                list.Remove(member);
+            _image = _image?.Of == member ? null : _image;
+        }
+        else if (record is null && !member.IsOn)
+        {
+            _leaving.Remove(member);
+        }
+        else if (member is { IsUp: true, Local.Refusal: not null })
+        {
+            member.Stop();
+        }
+        else if (record is not { IsLeaving: true } || (!member.IsOn && !record.IsDead))
+        {
+            OrderOut(member, isDead: !member.IsOn);
+        }
+    }
+
+    private void Add()
+    {
+        if (On.Count < MostNodes)
+            AddNode();
+    }
+
+    // Some new names sort before all others.
+    private SimMember AddNode() => cluster.Add(
+        $"{(random.Chance(0.5) ? 'a' : 'x')}{cluster.Members.Count}", cluster.Settings with { Zone = $"z{random.Next(3)}" }, FreeAddress());
+
+    private void Decommission()
+    {
+        if (_leaving.Count < 2)
+            _leaving.Add(Any(Staying));
+    }
+
+    private void Wipe()
+    {
+        if (Victim(Any(On)) is not { } member)
+            return;
+        member.StartEmpty(random.Chance(0.5) ? FreeAddress() : null);
+        Simulation.Reached(Wiped);
+    }
+
+    private void Lose()
+    {
+        if (Victim(Any(On)) is not { } member)
+            return;
+        member.Stop();
+        (random.Chance(0.5) || _leaving.Contains(member) ? _lost : _leaving).Add(member);
+        Simulation.Reached(Lost);
+    }
+
+    private void DeclareDeadWrongly()
+    {
+        if (Victim(Any(Staying)) is not { } member)
+            return;
+        var cut = random.Chance(0.8) ? Simulation.Network.Isolate(member.Machine.Id) : null;
+        _doomed.Add(member);
+        _leaving.Add(member);
+        OrderOut(member, isDead: true);
+        Simulation.After(Seconds(15), () => cut?.End());
+    }
+
+    // The image is of a new node that holds no member yet.
+    private void UseImage()
+    {
+        if (_image is null && On.Count < MostNodes)
+        {
+            var added = AddNode();
+            Simulation.RunFor(Seconds(0.3));
+            var disk = added.TakeImage();
+            var isMember = cluster.Root.Groups.Keys.Any(group => !new LogOnDisk(added.Machine, new GroupKeys(group)).Member.IsNone);
+            _image = isMember ? null : (added, disk);
+            added.Start();
+            Simulation.RunFor(Seconds(10));
+        }
+
+        if (_image is var (member, image) && Staying.Contains(member) && !Damaged.Contains(member.Name) && Victim(member) is not null)
+        {
+            _image = null;
+            _doomed.Add(member);
+            member.StartFrom(image);
+            Simulation.Reached(OldImage);
+        }
+    }
+
+    private void MoveOne()
+    {
+        var member = Any(On);
+        var former = member.Machine.Id.Value;
+        member.StartFrom(member.TakeImage(), FreeAddress());
+        if (member.Machine.Id.Value != former && cluster.Members.LastOrDefault(each => each.Settings.IsStranger) is { } stranger)
+            stranger.StartFrom(stranger.TakeImage(), former);
+    }
+
+    // One replica of the root falls behind. Then all fall silent, the root continues from that one, and the others return.
+    private void LoseRoot()
+    {
+        var root = ReservedGroups.Root;
+        if (!BecomesWhole() || Staying.FindAll(member => cluster.Root.Group(root)?.Nodes.Contains(member.Name) is true) is not [_, ..] holders)
+            return;
+        var survivor = Any(holders);
+        Simulation.Network.Drops = (to, message) => to == survivor.Machine.Id && IsBetweenRootReplicas(message);
+        Any<Action>([Add, Split, RemoveCopy])();
+        Simulation.RunFor(Seconds(5));
+        Simulation.Network.Drops = (_, message) => IsBetweenRootReplicas(message);
+        Simulation.RunFor(TimeSpan.FromSeconds(4));
+        if (Order($"accept the loss of the root at {survivor}", AcceptAsync))
+            Simulation.Reached(RootLost);
+        Simulation.Network.Drops = null;
+
+        async Task AcceptAsync(IClusterAdmin admin) =>
+            await admin.AcceptLossAsync(await admin.PlanLossAsync(root, survivor.Name).ConfigureAwait(false)).ConfigureAwait(false);
+
+        // Idle groups wake when they miss the beats of a node.
+        bool IsBetweenRootReplicas(object message) => message is NodeBeat || (message is ReplicaMessage m && m.Group == root);
+    }
+
+    private void RemoveCopy()
+    {
+        var groups = cluster.Root.Groups.Values.Where(group => group is { Placing: Placing.Copies or Placing.Shard, Nodes.Count: > 0 }).ToList();
+        if (groups.Count > 0 && Any(groups) is var group && Any(group.Nodes) is var node)
+            Order($"remove {node} from {group.Group}", admin => admin.RemoveAsync(group.Group, node));
+    }
+
+    private void Split()
+    {
+        if (cluster.Root.Groups.Values.Where(group => group.Placing is Placing.Shard).ToList() is { Count: 1 or 2 } shards)
+            Order("split a shard", admin => admin.SplitAsync(Any(shards).Group));
+    }
+
+    private void StopInOrder()
+    {
+        var stopped = cluster.Running.Where(_ => random.Chance(0.4)).ToList();
+        stopped.ForEach(member => member.Node.Replicas.Tell(PrepareToStop.Instance, Akka.Actor.ActorRefs.NoSender));
+        Simulation.RunFor(Seconds(1));
+        stopped.ForEach(member => member.Stop());
+        Simulation.RunFor(Seconds(12));
+        stopped.ForEach(member => member.Start());
+    }
+
+    /// <summary>The node, if the cluster can lose its disk now.</summary>
+    private SimMember? Victim(SimMember member)
+    {
+        if (!BecomesWhole())
+            return null;
+        Damaged.Add(member.Name);
+        return member;
+    }
+
+    private bool BecomesWhole()
+    {
+        for (var tries = 0; tries < 4 && _doomed.Count == 0; tries++, Simulation.RunFor(Seconds(2)))
+        {
+            if (new ClusterHealth(cluster).Weakness() is null && cluster.Root.Groups.Values.All(group => group.Nodes.Count > 2))
+                return true;
+        }
+
+        return false;
+    }
+
+    private void OrderOut(SimMember member, bool isDead)
+    {
+        rules.Ordered.Add(member.Name);
+        Order($"decommission {member}{(isDead ? " --dead" : "")}", admin => admin.DecommissionAsync([member.Name], isDead));
+    }
+
+    /// <summary>Gives an order at any node. True when it has ended well. Otherwise it may still take effect.</summary>
+    private bool Order(string what, Func<IClusterAdmin, Task> order)
+    {
+        if (cluster.Running.ToList() is not [_, ..] running)
+            return false;
+        try
+        {
+            var at = Any(running);
+            Simulation.Note($"operator at {at}: {what}");
+            if (order(at.Admin) is var task && cluster.Ends(task, TimeSpan.FromSeconds(4)))
+                task.GetAwaiter().GetResult();
+            return task.IsCompleted;
+        }
+        catch (Exception e) when (e is OperationFailedException or KeyNotFoundException)
+        {
+            Simulation.Note($"operator: {e.Message}");
+            Simulation.Reached(Refused);
+            return false;
+        }
+    }
+
+    private string FreeAddress() => Any([.. SimSettings.Names(2 * Machines.Length)
+        .Where(machine => cluster.At(machine) is null).OrderBy(machine => machine.Value.Length).Take(3)]).Value;
+
+    private TimeSpan Seconds(double most) => TimeSpan.FromSeconds(most * random.NextDouble());
+
+    private T Any<T>(IReadOnlyList<T> items) => items[random.Next(items.Count)];
+}

@@ -1,0 +1,207 @@
+using Actors.Replication;
+
+namespace Actors.TestKit;
+
+/// <summary>
+/// A cluster begins, or gets its root in an upgrade. A <see cref="ClusterOperator"/> then maintains it, under load and all faults at once.
+/// <see cref="ClusterRules"/> must hold, the histories must be linearizable, and in the end each group must have its copies.
+/// </summary>
+internal sealed class ClusterSwarm
+{
+    private const string Upgraded = "a released cluster got its root";
+    private const string WithoutRoot = "all nodes restarted without the root";
+    private const string Stranded = "a view of two lost a member for good";
+
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(40);
+
+    private readonly SimCluster _cluster;
+    private readonly Simulation _simulation;
+    private readonly SeededRandom _random;
+    private readonly ClusterLoad _load;
+    private readonly ClusterOperator _operator;
+    private IReadOnlyList<string> _seeds = [];
+    private bool _isStranded;
+
+    private ClusterSwarm(SimCluster cluster)
+    {
+        (_cluster, _simulation, _random) = (cluster, cluster.Simulation, cluster.Simulation.RandomFor("swarm"));
+        cluster.Settings = DrawSettings();
+        _load = new ClusterLoad(cluster, TimeSpan.FromSeconds(4 + _random.Next(16)));
+        _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _simulation.RandomFor("operator"));
+        foreach (var name in ClusterOperator.Events.Concat([Upgraded, WithoutRoot, ClusterRules.CopyDeleted, ClusterRules.StrangerMet]))
+            _simulation.Sometimes(name);
+    }
+
+    /// <summary>Runs one seed; see <see cref="Swarm.Run"/>.</summary>
+    /// <exception cref="ArgumentException">The options have members, but a cluster has many groups.</exception>
+    public static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions simulation)
+    {
+        if (options.Nodes is not null || options.Down > 0)
+            throw new ArgumentException("Nodes and Down are for groups; the nodes of a cluster come and go");
+        using var cluster = new SimCluster(seed, new SimSettings(), simulation);
+        var swarm = new ClusterSwarm(cluster);
+        plan ??= options.Change(DrawPlan(cluster.Simulation.RandomFor("plan")));
+        try
+        {
+            swarm.Run(plan);
+            return SwarmRun.Of(cluster.Simulation, swarm._load.Known, null, plan) with { EndedEarly = swarm._isStranded };
+        }
+        catch (SimulationFailedException failure)
+        {
+            return SwarmRun.Of(cluster.Simulation, swarm._load.Known, failure, plan);
+        }
+    }
+
+    private static FaultPlan DrawPlan(SeededRandom random) => new FaultMix
+    {
+        Nodes = ClusterOperator.Machines[..6],
+        Bystanders = ClusterOperator.Machines[6..],
+        Duration = Duration,
+        LongestFault = TimeSpan.FromSeconds(10),
+        Kinds = [.. Enum.GetValues<FaultKind>().Where(kind => kind is < FaultKind.HandOver and not (FaultKind.Wipe or FaultKind.BitRot))],
+    }.Draw(random);
+
+    private SimSettings DrawSettings()
+    {
+        var settings = SimSettings.Of(3 + (_random.Next(5) / 2)) with
+        {
+            Seeds = () => _seeds,
+            ReplaceAfter = TimeSpan.FromSeconds(4 + _random.Next(12)),
+        };
+        var commit = _random.Chance(0.5) ? CommitRule.All : CommitRule.Majority;
+        if (_random.Chance(0.4))
+            settings = settings.WithMembers("members", [.. settings.InitialNodes.TakeLast(3)], Change);
+        if (_random.Chance(0.4))
+            settings = settings.WithCopies("chain", group => group with { Protocol = Protocol.Chain });
+        if (_random.Chance(0.4))
+            settings = settings.WithKeyspace("keys", 1 + _random.Next(2), Change);
+        return settings.Groups.Count == 0 || _random.Chance(0.5) ? settings.WithCopies("copies", Change) : settings;
+
+        GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 2_000 };
+    }
+
+    private void Run(FaultPlan plan)
+    {
+        foreach (var machine in ClusterOperator.Machines)
+            _cluster.MachineAt(machine.Value);
+        RenewSeeds();
+        _simulation.Execute(plan);
+        if (_random.Chance(0.2))
+            Upgrade();
+        else
+            Begin();
+        if (_random.Chance(0.25))
+            AddStrangers();
+
+        var (habits, end) = (_operator.DrawHabits(), (_simulation.Now / 2) + Duration);
+        while (_simulation.Now < end)
+        {
+            var habit = habits[_random.Next(habits.Count)];
+            _simulation.Note($"operator: {habit.Method.Name}");
+            habit();
+            _operator.Tend();
+            Wait(5);
+        }
+
+        End();
+    }
+
+    // DNS is late, and names only some of the nodes.
+    private void RenewSeeds()
+    {
+        _seeds = [.. _cluster.Running.Where(_ => _random.Chance(0.8)).Select(member => member.Machine.Id.Value)];
+        _simulation.After(TimeSpan.FromSeconds(5 * _random.NextDouble()), RenewSeeds);
+    }
+
+    private void Begin()
+    {
+        foreach (var name in _cluster.Settings.InitialNodes.OrderBy(_ => _random.Next()))
+        {
+            Wait(_random.Chance(0.05) ? 20 : 0.5);
+            _cluster.Add(name.Value);
+        }
+
+        AwaitRoot();
+    }
+
+    private void Upgrade()
+    {
+        var open = _cluster.Settings;
+        var released = open with { Listed = open.InitialNodes, InitialNodes = [], Seeds = null, IsReleased = true };
+        foreach (var name in released.Listed)
+            _cluster.Add(name.Value, released);
+        Wait(8);
+        while (_cluster.Members.Any(member => member.Settings.IsReleased))
+        {
+            var member = _cluster.Members.MaxBy(each => _random.NextDouble() + (each.Settings.IsReleased ? 0.6 : 0))!;
+            member.Settings = released with { IsReleased = !member.Settings.IsReleased && !member.HasNewFormat };
+            member.Start();
+            Wait(2);
+        }
+
+        AwaitRoot();
+        _simulation.Reached(Upgraded);
+        foreach (var member in _cluster.Members)
+        {
+            member.Settings = open;
+            member.Start();
+            Wait(1);
+        }
+    }
+
+    private void AwaitRoot() => _cluster.Require("The Cluster Begins", () => _operator.Tend()
+        ?? (_cluster.Root.Cluster.IsSettled ? null : string.Join("; ", _cluster.Running.Select(member => member.Local.Condition))));
+
+    // Without actors.cluster-id, an empty node would join the first cluster of its name that answers.
+    private void AddStrangers()
+    {
+        var id = _cluster.Running.Select(member => member.Local.Identity?.Id).Max();
+        if (id is null)
+            return;
+        _cluster.Settings = _cluster.Settings with { ClusterId = id };
+        foreach (var member in _cluster.Members)
+            member.Settings = member.Settings with { ClusterId = id };
+        var settings = SimSettings.Of(1).WithCopies("copies", group => group with { MinInView = 1 });
+        var stranger = _cluster.Add("n1", settings with { IsStranger = true, Seeds = () => [] }, "apart");
+        _cluster.Require("The Cluster Begins", () => stranger.Local.IsRegistered ? null : stranger.Local.Condition);
+        stranger.Settings = stranger.Settings with { Seeds = () => _seeds };
+    }
+
+    private void End()
+    {
+        _simulation.Heal();
+        var (health, late) = (new ClusterHealth(_cluster), _simulation.Now + Duration);
+        _cluster.Require("The Cluster Becomes Whole", () =>
+        {
+            var flaw = _operator.Tend() ?? health.Flaw();
+            if (flaw is null || _simulation.Now < late)
+                return flaw;
+            _isStranded = health.Survey().Exists(group => IsStranded(group.Replicas));
+            return _isStranded ? null : $"{flaw}; {health.Weakness() ?? health.Flaw()}";
+        });
+        if (_isStranded)
+            _simulation.Reached(Stranded);
+        else if (_random.Chance(0.15))
+            ServeWithoutRoot();
+        else
+            _cluster.Require("All Groups Serve", () => _load.UseAll(_cluster.Running.Last()));
+        _load.RequireLinearizable();
+        if (_simulation.Failures.FirstOrDefault(each => each.Exception.GetBaseException() is not Storage.StoreFailedException) is { } thrown)
+            _simulation.Fail("No Actor Throws", $"{thrown}");
+    }
+
+    // A second fault has shrunk a view to two, and one of them has no disk. Only an accepted loss helps then.
+    private bool IsStranded(IReadOnlyList<ReplicaStatus> replicas) =>
+        !replicas.Any(each => each.Role is ReplicaRole.Primary or ReplicaRole.Head && each.CommitIndex == each.LastIndex)
+        && replicas.Any(each => each.Members.Count == 2 && each.Members.Any(_operator.Damaged.Contains));
+
+    private void ServeWithoutRoot()
+    {
+        _simulation.Network.Drops = (_, message) => message is ReplicaMessage m && m.Group == ReservedGroups.Root;
+        _operator.MoveAll();
+        _cluster.Require("Reads And Writes Need No Root", () => _load.UseAll(_cluster.Running.Last()));
+        _simulation.Reached(WithoutRoot);
+    }
+
+    private void Wait(double mostSeconds) => _simulation.RunFor(TimeSpan.FromSeconds(mostSeconds * _random.NextDouble()));
+}

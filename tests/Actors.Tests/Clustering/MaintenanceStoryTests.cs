@@ -1,0 +1,184 @@
+using Actors.Clustering;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.TestKit;
+using static Actors.Tests.ClusteringTests.ClusterStory;
+
+namespace Actors.Tests.ClusteringTests;
+
+/// <summary>Machines come and go, and the cluster keeps its data.</summary>
+public sealed class MaintenanceStoryTests
+{
+    [Fact]
+    public void All_machines_are_replaced_one_after_the_other()
+    {
+        using var cluster = Written(Shop(3));
+
+        for (var i = 1; i <= 3; i++)
+        {
+            cluster.Add($"n{i + 3}");
+            cluster.Wait(1);
+            cluster.Retire($"n{i}");
+        }
+
+        RestartAll(cluster);
+        Assert.All(cluster.Root.Groups.Keys, group => Assert.Equal("n4 n5 n6", cluster.NodesOf(group.Value)));
+    }
+
+    [Fact]
+    public void Drained_first_members_with_new_disks_do_not_begin_their_shard_again()
+    {
+        using var cluster = Written(SimSettings.Of(6).WithKeyspace("orders", shards: 1));
+        var first = cluster.NodesOf("orders.s1").Split(' ').Select(name => cluster[name]).ToList();
+        first.ForEach(node => cluster.Await(node.Admin.DrainAsync(node.Name)));
+        cluster.Require("Drained disks are freed", () => first.Find(node => node.Holds(new GroupId("orders.s1")))?.ToString());
+        foreach (var node in first)
+        {
+            node.StartEmpty();
+            cluster.Settle();
+        }
+
+        cluster.Running.ToList().ForEach(node => node.Stop());
+        first.ForEach(node => node.Start());
+        cluster.Wait(30);
+        cluster.Members.Except(first).ToList().ForEach(node => node.Start());
+
+        RestartAll(cluster);
+    }
+
+    [Fact]
+    public void New_nodes_whose_names_sort_first_begin_nothing_while_the_cluster_is_away()
+    {
+        using var cluster = Written(Shop(3));
+        cluster.Running.ToList().ForEach(node => node.Stop());
+
+        SimMember[] added = [cluster.Add("a1"), cluster.Add("a2"), cluster.Add("a3")];
+        cluster.Wait(30);
+
+        Assert.All(added, node => Assert.False(node.HasNewFormat || node.Holds(GroupSettings.Directory)));
+        cluster.Members.Except(added).ToList().ForEach(node => node.Start());
+        RestartAll(cluster);
+    }
+
+    [Fact]
+    public void A_cluster_that_has_shrunk_from_five_nodes_to_three_survives_one_more_failure()
+    {
+        using var cluster = Written(Shop(5));
+
+        cluster.Retire("n1", "n2");
+        var refusal = Assert.Throws<OperationFailedException>(() => cluster.Retire("n3"));
+        cluster["n3"].Stop();
+        cluster.Wait(10);
+
+        Assert.Contains("start a new node first", refusal.Message, StringComparison.Ordinal);
+        Assert.All(cluster.Root.Groups.Keys, group => Assert.Equal("n3 n4 n5", cluster.NodesOf(group.Value)));
+        cluster.Await(cluster["n4"].Node.Root!.Table.ReadAsync());
+        cluster.ShouldRead("kept");
+        cluster.Write("more");
+    }
+
+    [Fact]
+    public void A_lost_machine_is_replaced_in_all_groups_without_a_command_and_stays_a_node()
+    {
+        var shop = Shop(4) with { ReplaceAfter = TimeSpan.FromSeconds(10) };
+        using var cluster = Written(shop with { Groups = [.. shop.Groups.Where(group => group.Copies is not null)] });
+
+        cluster["n1"].Stop();
+        cluster.Settle();
+
+        Assert.All(cluster.Root.Groups.Keys, group => Assert.Equal("n2 n3 n4", cluster.NodesOf(group.Value)));
+        Assert.Equal(NodeState.Active, cluster.Root.Nodes[new NodeId("n1")].State);
+        cluster.ShouldRead("kept");
+    }
+
+    [Fact]
+    public void A_shard_is_split_while_a_node_is_lost()
+    {
+        using var cluster = Written(SimSettings.Of(3).WithKeyspace("orders", shards: 1));
+        cluster["n1"].Stop();
+        cluster.Wait(5);
+
+        cluster.Await(cluster["n2"].Admin.SplitAsync(new GroupId("orders.s1")));
+
+        Assert.Equal("n2 n3", cluster.NodesOf("orders.s2"));
+        cluster.ShouldRead("kept");
+    }
+
+    [Fact]
+    public void A_roll_out_adds_a_group_and_a_keyspace_while_a_node_is_down()
+    {
+        using var cluster = new SimCluster(1, SimSettings.Of(3)).Begin();
+        cluster["n1"].Stop();
+        foreach (var node in cluster.Members)
+            node.Settings = node.Settings.WithCopies("stock").WithKeyspace("orders", shards: 2);
+
+        foreach (var node in cluster.Running.ToList())
+        {
+            node.Start();
+            cluster.Wait(20);
+        }
+
+        cluster.Write("kept");
+        cluster["n1"].Start();
+        cluster.Settle();
+        cluster.ShouldRead("kept");
+    }
+
+    [Fact]
+    public void A_first_start_waits_for_all_initial_nodes_and_names_the_missing_one()
+    {
+        using var cluster = new SimCluster(1, Shop(3));
+        SimMember[] early = [cluster.Add("n2"), cluster.Add("n1")];
+
+        cluster.Wait(60);
+
+        Assert.All(early, node => Assert.Equal("the first start of the cluster waits for n3", node.Local.Condition));
+        cluster.Add("n3");
+        cluster.Settle();
+    }
+
+    [Fact]
+    public void A_second_process_with_the_name_of_a_living_node_is_refused()
+    {
+        using var cluster = Written(Shop(3));
+
+        var second = cluster.Add("n2", address: "elsewhere");
+        cluster.Wait(5);
+
+        Assert.Contains("a node with this name runs at n2", second.Refusal, StringComparison.Ordinal);
+        Assert.Null(cluster["n2"].Refusal);
+        cluster.Settle();
+    }
+
+    [Fact]
+    public void A_decommissioned_folder_is_refused_and_its_name_returns_with_an_empty_disk()
+    {
+        using var cluster = Written(Shop(4));
+        cluster["n1"].Stop();
+        cluster.Wait(5);
+        cluster.Retire("n1");
+
+        cluster["n1"].Start();
+        cluster.Wait(5);
+        Assert.Contains("was decommissioned", cluster["n1"].Refusal, StringComparison.Ordinal);
+        cluster["n1"].StartEmpty();
+
+        RestartAll(cluster);
+        Assert.Equal(4, cluster.Root.Usable.Count());
+    }
+
+    private static SimCluster Written(SimSettings settings)
+    {
+        var cluster = new SimCluster(1, settings).Begin();
+        cluster.Write("kept");
+        return cluster;
+    }
+
+    private static void RestartAll(SimCluster cluster)
+    {
+        cluster.Running.ToList().ForEach(node => node.Start());
+        cluster.Settle();
+        cluster.ShouldRead("kept");
+    }
+}

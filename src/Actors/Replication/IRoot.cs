@@ -15,6 +15,9 @@ internal interface IRoot
     /// <summary>The nodes that belong to a group, as last recorded; null without a record. The group itself may know better.</summary>
     IReadOnlyList<NodeId>? HoldersOf(GroupId group);
 
+    /// <summary>True when a group has a node that joined by seeds, which the list of an outside client may lack.</summary>
+    bool HasUnlistedNode(GroupId group);
+
     /// <summary>True for a node that is decommissioned.</summary>
     bool IsRemoved(NodeId node);
 

@@ -104,6 +104,8 @@ internal sealed class LocalRoot : IRoot
     public IReadOnlyList<NodeId>? HoldersOf(GroupId group) =>
         Copy.Group(group) is { Nodes: [_, ..] nodes } ? nodes : group == ReservedGroups.Root ? Identity?.First.FirstView().Nodes : null;
 
+    public bool HasUnlistedNode(GroupId group) => _settings.IsOpen && HoldersOf(group)?.All(Identity!.Founders.Contains) is false;
+
     public bool IsRemoved(NodeId node) => Copy.Node(node) is { State: NodeState.Removed };
 
     public LogEntry? FirstEntryOf(GroupId group)

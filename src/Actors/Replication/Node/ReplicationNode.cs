@@ -146,6 +146,9 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         {
             case NodeBeat m: OnNodeBeat(m); break;
             case LossRequest m: OnLossRequest(m); break;
+            case Requests m when Relay(m, m.ReplyTo): break;
+            case AskChanges m when _elsewhere.Contains(m.Group) && Relay(m, m.ReplyTo): break;
+            case RelayTick: OnRelayTick(); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;

@@ -9,6 +9,7 @@ using Actors.Benchmarks.Journals;
 using Actors.Benchmarks.Latency;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Moves;
+using Actors.Benchmarks.Nodes;
 using Actors.Benchmarks.Page;
 using Actors.Benchmarks.Systems;
 
@@ -37,6 +38,7 @@ internal static class Program
             DeliveryCommand(args),
             TransferCommand(args),
             ChangeCommand(args),
+            NodesCommand(args),
             StartCommand(args),
             PersistenceCommand(args),
             GrowthCommand(args),
@@ -190,6 +192,13 @@ internal static class Program
         var megabytes = Number("--megabytes", "The size of the state, in MB", 100);
         return Run(new Command("change", "The pause of writes while a group changes its protocol") { times, outstanding, megabytes }, args,
             (parsed, report, cancellation) => ChangeRun.RunAsync(parsed.GetRequiredValue(times), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(megabytes), report, cancellation));
+    }
+
+    private static Command NodesCommand(string[] args)
+    {
+        var outstanding = Number("--outstanding", "Writes in flight", 4);
+        return Run(new Command("nodes", "Writes while a cluster grows from three nodes to five and shrinks again") { outstanding }, args,
+            (parsed, report, cancellation) => NodesRun.RunAsync(parsed.GetRequiredValue(outstanding), report, cancellation));
     }
 
     private static Command TransferCommand(string[] args)

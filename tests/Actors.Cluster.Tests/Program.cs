@@ -4,7 +4,7 @@ using Actors.Cluster.Tests.Soak;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The programs of this assembly: the soak run, and three applications that are started as processes.</summary>
+/// <summary>The programs of this assembly: the soak run, and the applications that are started as processes.</summary>
 internal static class Program
 {
     public static IReadOnlyList<string> CommandLine => [NodeProgram.DotNet, "exec", typeof(Program).Assembly.Location];
@@ -18,6 +18,9 @@ internal static class Program
                 return 0;
             case ["shop", var node, var folder]:
                 await ShopProgram.RunAsync(node, folder);
+                return 0;
+            case ["growing-shop", var node, var port, .. var seeds]:
+                await GrowingShop.RunAsync(node, Number(port)!.Value, seeds);
                 return 0;
             case ["carts", var node, var folder, .. var ports]:
                 await CartNode.RunAsync(node, [.. ports.Select(port => int.Parse(port, CultureInfo.InvariantCulture))], folder);

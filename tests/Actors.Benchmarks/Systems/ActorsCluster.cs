@@ -35,12 +35,16 @@ internal sealed class ActorsCluster : IElectsLeader
     /// <param name="isDirected">True when the views come from the directory. Always true for a chain.</param>
     /// <param name="isMajority">True when a write is acknowledged as soon as a majority has synced it.</param>
     /// <param name="canChange">True for a cluster with a directory, in which the group can change its protocol.</param>
-    public ActorsCluster(Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0, bool isMajority = false, bool canChange = false)
+    /// <param name="program">The node program; null for the one that was built with the benchmarks.</param>
+    public ActorsCluster(
+        Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0,
+        bool isMajority = false, bool canChange = false, string? program = null)
     {
         _isMajority = isMajority;
         _example = canChange ? "change.conf" : isChain ? "chain.conf" : "primary-backup.conf";
         (_isChain, _groups, _reads, _isDirected, _shards) = (isChain, groups, reads, isChain || isDirected, shards);
         Name = isMajority ? "majority" : shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
+        Name = program is null ? Name : "other-build";
         var count = site.Machines.Count;
         Version = NodeProgram.Version;
         _folder = site.NewFolder(Name);
@@ -49,7 +53,8 @@ internal sealed class ActorsCluster : IElectsLeader
         _endpoints = [.. addresses.Select((address, i) => $"n{i + 1}={address}")];
         _urls = [.. site.Machines.Select((machine, i) => $"http://{machine.Address}:{ports[count + i]}")];
         Servers = [.. site.Machines.Select((machine, i) => new ServerProcess($"{Name}-{i + 1}", machine.CommandLine(
-            ["env", "DOTNET_GCgen0size=4000000", .. NodeProgram.CommandLine("node", "--config", WriteConfig(i, addresses, machine.Address, ports[count + i]))])))];
+            ["env", "DOTNET_GCgen0size=4000000", "dotnet", program ?? NodeProgram.Built,
+                "node", "--config", WriteConfig(i, addresses, machine.Address, ports[count + i])])))];
     }
 
     /// <summary>As it stands in the report.</summary>

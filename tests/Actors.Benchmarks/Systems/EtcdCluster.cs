@@ -21,18 +21,24 @@ internal sealed class EtcdCluster : IElectsLeader
         var peerUrls = site.Machines.Select((machine, i) => $"http://{machine.Address}:{ports[Site.Servers + i]}").ToArray();
         _channels = [.. _clientUrls.Select(GrpcChannel.ForAddress)];
         Servers = [.. site.Machines.Select((machine, i) => new ServerProcess($"etcd-{i + 1}", machine.CommandLine(
-            Tool.Etcd.Path,
-            "--name", $"e{i + 1}",
-            "--data-dir", Path.Combine(_folder, $"e{i + 1}"),
-            "--listen-client-urls", _clientUrls[i],
-            "--advertise-client-urls", _clientUrls[i],
-            "--listen-peer-urls", peerUrls[i],
-            "--initial-advertise-peer-urls", peerUrls[i],
-            "--initial-cluster", string.Join(',', peerUrls.Select((url, peer) => $"e{peer + 1}={url}")),
-            "--quota-backend-bytes", "8589934592", // 8 GiB instead of 2, so that a long run does not fill it
-            "--logger", "zap",
-            "--log-level", "error")))];
+            CommandLine(i, _folder, _clientUrls[i], peerUrls))))];
     }
+
+    /// <summary>How server <paramref name="i"/> is started.</summary>
+    public static string[] CommandLine(int i, string folder, string clientUrl, IReadOnlyList<string> peerUrls) =>
+    [
+        Tool.Etcd.Path,
+        "--name", $"e{i + 1}",
+        "--data-dir", Path.Combine(folder, $"e{i + 1}"),
+        "--listen-client-urls", clientUrl,
+        "--advertise-client-urls", clientUrl,
+        "--listen-peer-urls", peerUrls[i],
+        "--initial-advertise-peer-urls", peerUrls[i],
+        "--initial-cluster", string.Join(',', peerUrls.Select((url, peer) => $"e{peer + 1}={url}")),
+        "--quota-backend-bytes", "8589934592", // 8 GiB instead of 2, so that a long run does not fill it
+        "--logger", "zap",
+        "--log-level", "error",
+    ];
 
     public string Version { get; }
 

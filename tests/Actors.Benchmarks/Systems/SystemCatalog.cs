@@ -6,6 +6,7 @@ internal static class SystemCatalog
     private static readonly Dictionary<string, Func<Site, ISystemUnderTest>> Factories = new()
     {
         ["actors"] = site => new ActorsCluster(site),
+        ["other-build"] = site => new ActorsCluster(site, program: NodeProgram.OtherBuild),
         ["keyspace"] = site => new ActorsCluster(site, shards: 24),
         ["majority"] = site => new ActorsCluster(site, isMajority: true),
         ["lease"] = site => new ActorsCluster(site, reads: "lease"),

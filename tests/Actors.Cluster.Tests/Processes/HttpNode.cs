@@ -78,7 +78,7 @@ internal sealed class HttpNode : IDisposable
         _http = new HttpClient(handler) { Timeout = Patience };
     }
 
-    public string Url { get; }
+    public string Url { get; set; }
 
     /// <summary>The path of the keys that this client reads and writes.</summary>
     public string Keys { get; set; } = "/v1/groups/default/keys";
@@ -120,6 +120,10 @@ internal sealed class HttpNode : IDisposable
         var answer = await SendAsync(HttpMethod.Get, "/v1/status");
         return answer.Status == 200 ? JsonSerializer.Deserialize<ClusterStatus>(answer.Body, JsonSerializerOptions.Web) : null;
     }
+
+    /// <summary>Waits until the node is ready.</summary>
+    public Task ReadyAsync() => RealCluster.UntilAsync(
+        $"{Url} is ready", async () => await SendAsync(HttpMethod.Get, "/healthz/ready") is { Status: 200 } answer ? answer : null);
 
     /// <summary>Opens an event stream of a node without a token.</summary>
     public Task<Stream> OpenAsync(string path) => _http.GetStreamAsync(new Uri(Url + path));

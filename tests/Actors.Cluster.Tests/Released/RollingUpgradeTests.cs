@@ -80,6 +80,9 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             if (links > 0)
                 await cluster.ChangeAsync("protocol=primary-backup");
 
+            await RealCluster.UntilAsync("the root has adopted the group", async () =>
+                (await SeededCluster.GroupsAsync(cluster.Nodes[0])).Values.All(groups => groups.Contains("default")) ? cluster : null);
+
             // The new program reads back what both have written.
             Parallel.ForEach(cluster.Nodes, node => node.Kill());
             cluster.StartAll();

@@ -19,9 +19,10 @@ internal sealed class NewGroups
     public bool WasReady { get; set; }
 
     /// <summary>Null for a group that has begun, and for one that does not need the root.</summary>
-    public HealthCheckResult? OfGroup(LocalRoot root, GroupSettings? group, IReadOnlyList<ReplicaStatus> answers)
+    public HealthCheckResult? OfGroup(LocalRoot? root, GroupSettings? group, IReadOnlyList<ReplicaStatus> answers)
     {
-        if (group is null or { IsLossy: true } || answers.Any(replica => replica.CommitIndex > 0 || replica.Role is ReplicaRole.OutOfService))
+        if (root is null || group is null or { IsLossy: true }
+            || answers.Any(replica => replica.CommitIndex > 0 || replica.Role is ReplicaRole.OutOfService))
             return null;
         if (!root.Copy.MayBegin(group.Id))
             return WasReady && IsYoung(root.Copy.Groups[group.Id]) ? HealthCheckResult.Degraded($"{group.Id}: it begins now") : null;
@@ -31,9 +32,10 @@ internal sealed class NewGroups
             : $"{group.Id}: no primary is known");
     }
 
-    public HealthCheckResult OfKeyspace(LocalRoot root, Keyspace keyspace) =>
+    public HealthCheckResult OfKeyspace(LocalRoot? root, Keyspace keyspace) =>
         keyspace.Trouble is not { } trouble ? HealthCheckResult.Healthy()
-        : keyspace.IsRefused || !root.Copy.MayBegin(new Membership.GroupId($"{keyspace.Name}.s1")) ? HealthCheckResult.Unhealthy(trouble)
+        : keyspace.IsRefused || root?.Copy.MayBegin(new Membership.GroupId($"{keyspace.Name}.s1")) is not true
+            ? HealthCheckResult.Unhealthy(trouble)
         : Waiting(root, keyspace.Name, trouble);
 
     private static bool IsYoung(PlaceRecord group) =>

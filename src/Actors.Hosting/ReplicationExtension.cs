@@ -137,7 +137,7 @@ internal sealed class ReplicationExtension : IExtension
         Node = Settings.Node,
         Nodes = [.. Settings.Nodes.Keys],
         Peers = Peers,
-        Cluster = Settings.Joining with
+        Cluster = Settings.Nodes.Count > RootRules.MaxNodes ? null : Settings.Joining with
         {
             Network = Peers,
             Seeds = new SeedLookup(system, Settings).FindAsync,

@@ -18,8 +18,8 @@ internal static class ReplicationHealth
         if (OutOfMemory.HasHappened)
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var extension = ReplicationExtension.Of(system);
-        var (replication, root) = (extension.Replication, extension.Node.Root!.Local);
-        if (root.Refusal is { } refusal)
+        var (replication, root) = (extension.Replication, extension.Node.Root?.Local);
+        if (root?.Refusal is { } refusal)
             return HealthCheckResult.Unhealthy(refusal);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         var shards = replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards);
@@ -28,7 +28,7 @@ internal static class ReplicationHealth
             .Concat(replication.Keyspaces.Select(replication.Keyspace).OfType<Keyspace>().Select(OfKeyspace))
             .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
-        if (troubles.Count > 0 && root.Condition.Length > 0)
+        if (troubles.Count > 0 && root?.Condition.Length > 0)
             troubles.Add(HealthCheckResult.Degraded(root.Condition));
         extension.NewGroups.WasReady |= troubles.Count == 0 && statuses.Count > 0;
         return troubles.Count == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(troubles.Min(result => result.Status), string.Join("; ", troubles.Select(result => result.Description)));

@@ -146,6 +146,8 @@ public static class ReplicationHosting
             throw new ConfigurationException($"actors.nodes.{unknown} = {ReplicationOptions.FromCluster} is for an application with its own Akka cluster: a whole node needs an address, such as \"127.0.0.1:4051\"");
         if (node.Address == NodeAddress.FromCluster)
             throw new ConfigurationException("actors.address is missing: the host and port of this node, such as \"127.0.0.1:4051\"");
+        if (node.Nodes.Count > RootRules.MaxNodes)
+            throw new ConfigurationException($"actors.nodes names {node.Nodes.Count} nodes: at most {RootRules.MaxNodes} are allowed");
         var mapped = Listening.MappedDefaults(config, node.Address);
         services.AddAkka(node.Cluster, (akka, provider) => akka
             .AddHocon(config, HoconAddMode.Append)

@@ -58,8 +58,8 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException($"actors.initial-nodes: '{wrong}' is not the name of a node: write such as [n1, n2, n3]");
         if (InitialNodes.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
             throw new ConfigurationException($"actors.initial-nodes names {twice} twice");
-        if (Math.Max(Nodes.Count, InitialNodes.Count) > RootRules.MaxNodes)
-            throw new ConfigurationException($"actors.{(Nodes.Count > 0 ? "" : "initial-")}nodes: at most {RootRules.MaxNodes} are allowed");
+        if (InitialNodes.Count > RootRules.MaxNodes)
+            throw new ConfigurationException($"actors.initial-nodes: at most {RootRules.MaxNodes} are allowed");
     }
 
     private NodeSettings WithCluster(NodeSettings settings)

@@ -180,6 +180,7 @@ internal sealed class ClusterNode
         ModeFound = (group, mode) => _modes[group] = mode,
         RoleFound = OnRole,
         Root = Root?.Local,
+        IsReplaced = Root is null ? null : Root.Local.IsReplaced,
     });
 
     private void OnRole(GroupId group, ReplicaRole role)

@@ -131,11 +131,10 @@ internal sealed class LocalRoot : IRoot
     };
 
     /// <summary>True when the root has recorded another folder for a member's node, and no loss of the group after an epoch.</summary>
-    /// <remarks>A folder that was replaced and came back does not count, because the other member may have continued without it.</remarks>
+    /// <remarks>That stays true when the old folder comes back, because the group may have continued without it.</remarks>
     public bool IsReplaced(GroupId group, MemberId member, Epoch lostAt) =>
         Copy is { Cluster.IsSettled: true } copy && IsCurrent && copy.Group(group) is { } record && record.LostAt <= lostAt
-        && copy.Node(Card.Name) is { } self && self.Card.IsSameRun(Card) && !self.Former.Contains(Card.Incarnation)
-        && copy.Node(member.Node) is { } other && other.Card.Incarnation != default && other.Card.Incarnation != member.Incarnation;
+        && IsRegistered && copy.Node(member.Node)?.Former.Contains(member.Incarnation) is true;
 
     public void Note(ReplicaNote note)
     {

@@ -37,11 +37,11 @@ public class MembersTests(ITestOutputHelper output)
             var node = cluster.Nodes.First(n => n != primary);
             using var second = cluster.SecondOf(node);
             second.Start();
-            await second.LoggedAsync($"no node has answered {node}");
+            await second.LoggedAsync($"actors.node = {node}: a node with this name runs at");
+            Assert.Equal(2, await second.EndAsync(TimeSpan.FromMinutes(1)));
             await work.ProgressAsync();
             Assert.DoesNotContain("taken in as", second.Log, StringComparison.Ordinal);
             Assert.Equal(node.Pid, (await primary.Http.StatusAsync())!.Nodes.Single(n => n.Name == node.Name).Pid);
-            second.Kill();
             await cluster.WholeAsync();
         },
         links: links);

@@ -30,12 +30,13 @@ public class ReleasedReturnTests(ITestOutputHelper output)
             foreach (var other in cluster.Nodes.Skip(1))
                 await RestartAsync(cluster, other, NodeBuild.Current);
             await node.CommandAsync("purge").SucceedsAsync();
-            Assert.All(cluster.Nodes, upgraded => Assert.Equal("actors data folder, format 6 .wal", Described(upgraded)));
+            await Task.WhenAll(cluster.Nodes.Select(upgraded => upgraded.LoggedAsync("belongs to cluster")));
+            Assert.All(cluster.Nodes, upgraded => Assert.Equal("actors data folder, format 8 .wal", Described(upgraded)));
             Assert.Equal(written, await node.Http.ScanAsync("key"));
 
             await node.TerminateAsync(StopLimit);
             node.Start(released);
-            await node.LoggedAsync("has format 6, but this program reads formats 3 to 5");
+            await node.LoggedAsync("has format 8, but this program reads formats 3 to 5");
         }
 
         async Task WriteAsync(RealCluster cluster, int megabytes)

@@ -157,7 +157,8 @@ public sealed class ReplicatedNodeTests : IDisposable
 
         Assert.Equal(HealthStatus.Healthy, report.Entries["replication-live"].Status);
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["replication"].Status);
-        Assert.Equal("default: no primary is known", report.Entries["replication"].Description);
+        Assert.Equal(
+            "default: no primary is known; the first start of the cluster waits for n2, n3", report.Entries["replication"].Description);
         await host.StopAsync();
     }
 

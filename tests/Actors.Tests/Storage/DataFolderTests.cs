@@ -83,13 +83,35 @@ public sealed class DataFolderTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(3, 7)]
+    [InlineData(5, 8)]
+    [InlineData(6, 8)]
+    public void A_folder_keeps_its_data_when_it_gets_the_format_for_the_id_of_its_cluster(int format, int next)
+    {
+        _folder.Create(format);
+        using var store = _folder.OpenStore();
+        store.Append(1, 50);
+        store.RootBegins();
+        store.LevelBegins(GroupLevel.Newest);
+        store.Append(51, 60);
+        Assert.Equal($"actors data folder, format {next}", File.ReadLines(IdentityFile).First());
+
+        using var killed = _folder.Copy();
+        killed.OpenStore().Dispose();
+        using var again = killed.OpenStore();
+
+        Assert.Equal(60, again.Entries());
+        Assert.Equal("actors data folder, format 8", File.ReadLines(Path.Combine(killed.Data, "store", "identity")).First());
+    }
+
     [Fact]
     public void A_folder_of_an_unknown_format_is_refused()
     {
         _folder.OpenStore().Dispose();
-        File.WriteAllText(IdentityFile, File.ReadAllText(IdentityFile).Replace("format 6", "format 1", StringComparison.Ordinal));
+        File.WriteAllText(IdentityFile, File.ReadAllText(IdentityFile).Replace("format 8", "format 1", StringComparison.Ordinal));
         Assert.Equal(
-            $"data folder {_folder.Data} has format 1, but this program reads formats 3 to 6",
+            $"data folder {_folder.Data} has format 1, but this program reads formats 3 to 8",
             Assert.Throws<DataFolderException>(() => _folder.OpenStore()).Message);
     }
 

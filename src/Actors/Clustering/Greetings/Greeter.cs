@@ -57,6 +57,7 @@ internal sealed partial class Greeter
         local.ReplicaChanged = Stir;
         if (local.Identity is not null)
             Route();
+        Describe();
     }
 
     public RootTable Table { get; }

@@ -43,7 +43,7 @@ internal sealed class LocalRoot : IRoot
     public bool IsCurrent { get; set; }
 
     /// <summary>What the node or the root waits for, in one line; usually empty.</summary>
-    public string Condition { get; set; } = "the node looks for its cluster";
+    public string Condition { get; set; } = "";
 
     /// <summary>The reason why this process must not be a node of the cluster; usually null.</summary>
     public string? Refusal { get; set; }

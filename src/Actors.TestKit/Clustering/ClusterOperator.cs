@@ -18,8 +18,10 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
     private const string Moved = "all addresses changed";
     private const string OldImage = "a node started from an old image";
     private const string RootLost = "a loss of the root was accepted";
+    private const string Returned = "a decommissioned machine started again";
+    private const string Twice = "two processes had one name";
 
-    public static readonly string[] Events = [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost];
+    public static readonly string[] Events = [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost, Returned, Twice];
 
     /// <summary>The addresses that nodes get. There are few, so that they are used again.</summary>
     public static readonly NodeId[] Machines = SimSettings.Names(9);
@@ -28,6 +30,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
     private readonly List<SimMember> _lost = [];
     private readonly List<SimMember> _doomed = [];      // these run, but their folders may be refused at any time
     private (SimMember Of, SortedTable[] Disk)? _image;
+    private (SimMember Of, SortedTable[] Disk)? _removed;
 
     /// <summary>The nodes that have lost a data folder.</summary>
     public HashSet<NodeId> Damaged { get; } = [];
@@ -36,7 +39,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
 
     private List<SimMember> On => [.. cluster.Members.Where(member => member is { IsOn: true, Settings.IsStranger: false })];
 
-    private List<SimMember> Staying => [.. On.Except(_leaving)];
+    private List<SimMember> Staying => [.. On.Except(_leaving).Where(member => !cluster.Root.IsLeaving(member.Name))];
 
     /// <summary>Chooses what this operator does, so that each seed has another mix.</summary>
     public List<Action> DrawHabits()
@@ -44,6 +47,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         Action[] all =
         [
             Add, Decommission, Wipe, Lose, DeclareDeadWrongly, UseImage, MoveAll, MoveOne, LoseRoot, RemoveCopy, Split, StopInOrder,
+            StartRemoved, StartTwice,
         ];
         return [.. all.Where(_ => random.Chance(0.5)).DefaultIfEmpty(Decommission)];
     }
@@ -65,8 +69,9 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         var awaited = root.Groups.Values.Where(group => group.Placing is Placing.Members).SelectMany(group => group.Nodes)
             .Concat(root.Cluster.IsSettled ? [] : root.Awaited);
         _leaving.AddRange([.. _lost.Where(member => awaited.Contains(member.Name)).Except(_leaving)]);
+        _leaving.AddRange([.. On.Where(member => root.Node(member.Name)?.State is NodeState.Draining).Except(_leaving)]);    // a late order
         _leaving.ToList().ForEach(Pursue);
-        if (Staying.Count < GroupSettings.DefaultCopies)
+        while (Staying.Count < GroupSettings.DefaultCopies)
             AddNode();
         return _leaving is [var next, ..] ? $"{next} is {root.Node(next.Name)?.State}" : null;
     }
@@ -80,13 +85,25 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         Simulation.Reached(Moved);
     }
 
+    /// <summary>Wipes an initial node at about the time at which the cluster gets its id.</summary>
+    public void WipeFounder()
+    {
+        var end = Simulation.Now + Seconds(10);
+        while (Simulation.Now < end && !On.Exists(member => member.HasNewFormat))
+            Simulation.RunFor(Seconds(0.01));
+        Simulation.RunFor(Seconds(random.Chance(0.5) ? 0.2 : 2));
+        var founder = random.Chance(0.5) ? cluster["n1"] : Any(On);
+        Damaged.Add(founder.Name);
+        founder.StartEmpty();
+    }
+
     private void Pursue(SimMember member)
     {
         var record = cluster.Root.Node(member.Name);
         if (record is { State: NodeState.Removed })
         {
             Simulation.Reached(record.IsDead ? RetiredDead : Retired);
-            member.Stop();
+            _removed = member.IsOn ? (member, member.TakeImage()) : _removed;
             foreach (var list in (List<SimMember>[])[_leaving, _lost, _doomed])
                 list.Remove(member);
             _image = _image?.Of == member ? null : _image;
@@ -94,10 +111,6 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         else if (record is null && !member.IsOn)
         {
             _leaving.Remove(member);
-        }
-        else if (member is { IsUp: true, Local.Refusal: not null })
-        {
-            member.Stop();
         }
         else if (record is not { IsLeaving: true } || (!member.IsOn && !record.IsDead))
         {
@@ -123,7 +136,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
 
     private void Wipe()
     {
-        if (Victim(Any(On)) is not { } member)
+        if (Victim(Any([.. Staying, .. On.Intersect(_leaving)])) is not { } member)
             return;
         member.StartEmpty(random.Chance(0.5) ? FreeAddress() : null);
         Simulation.Reached(Wiped);
@@ -131,7 +144,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
 
     private void Lose()
     {
-        if (Victim(Any(On)) is not { } member)
+        if (Victim(Any([.. Staying, .. On.Intersect(_leaving)])) is not { } member)
             return;
         member.Stop();
         (random.Chance(0.5) || _leaving.Contains(member) ? _lost : _leaving).Add(member);
@@ -170,6 +183,33 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
             member.StartFrom(image);
             Simulation.Reached(OldImage);
         }
+    }
+
+    // The folder is refused, and its name then returns with an empty disk.
+    private void StartRemoved()
+    {
+        if (_removed is not var (member, disk))
+            return;
+        _removed = null;
+        _doomed.Add(member);
+        member.StartFrom(disk, FreeAddress());
+        Simulation.Reached(Returned);
+    }
+
+    // While the first process is cut off, the second one takes its name. In the end the operator keeps the first.
+    private void StartTwice()
+    {
+        if (Victim(Any(Staying)) is not { } member)
+            return;
+        var second = cluster.Add(member.Name.Value, member.Settings, FreeAddress());
+        var cut = Simulation.Network.Isolate(member.Machine.Id);
+        Simulation.RunFor(Seconds(6));
+        cut.End();
+        Simulation.RunFor(Seconds(4));
+        second.Stop();
+        Simulation.RunFor(Seconds(2));
+        member.Start();
+        Simulation.Reached(Twice);
     }
 
     private void MoveOne()

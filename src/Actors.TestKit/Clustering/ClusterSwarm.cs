@@ -68,6 +68,8 @@ internal sealed class ClusterSwarm
             Seeds = () => _seeds,
             ReplaceAfter = TimeSpan.FromSeconds(4 + _random.Next(12)),
         };
+        if (_random.Chance(0.85))
+            settings = settings with { Parts = parts => parts with { Between = send => message => send(WithPatientRoot(message)) } };
         var commit = _random.Chance(0.5) ? CommitRule.All : CommitRule.Majority;
         if (_random.Chance(0.4))
             settings = settings.WithMembers("members", [.. settings.InitialNodes.TakeLast(3)], Change);
@@ -78,6 +80,10 @@ internal sealed class ClusterSwarm
         return settings.Groups.Count == 0 || _random.Chance(0.5) ? settings.WithCopies("copies", Change) : settings;
 
         GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 2_000 };
+
+        static object WithPatientRoot(object message) => message is StartGroup { Settings: var group } && group.Id == ReservedGroups.Root
+            ? new StartGroup(SimSettings.Patient(group) with { LogLimitBytes = 4_000 })
+            : message;
     }
 
     private void Run(FaultPlan plan)
@@ -120,6 +126,9 @@ internal sealed class ClusterSwarm
             Wait(_random.Chance(0.05) ? 20 : 0.5);
             _cluster.Add(name.Value);
         }
+
+        if (_random.Chance(0.2))
+            _operator.WipeFounder();
 
         AwaitRoot();
     }
@@ -177,7 +186,7 @@ internal sealed class ClusterSwarm
             if (flaw is null || _simulation.Now < late)
                 return flaw;
             _isStranded = health.Survey().Exists(group => IsStranded(group.Replicas));
-            return _isStranded ? null : $"{flaw}; {health.Weakness() ?? health.Flaw()}";
+            return _isStranded ? null : string.Join("; ", new[] { flaw, health.Weakness() ?? health.Flaw() }.Distinct());
         });
         if (_isStranded)
             _simulation.Reached(Stranded);

@@ -84,8 +84,8 @@ internal sealed record SimSettings
         return [.. Groups, .. system.Select(group => Patient(group) with { HasDefaultMembers = true })];
     }
 
-    // Heartbeats are most of the work of a run.
-    private static GroupSettings Patient(GroupSettings group) => group with
+    /// <summary>Gives a group longer time-outs, because heartbeats are most of the work of a run.</summary>
+    public static GroupSettings Patient(GroupSettings group) => group with
     {
         HeartbeatInterval = TimeSpan.FromMilliseconds(300),
         ElectionTimeout = TimeSpan.FromSeconds(1),

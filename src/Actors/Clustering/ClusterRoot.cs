@@ -17,7 +17,10 @@ internal sealed class ClusterRoot : IShardNodes
     {
         (_self, _parts, Settings) = (self, parts, settings);
         var store = new RootStore(disk.Store);
-        var card = new NodeCard(parts.Node, disk.Incarnation, disk.Start, settings.Network.Address)
+
+        // An old image counts its starts as the original did, unless the clock is ahead of both. A random part tells them apart.
+        var start = disk.Start + parts.Random.NextInt64(TimeSpan.TicksPerSecond);
+        var card = new NodeCard(parts.Node, disk.Incarnation, start, settings.Network.Address)
         {
             Zone = settings.Zone,
             Tags = settings.Tags,

@@ -1,5 +1,4 @@
 using Actors.Membership;
-using Actors.Replication.KeyValue;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -31,9 +30,6 @@ internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> 
     /// <summary>The broadcast groups that only the node itself may send to. The API does not show them.</summary>
     public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];
 
-    /// <summary>The keyspaces with another state machine than the key-value map.</summary>
-    public IReadOnlyList<string> KeyspacesWithoutKeys { get; init; } = [];
-
     /// <summary>Describes a node that serves at <paramref name="url"/>, unless the options name another URL.</summary>
     /// <exception cref="ConfigurationException">An option is not valid.</exception>
     public static NodeInfo Of(NodeSettings settings, string url, ReplicationApiOptions options)
@@ -43,8 +39,6 @@ internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> 
         return new NodeInfo(settings.Node, url, [.. settings.Nodes.Keys], settings.DataDirectory)
         {
             Zones = settings.Zones,
-            KeyspacesWithoutKeys =
-                [.. settings.Keyspaces.Where(each => each.StateMachine() is not KeyValueMachine).Select(each => each.Name)],
             TlsFolder = settings.TlsFolder,
             Token = settings.Tls?.Token ?? "",
             Access = new HttpAccess([.. settings.HttpAccess.Hosts, .. added.Hosts], [.. settings.HttpAccess.Origins, .. added.Origins])

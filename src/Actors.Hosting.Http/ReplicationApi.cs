@@ -27,7 +27,7 @@ public static class ReplicationApi
             services.Configure(configure);
         if (services.Any(service => service.ServiceType == typeof(MappedApi)))
             return services;
-        return services.AddOptions().AddReplication().AddCatalog().AddApiServices()
+        return services.AddOptions().AddReplication().AddApiServices()
             .AddSingleton<MappedApi>()
             .AddSingleton(provider => provider.GetRequiredService<MappedApi>().Describe())
             .AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<MappedApi>())

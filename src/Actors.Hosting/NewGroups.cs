@@ -21,11 +21,17 @@ internal sealed class NewGroups
     /// <summary>Null for a group that has begun, and for one that does not need the root.</summary>
     public HealthCheckResult? OfGroup(LocalRoot? root, GroupSettings? group, IReadOnlyList<ReplicaStatus> answers)
     {
-        if (root is null || group is null or { IsLossy: true }
-            || answers.Any(replica => replica.CommitIndex > 0 || replica.Role is ReplicaRole.OutOfService))
+        if (root is null)
+            return null;
+        if (group is null || root.IsDeleted(group.Id))
+            return HealthCheckResult.Healthy();     // it was deleted during the check
+        var isCreatedNow = root.Copy.DefinitionOf(group.Id.Name.Value, isKeyspace: false) is not null && root.Copy.Group(group.Id) is null;
+        if (group.IsLossy && !isCreatedNow)
+            return null;
+        if (answers.Any(replica => replica.CommitIndex > 0 || replica.Role is ReplicaRole.OutOfService))
             return null;
         if (!root.Copy.MayBegin(group.Id))
-            return WasReady && IsYoung(root.Copy.Groups[group.Id]) ? HealthCheckResult.Degraded($"{group.Id}: it begins now") : null;
+            return WasReady && IsYoung(root.Copy.Group(group.Id)) ? HealthCheckResult.Degraded($"{group.Id}: it begins now") : null;
         var missing = group.Placing is Placing.Members ? group.InitialMembers.Except(answers.Select(replica => replica.Node)).ToList() : [];
         return Waiting(root, group.Id.Value, missing.Count > 0 && root.Copy.Cluster.IsSettled
             ? $"{group.Id}: not founded until it starts on {string.Join(", ", missing)}"
@@ -34,12 +40,12 @@ internal sealed class NewGroups
 
     public HealthCheckResult OfKeyspace(LocalRoot? root, Keyspace keyspace) =>
         keyspace.Trouble is not { } trouble ? HealthCheckResult.Healthy()
-        : keyspace.IsRefused || root?.Copy.MayBegin(new Membership.GroupId($"{keyspace.Name}.s1")) is not true
+        : keyspace.IsRefused || root is null || !(WasReady || root.Copy.MayBegin(keyspace.Settings!.FirstShard))
             ? HealthCheckResult.Unhealthy(trouble)
         : Waiting(root, keyspace.Name, trouble);
 
-    private static bool IsYoung(PlaceRecord group) =>
-        group.First is { } first && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(first.Timestamp) < Patience;
+    private static bool IsYoung(PlaceRecord? group) =>
+        group?.First is { } first && DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(first.Timestamp) < Patience;
 
     private HealthCheckResult Waiting(LocalRoot root, string name, string line)
     {

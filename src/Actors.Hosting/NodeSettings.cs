@@ -7,6 +7,7 @@ using Actors.Replication;
 using Actors.Sharding;
 using Actors.Storage;
 using Akka.Configuration;
+using Akka.Configuration.Hocon;
 
 namespace Actors.Hosting;
 
@@ -39,6 +40,15 @@ internal sealed record NodeSettings(
     public IReadOnlyList<NodeId> DefaultMembers { get; init; } = [];
 
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
+
+    /// <summary>Reads and checks the block of a keyspace that is created while the node runs.</summary>
+    public Func<string, HoconValue, KeyspaceSettings> LaterKeyspace { get; init; } = null!;
+
+    /// <summary>See <see cref="IDefinitionReader.Maps"/>.</summary>
+    public GroupSettings Maps { get; init; } = null!;
+
+    /// <summary>True with <see cref="ReplicationHosting.AddReplicatedNode"/>.</summary>
+    public bool IsWholeNode { get; init; }
 
     public TimeSpan ReplaceAfter { get; init; }
 

@@ -24,7 +24,6 @@ internal sealed class ReplicationExtension : IExtension
     private static readonly TimeSpan LogSizeInterval = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, string> _labels;
-    private readonly Lazy<GroupCatalog> _catalog;
     private readonly TaskCompletionSource<string> _refusal = new();
 
     /// <exception cref="ConfigurationException">The system was started without replication, or listens on another address than its node's.</exception>
@@ -57,7 +56,7 @@ internal sealed class ReplicationExtension : IExtension
         foreach (var keyspace in Settings.Keyspaces)
             Node.AddKeyspace(keyspace);
         var participants = Node.StartBroadcast(Settings.BroadcastGroups);
-        _catalog = new Lazy<GroupCatalog>(() => new GroupCatalog(this, Logging.GetLogger(system, typeof(GroupCatalog))));
+        Catalog = new GroupCatalog(Node, Settings, Logging.GetLogger(system, typeof(GroupCatalog)));
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
         if (Settings.Tls is { } tls)
@@ -85,8 +84,7 @@ internal sealed class ReplicationExtension : IExtension
 
     public IBroadcast Broadcast => Node.Broadcast!;
 
-    /// <summary>The catalog starts on first use. Its group begins when all nodes have started it.</summary>
-    public IGroupCatalog Catalog => _catalog.Value;
+    public IGroupCatalog Catalog { get; }
 
     public RemotePeers Peers { get; }
 

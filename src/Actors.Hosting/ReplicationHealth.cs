@@ -22,10 +22,10 @@ internal static class ReplicationHealth
         if (root?.Refusal is { } refusal)
             return HealthCheckResult.Unhealthy(refusal);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
-        var shards = replication.Keyspaces.SelectMany(name => replication.Keyspace(name).Shards);
+        var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards);
         var troubles = replication.Groups.Select(group => OfAddedGroup(group, statuses) ?? Of(group))
             .Concat(shards.Select(Of))
-            .Concat(replication.Keyspaces.Select(replication.Keyspace).OfType<Keyspace>().Select(OfKeyspace))
+            .Concat(replication.AllKeyspaces().OfType<Keyspace>().Select(OfKeyspace))
             .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
         if (troubles.Count > 0 && root?.Condition.Length > 0)

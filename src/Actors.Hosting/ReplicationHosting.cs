@@ -102,8 +102,8 @@ public static class ReplicationHosting
     }
 
     /// <summary>
-    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/> and <see cref="IClusterAdmin"/>
-    /// as services of the application. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
+    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/>, <see cref="IClusterAdmin"/> and
+    /// <see cref="IGroupCatalog"/> as services of the application. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
     /// </summary>
     /// <remarks>It is a separate call because Akka.Hosting runs its builder when no more services can be registered.</remarks>
     public static IServiceCollection AddReplication(this IServiceCollection services)
@@ -111,6 +111,7 @@ public static class ReplicationHosting
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetReplication());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());
+        services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetGroupCatalog());
         services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
         return services;
     }
@@ -127,9 +128,13 @@ public static class ReplicationHosting
     /// <exception cref="ConfigurationException">It was not.</exception>
     public static IClusterAdmin GetClusterAdmin(this ActorSystem system) => ReplicationExtension.Of(system).Node.Admin;
 
+    /// <summary>Creates and deletes the groups and keyspaces of an actor system that was started with <c>WithReplication</c>.</summary>
+    /// <exception cref="ConfigurationException">It was not.</exception>
+    public static IGroupCatalog GetGroupCatalog(this ActorSystem system) => ReplicationExtension.Of(system).Catalog;
+
     /// <summary>
     /// Adds a whole node from its configuration: an actor system named after the cluster, on this node's address, in an Akka cluster with all nodes, with
-    /// replication. Groups can be created while it runs (<see cref="IGroupCatalog"/>).
+    /// replication.
     /// </summary>
     /// <param name="services">The services of the host. Akka's log goes to the host's logging.</param>
     /// <param name="config">The node's configuration, usually from <see cref="ConfigFile.Load"/>: the block <c>actors</c> and settings of Akka.</param>
@@ -153,20 +158,12 @@ public static class ReplicationHosting
             .AddHocon(config, HoconAddMode.Append)
             .AddHocon(mapped?.WithFallback(NodeDefaults) ?? NodeDefaults, HoconAddMode.Append)
             .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
-            .WithReplication(node)
+            .WithReplication(node with { IsWholeNode = true })
             .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
             .WithClustering(node.Roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(node.Roles)] })
-            .WithActors((system, registry) => _ = ReplicationExtension.Of(system).Catalog)      // the other nodes need its replica
             .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
         services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
-        return services.AddReplication().AddCatalog();
-    }
-
-    /// <summary>Registers <see cref="IGroupCatalog"/>. The caller must start it with the host, for the other nodes.</summary>
-    internal static IServiceCollection AddCatalog(this IServiceCollection services)
-    {
-        services.TryAddSingleton(provider => ReplicationExtension.Of(provider.GetRequiredService<ActorSystem>()).Catalog);
-        return services;
+        return services.AddReplication();
     }
 
     /// <summary>Joins the other nodes, unless the configuration names seed nodes. Then Akka joins those by itself.</summary>

@@ -21,7 +21,7 @@ public sealed partial class ReplicationOptions
     private readonly List<(string Name, Func<BroadcastSettings, BroadcastSettings> With)> _broadcastGroups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<GroupSettings, GroupSettings> With)> _groups = [];
     private readonly List<(string Name, Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With)> _keyspaces = [];
-    private IReadOnlyDictionary<string, Func<IStateMachine>>? _stateMachines;      // null unless the options were read from HOCON
+    private bool _isFromHocon;
 
     /// <summary>The cluster's name. Nodes of different clusters refuse each other. 1 to 64 characters from a-z, 0-9 and '-', beginning with a letter or digit.</summary>
     public string Cluster { get; set; } = "";
@@ -80,6 +80,12 @@ public sealed partial class ReplicationOptions
 
     /// <summary>The share of requests without a trace for which the node program starts one. From 0 to 1. Default 0.01.</summary>
     public double TraceShare { get; set; } = 0.01;
+
+    /// <summary>State machines by the name that the setting <c>state-machine</c> of a created group or keyspace uses.</summary>
+    public IDictionary<string, Func<IStateMachine>> StateMachines { get; private set; } = new Dictionary<string, Func<IStateMachine>>();
+
+    /// <summary>The block <c>actors.tags</c>; null without HOCON.</summary>
+    internal SettingsBlock? TagsBlock { get; set; }
 
     /// <summary>Adds a replicated group.</summary>
     /// <param name="name">The name of the group, the same on every node.</param>
@@ -141,7 +147,7 @@ public sealed partial class ReplicationOptions
         ArgumentNullException.ThrowIfNull(config);
         stateMachines ??= ImmutableDictionary<string, Func<IStateMachine>>.Empty;
         var options = ActorsBlock.Read(config, stateMachines);
-        (options.HasOwnTls, options._stateMachines) = (Listening.HasTls(config), stateMachines);
+        (options.HasOwnTls, options.StateMachines, options._isFromHocon) = (Listening.HasTls(config), stateMachines.ToDictionary(), true);
         return options;
     }
 
@@ -204,7 +210,13 @@ public sealed partial class ReplicationOptions
                 HttpAccess = HttpAccess,
                 Otlp = Otlp,
                 TraceShare = TraceShare,
-                StateMachines = _stateMachines ?? ImmutableDictionary<string, Func<IStateMachine>>.Empty,
+                StateMachines = StateMachines.AsReadOnly(),
+                Maps = Registers(ShardMaps.Group),
+                LaterKeyspace = (name, block) =>
+                {
+                    var (make, with) = KeyspaceBlock.Read(this, name, block);
+                    return Keyspace(name, make, with);
+                },
             };
         }
         catch (ArgumentException e)
@@ -254,7 +266,7 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
         if (MemoryBudget.Available is var most && Memory > Math.Max(MemoryBudget.Least, most))
             throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
-        if (_stateMachines is not null && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
+        if (_isFromHocon && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
         var groups = Groups(DefaultMembers);
         var keyspaces = Keyspaces(groups);

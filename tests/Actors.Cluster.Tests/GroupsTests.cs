@@ -21,7 +21,7 @@ public sealed class GroupsTests(ITestOutputHelper output)
         }
 
         cluster["n3"].Kill();
-        var waiting = await cluster["n1"].CommandAsync("group", "create", "later");
+        var waiting = await cluster["n1"].CommandAsync("group", "create", "later", "members=n1,n2,n3");
         Assert.Equal((0, "group 'later' begins when all of its members are up: n1, n2, n3\n"), (waiting.ExitCode, waiting.Error));
         cluster["n3"].Start();
         await RealCluster.UntilAsync("'later' with all members up", async () => await cluster["n3"].CommandAsync("put", "--group", "later", "k", "v") is { ExitCode: 0 } done ? done : null);

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
 
-/// <summary>The body of <c>POST /v1/groups</c>.</summary>
+/// <summary>The body of <c>POST /v1/groups</c> and <c>POST /v1/keyspaces</c>.</summary>
 internal sealed record NewGroup(string? Name, Dictionary<string, string>? Settings);
 
 /// <summary>One group in <c>GET /v1/groups</c>.</summary>
@@ -12,7 +12,13 @@ internal sealed record CatalogEntry(string Name, string Protocol, bool Created, 
 /// <summary>The answer of <c>GET /v1/groups</c>.</summary>
 internal sealed record GroupList(IReadOnlyList<CatalogEntry> Groups);
 
-/// <summary><c>/v1/groups</c>: the groups of the cluster, and new ones.</summary>
+/// <summary>One keyspace in <c>GET /v1/keyspaces</c>.</summary>
+internal sealed record KeyspaceEntry(string Name, bool Created, IReadOnlyDictionary<string, string> Settings);
+
+/// <summary>The answer of <c>GET /v1/keyspaces</c>.</summary>
+internal sealed record KeyspaceList(IReadOnlyList<KeyspaceEntry> Keyspaces);
+
+/// <summary><c>/v1/groups</c> and <c>/v1/keyspaces</c>: those of the cluster, and new ones.</summary>
 internal sealed class GroupsEndpoint(IGroupCatalog catalog)
 {
     private const int MaxBodyBytes = 32_768;
@@ -29,7 +35,20 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
         return context.AnswerAsync(Entry(group));
     }
 
-    public async Task CreateAsync(HttpContext context)
+    public Task ListKeyspacesAsync(HttpContext context)
+    {
+        _ = new Query(context);
+        return context.AnswerAsync(new KeyspaceList([.. catalog.Keyspaces.Select(Entry)]));
+    }
+
+    public Task ShowKeyspaceAsync(HttpContext context, string name)
+    {
+        _ = new Query(context);
+        return context.AnswerAsync(Entry(catalog.Keyspaces.FirstOrDefault(keyspace => keyspace.Name == name)
+            ?? throw new ProblemException(new Problem(404, "keyspace-not-found", $"there is no keyspace '{name}'"))));
+    }
+
+    public async Task CreateAsync(HttpContext context, bool isKeyspace = false)
     {
         _ = new Query(context);
         NewGroup? wanted;
@@ -44,7 +63,8 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
 
         if (wanted?.Name is not { } name)
             throw new ProblemException(Problem.BadParameter("body", "must be JSON such as {\"name\": \"orders\", \"settings\": {\"commit\": \"majority\"}}; all values are texts"));
-        var (result, error) = await catalog.CreateAsync(name, wanted.Settings ?? []);
+        var settings = wanted.Settings ?? [];
+        var (result, error) = await (isKeyspace ? catalog.CreateKeyspaceAsync(name, settings) : catalog.CreateAsync(name, settings));
         if (result is GroupCreation.Waiting)
         {
             context.Response.StatusCode = 202;
@@ -56,7 +76,7 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
         {
             throw new ProblemException(result switch
             {
-                GroupCreation.Exists => new Problem(409, "group-exists", error),
+                GroupCreation.Exists => new Problem(409, isKeyspace ? "keyspace-exists" : "group-exists", error),
                 GroupCreation.Invalid => new Problem(400, "bad-parameter", error) { Parameter = "body" },
                 GroupCreation.Unavailable => new Problem(503, "unavailable", error) { RetryAfter = 1 },
                 _ => new Problem(504, "no-answer", error),
@@ -66,6 +86,8 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
         context.Response.StatusCode = 201;
         context.Response.Headers.Location = $"{(context.Request.PathBase + context.Request.Path).ToString().TrimEnd('/')}/{name}";
     }
+
+    private static KeyspaceEntry Entry(CatalogKeyspace keyspace) => new(keyspace.Name, keyspace.IsCreated, keyspace.Settings);
 
     private static CatalogEntry Entry(CatalogGroup group) => new(group.Id.Value, group.Protocol, group.IsCreated, group.Settings);
 }

@@ -101,7 +101,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         var replicas = one is { } id ? await StatusAsync(id) : await admin.StatusAsync();
         var nodes = self.Nodes.Select(node => Node(node, replicas.FirstOrDefault(replica => replica.Node == node)) with { Zone = self.Zones.GetValueOrDefault(node.Value) });
         var byGroup = replicas.ToLookup(replica => replica.Group);
-        var shards = replication.Keyspaces.SelectMany(keyspace => replication.Keyspace(keyspace).Shards.Select(shard => (shard, keyspace))).ToDictionary();
+        var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards.Select(shard => (shard, keyspace))).ToDictionary();
         var groups = (one is { } only ? [only] : replication.Groups.Order().Concat(shards.Keys)).Select(group => Describe(group, [.. byGroup[group]], shards.GetValueOrDefault(group)));
         return new StatusDocument([.. nodes], [.. groups]);
     }
@@ -141,7 +141,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         };
     }
 
-    private GroupEntry Describe(GroupId group, IReadOnlyList<ReplicaStatus> replicas, string? keyspace)
+    private GroupEntry Describe(GroupId group, IReadOnlyList<ReplicaStatus> replicas, IKeyspace? keyspace)
     {
         var known = catalog.Find(group.Value);
         // The newest view has the highest epoch. If several replicas have it, take the primary's, because the primary made it.
@@ -159,8 +159,8 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             DataLoss = [.. (newest?.Losses ?? []).Select(loss => new LossEntry(loss.At.Epoch.Value, loss.At.Index, loss.AtLeast))],
             Lossy = newest?.IsLossy ?? false,
             Nodes = [.. (newest?.Nodes ?? []).Select(node => node.Value)],
-            Keyspace = keyspace,
-            KeyValue = known?.IsKeyValue ?? (keyspace is not null && !self.KeyspacesWithoutKeys.Contains(keyspace)),
+            Keyspace = keyspace?.Name,
+            KeyValue = known?.IsKeyValue ?? keyspace is not (null or Sharding.Keyspace { HasKeys: false }),
             StateBytes = newest?.StateBytes ?? 0,
             EntriesPerSecond = Math.Round(newest?.EntriesPerSecond ?? 0, 1),
             Authority = mode?.Authority ?? GroupMode.Word(known?.Authority ?? ViewAuthority.Self),

@@ -51,10 +51,10 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
 
     /// <summary>The keys of the group or keyspace. Another state machine would take their commands for its own.</summary>
     public KeyValueClient Keys => new(context.Request.RouteValues.ContainsKey("keyspace") ? KeyspaceWithKeys.Keys
-        : Group is { IsKeyValue: true } group ? Replication.Group(group.Id)
+        : Group is { IsKeyValue: true } group ? ClientOf(group.Id)
         : throw NoKeys($"group '{GroupName}'"));
 
-    public IKeyspace KeyspaceWithKeys => Keyspace is var keyspace && Get<NodeInfo>().KeyspacesWithoutKeys.Contains(keyspace.Name)
+    public IKeyspace KeyspaceWithKeys => Keyspace is var keyspace && keyspace is Sharding.Keyspace { HasKeys: false }
         ? throw NoKeys($"keyspace '{keyspace.Name}'")
         : keyspace;
 
@@ -63,9 +63,8 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
         get
         {
             var name = (string)context.Request.RouteValues["keyspace"]!;
-            return Replication.Keyspaces.Contains(name)
-                ? Replication.Keyspace(name)
-                : throw new ProblemException(
+            return Replication.AllKeyspaces().FirstOrDefault(keyspace => keyspace.Name == name)
+                ?? throw new ProblemException(
                     new Problem(404, "keyspace-not-found", $"there is no keyspace '{name}': {Listed(Replication.Keyspaces)}"));
         }
     }
@@ -87,13 +86,25 @@ internal sealed class ApiRequest(HttpContext context, IServiceProvider services)
 
     /// <summary>The keyspace that has a shard with this name. Null for none.</summary>
     public string? KeyspaceOfShard(string name) =>
-        Replication.Keyspaces.FirstOrDefault(keyspace => Replication.Keyspace(keyspace).Shards.Any(shard => shard.Value == name));
+        Replication.AllKeyspaces().FirstOrDefault(keyspace => keyspace.Shards.Any(shard => shard.Value == name))?.Name;
 
     private static ProblemException NoKeys(string subject) => new(
         new Problem(400, "not-key-value", $"{subject} has a state machine of its own, and no keys: name one with the key-value map"));
 
     private static string Listed(IReadOnlyCollection<string> names) =>
         names.Count == 0 ? "this node's configuration has none" : $"there are {string.Join(", ", names)}";
+
+    private IReplicatedGroup ClientOf(GroupId group)
+    {
+        try
+        {
+            return Replication.Group(group);
+        }
+        catch (KeyNotFoundException)
+        {
+            throw new ProblemException(Problem.NoSuchGroup(WhyNoGroup()));      // it was deleted just now
+        }
+    }
 
     private string WhyNoGroup()
     {

@@ -48,6 +48,14 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         ];
     }
 
+    private static ApiRoute[] Deletion(string path, string kind) =>
+    [
+        new("GET", path + "/deletion", Right.Operate, $"plan{kind}Deletion", "Says what a deletion would do.",
+            DeletionEndpoint.PlanAsync) { Answer = Json<DeletionDocument>() },
+        new("DELETE", path, Right.Operate, $"delete{kind}", "Deletes all data for good. The parameter confirm repeats the name.",
+            DeletionEndpoint.DeleteAsync) { Parameters = [Required("confirm"), Number("generation"), new("force", "boolean")] },
+    ];
+
     private static ApiRoute[] Groups() =>
     [
         new("GET", "/v1/groups", Right.Read, "listGroups", "Lists the groups.",
@@ -56,6 +64,15 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => r.Get<GroupsEndpoint>().CreateAsync(r.Context)) { Body = Json<NewGroup>(), Answers = [(201, null), (202, AnyJson)] },
         new("GET", Group, Right.Read, "getGroup", "Describes a group.",
             r => GroupsEndpoint.ShowAsync(r.Context, r.Group)) { Answer = Json<CatalogEntry>() },
+        .. Deletion(Group, "Group"),
+        new("GET", "/v1/keyspaces", Right.Read, "listKeyspaces", "Lists the keyspaces.",
+            r => r.Get<GroupsEndpoint>().ListKeyspacesAsync(r.Context)) { Answer = Json<KeyspaceList>() },
+        new("POST", "/v1/keyspaces", Right.Operate, "createKeyspace", "Creates a keyspace.",
+            r => r.Get<GroupsEndpoint>().CreateAsync(r.Context, isKeyspace: true))
+        { Body = Json<NewGroup>(), Answers = [(201, null), (202, AnyJson)] },
+        new("GET", Keyspace, Right.Read, "getKeyspace", "Describes a keyspace.",
+            r => r.Get<GroupsEndpoint>().ShowKeyspaceAsync(r.Context, r.Keyspace.Name)) { Answer = Json<KeyspaceEntry>() },
+        .. Deletion(Keyspace, "Keyspace"),
         new("GET", "/v1/status", Right.Read, "getStatus", "Reports the nodes, and all groups or one.",
             r => r.Get<StatusEndpoint>().GetAsync(r.Context))
         {

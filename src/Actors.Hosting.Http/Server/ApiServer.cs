@@ -36,7 +36,7 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         builder.Logging.SetMinimumLevel(LogLevel.Trace).AddFilter("Microsoft", LogLevel.Warning)
             .AddProvider(new ApplicationLog(application.GetService<ILoggerFactory>()));
         builder.Services.AddSingleton<IHostLifetime, NoSignals>().Configure<HostOptions>(own => own.ShutdownTimeout = StopLimit);
-        builder.Services.AddSingleton(system).AddReplication().AddCatalog().AddHealthChecks()
+        builder.Services.AddSingleton(system).AddReplication().AddHealthChecks()
             .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])
             .AddAsyncCheck("live", () => ReplicationHealth.Live(system), ["replication", "live"]);
         builder.AddHttpApi(node, address.EndPoint, settings.Tls);
@@ -55,7 +55,6 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         var replication = ReplicationExtension.Of(system);      // it has called Build
         if (_app is null)
             throw new ConfigurationException("WithReplicationApi is called twice: a node has one server of its own");
-        _ = replication.Catalog;        // the other nodes need its replica
         _app.Services.GetRequiredService<RecordingExchange>().Start();
         await _app.StartAsync().ConfigureAwait(false);
         replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;

@@ -71,7 +71,6 @@ internal sealed class MappedApi(IServiceProvider services, IOptions<ReplicationA
     {
         if (_prefix is null)
             return Task.CompletedTask;
-        _ = services.GetRequiredService<IGroupCatalog>();       // the other nodes need its replica
         services.GetRequiredService<RecordingExchange>().Start();
         var system = services.GetRequiredService<ActorSystem>();
         var (node, replication) = (services.GetRequiredService<NodeInfo>(), ReplicationExtension.Of(system));

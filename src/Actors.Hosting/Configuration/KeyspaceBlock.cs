@@ -1,5 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Sharding;
+using Akka.Configuration.Hocon;
 
 namespace Actors.Hosting.Configuration;
 
@@ -13,29 +15,41 @@ internal static class KeyspaceBlock
 
     public static void AddAll(ReplicationOptions options, SettingsBlock actors, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
-        var (tags, keyspaces) = (actors.Block("tags"), actors.Block("keyspaces"));
+        options.TagsBlock = actors.Block("tags");
+        var keyspaces = actors.Block("keyspaces");
         foreach (var name in keyspaces.Names)
         {
-            var block = keyspaces.Block(name, Keys);
-            var (make, group) = ActorsBlock.ReadGroup(block, stateMachines);
-            var hasHomes = block.Has("home") && block.Text("home", "") == HomeInKey;
-            var home = block.Has("home") && !hasHomes ? InRegion(block, options) : null;
-            var nodes = block.Has("on") ? Tagged(block, tags) : null;
-            options.AddKeyspace(name, make, defaults => defaults with
-            {
-                IsSorted = block.Word("by", ["hash", "range"]) == "range",
-                ShardKeyParts = block.Count("shard-key", defaults.ShardKeyParts),
-                HasHomes = hasHomes,
-                SurvivesRegion = block.Word("survive", ["zone", "region"]) == "region",
-                SharesNearCopies = block.Word("near-copies", ["node", "region"]) == "region",
-                SplitAboveBytes = block.Bytes("split-above", defaults.SplitAboveBytes),
-                SplitAboveWrites = block.Count("split-above-writes", defaults.SplitAboveWrites),
-                Shards = Given(block, "shards"),
-                Copies = Given(block, "copies"),
-                Nodes = [.. defaults.Nodes.Where(node => nodes?.Contains(node) != false && home?.Contains(node) != false)],
-                Group = group,
-            });
+            var (make, with) = Read(options, keyspaces.Block(name, Keys), stateMachines);
+            options.AddKeyspace(name, make, with);
         }
+    }
+
+    /// <summary>Reads the block of a created keyspace.</summary>
+    public static (Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With) Read(
+        ReplicationOptions options, string name, HoconValue block) =>
+        Read(options, SettingsBlock.Of(block, $"actors.keyspaces.{name}", Keys), options.StateMachines.AsReadOnly());
+
+    private static (Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With) Read(
+        ReplicationOptions options, SettingsBlock block, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
+    {
+        var (make, group) = ActorsBlock.ReadGroup(block, stateMachines);
+        var hasHomes = block.Has("home") && block.Text("home", "") == HomeInKey;
+        var home = block.Has("home") && !hasHomes ? InRegion(block, options) : null;
+        var nodes = block.Has("on") ? Tagged(block, options.TagsBlock ?? throw block.Fault("on", "needs actors.tags in HOCON")) : null;
+        return (make, defaults => defaults with
+        {
+            IsSorted = block.Word("by", ["hash", "range"]) == "range",
+            ShardKeyParts = block.Count("shard-key", defaults.ShardKeyParts),
+            HasHomes = hasHomes,
+            SurvivesRegion = block.Word("survive", ["zone", "region"]) == "region",
+            SharesNearCopies = block.Word("near-copies", ["node", "region"]) == "region",
+            SplitAboveBytes = block.Bytes("split-above", defaults.SplitAboveBytes),
+            SplitAboveWrites = block.Count("split-above-writes", defaults.SplitAboveWrites),
+            Shards = Given(block, "shards"),
+            Copies = Given(block, "copies"),
+            Nodes = [.. defaults.Nodes.Where(node => nodes?.Contains(node) != false && home?.Contains(node) != false)],
+            Group = group,
+        });
     }
 
     // 0 stands for the default, so nobody may write it.

@@ -108,6 +108,7 @@ internal static class Cli
         MembersCommand.Join(terminal),
         MembersCommand.Remove(terminal),
         GroupCommand.Create(terminal),
+        CatalogCommands.Keyspace(terminal),
         ShardsCommand.Create(terminal),
         BalanceCommand.Create(terminal),
         JournalCommand.Create(terminal),

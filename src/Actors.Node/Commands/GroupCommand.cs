@@ -1,30 +1,19 @@
 using System.CommandLine;
-using System.Net;
-using System.Net.Http.Json;
 using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors group create|list|show|change</c>.</summary>
+/// <summary><c>actors group create|list|show|change|delete</c>.</summary>
 internal static class GroupCommand
 {
-    public static Command Create(Terminal terminal) => new("group", "The groups of the cluster: create, list, show, change") { CreateGroup(terminal), List(terminal), Show(terminal), Change(terminal) };
-
-    private static Command CreateGroup(Terminal terminal)
+    public static Command Create(Terminal terminal) => new("group", "The groups of the cluster: create, list, show, change, delete")
     {
-        var name = NameArgument();
-        var settings = new Argument<string[]>("SETTING=VALUE") { Description = "A setting of actors.groups in HOCON, such as commit=majority or members=n1,n2,n3; all others have their defaults", Arity = ArgumentArity.ZeroOrMore };
-        return ClientCommand.Create(terminal, "create", "Creates a group on all nodes. It stores keys and values, unless state-machine names another one", [name, settings], async context =>
-        {
-            var given = (context.Parsed.GetValue(settings) ?? []).Select(Setting).ToList();
-            if (given.GroupBy(s => s.Key).FirstOrDefault(same => same.Count() > 1) is { } twice)
-                throw new CommandException(ExitCode.Usage, $"{twice.Key} is given twice");
-            var group = new NewGroup(context.Parsed.GetValue(name), new Dictionary<string, string>(given));
-            var answer = await context.Client.RequireAsync(HttpMethod.Post, "/v1/groups", () => JsonContent.Create(group));
-            await terminal.Error.WriteLineAsync(answer.Status is HttpStatusCode.Accepted ? answer.Member("detail") : $"group {group.Name} is ready: use it with --group {group.Name}");
-            return ExitCode.Ok;
-        }, hasGroup: false);
-    }
+        CatalogCommands.Create(terminal, "group", "commit=majority or members=n1,n2,n3"),
+        List(terminal),
+        Show(terminal),
+        Change(terminal),
+        CatalogCommands.Delete(terminal, "group"),
+    };
 
     private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints the names of all groups, their protocols, and whether they were configured or created", [], async context =>
     {
@@ -85,10 +74,6 @@ internal static class GroupCommand
     }
 
     private static Argument<string> NameArgument() => new("NAME") { Description = "The name of the group" };
-
-    private static KeyValuePair<string, string> Setting(string text) => text.IndexOf('=') is > 0 and var at
-        ? new KeyValuePair<string, string>(text[..at].Trim(), text[(at + 1)..].Trim())
-        : throw new CommandException(ExitCode.Usage, $"'{text}' is not a setting: write for example commit=majority");
 
     private sealed record Catalog(IReadOnlyList<CatalogEntry> Groups);
 }

@@ -16,9 +16,11 @@ internal sealed class ClusterNode
 {
     private readonly NodeParts _parts;
     private readonly Action<object> _send;
-    private readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];
+    private readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];      // by name
     private readonly ConcurrentDictionary<GroupId, GroupMode> _modes = [];      // of the groups that were changed
     private readonly ConcurrentDictionary<GroupId, ReplicaRole> _roles = [];
+    private readonly Lock _starting = new();        // so that no group starts after it was dropped
+    private readonly Dictionary<GroupId, IActorRef> _nearHolders = [];
     private volatile IReadOnlyList<ShardBalancer> _balancers = [];
     private IActorRef _participants = ActorRefs.Nobody;
 
@@ -82,28 +84,61 @@ internal sealed class ClusterNode
 
     /// <summary>The settings of a group, with its present mode as far as this node knows it. Null for an unknown group.</summary>
     public GroupSettings? SettingsOf(GroupId group) =>
-        _settings.TryGetValue(group, out var settings) ? _modes.GetValueOrDefault(group)?.ApplyTo(settings) ?? settings : null;
+        _settings.TryGetValue(group.Name, out var settings) ? _modes.GetValueOrDefault(settings.Id)?.ApplyTo(settings) ?? settings : null;
 
     /// <summary>Starts a keyspace. The groups of the node must include <see cref="ShardMaps.Group"/>.</summary>
     public Keyspace AddKeyspace(KeyspaceSettings settings)
     {
-        var keyspace = KeyspaceOf(settings.Name, settings.Order);
+        var keyspace = KeyspaceOf(settings.Name, settings.Order, settings.Generation, settings);
+        var jobs = keyspace.Jobs;
         keyspace.Holds = home => settings.NodesOf(home).Contains(Id);
         if (settings.SharesNearCopies)
             ShareNearCopies(keyspace, settings.RegionAround(Id));
         Replication.AddKeyspace(keyspace);
         Root?.Greeter.AddKeyspace(settings.Name, settings.Nodes.Contains(Id));
-        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log) { Self = Id, Cluster = Root }.Start(Jobs);
+        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log) { Self = Id, Cluster = Root }.Start(jobs);
 
-        var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, Jobs, _parts.Log) { Cluster = Root };
+        var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, jobs, _parts.Log) { Cluster = Root };
         _balancers = [.. _balancers, balancer];
-        RepeatAsLeader(ShardMaps.Group, $"balance {settings.Name}", settings.Pace.Balance, balancer.BalanceAsync, balancer.Rest);
+        RepeatAsLeader(ShardMaps.Group, $"balance {settings.Name}", settings.Pace.Balance, balancer.BalanceAsync, balancer.Rest, jobs);
         RepeatAsLeader(ShardMaps.Group, $"look for hand-overs in {settings.Name}", settings.Pace.HandOver, _ =>
         {
             balancer.HandOver();
             return Task.CompletedTask;
-        });
+        }, jobs: jobs);
         return keyspace;
+    }
+
+    /// <summary>Ends the groups and keyspaces that the root has deleted, and frees their disk.</summary>
+    public void DropDeleted()
+    {
+        var copy = Root!.Local.Copy;
+        var ended = _balancers.Where(balancer => copy.IsDeleted(balancer.Settings.FirstShard)).ToList();
+        _balancers = [.. _balancers.Except(ended)];
+        foreach (var keyspace in ended.Select(balancer => balancer.Keyspace))
+        {
+            Replication.RemoveKeyspace(keyspace.Name);
+            Root.Greeter.RemoveKeyspace(keyspace.Name);
+            keyspace.End();
+            if (!_nearHolders.Remove(keyspace.Id, out var holders))
+                continue;
+            _send(new ServeRequests(keyspace.Id, ActorRefs.Nobody));
+            holders.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+        }
+
+        lock (_starting)
+        {
+            foreach (var (name, group) in _settings.Where(group => copy.IsDeleted(group.Value.Id)))
+            {
+                _settings.TryRemove(name, out _);
+                _modes.TryRemove(group.Id, out _);
+                _roles.TryRemove(group.Id, out _);
+                Replication.Remove(name);
+            }
+
+            Root.Greeter.ForgetDeleted();
+            _send(new DropDeleted());
+        }
     }
 
     /// <summary>Opens a keyspace that a node without replicas knows only by its name.</summary>
@@ -111,7 +146,7 @@ internal sealed class ClusterNode
     public async Task<Keyspace> ConnectToKeyspaceAsync(string name)
     {
         var map = await new ShardMapTable(Connect(ShardMaps.Group), name).ReadAsync().ConfigureAwait(false);
-        var keyspace = KeyspaceOf(name, map.Order);
+        var keyspace = KeyspaceOf(name, map.Order, map.Generation, null);
         keyspace.Open(map);
         new ShardMaps(keyspace, null, _ => { }, _parts.Log).Start(Jobs);
         return keyspace;
@@ -141,8 +176,10 @@ internal sealed class ClusterNode
     /// <param name="pause">The pause between two rounds.</param>
     /// <param name="work">One round.</param>
     /// <param name="rest">Called in place of a round while this node does not lead.</param>
-    public void RepeatAsLeader(GroupId group, string name, TimeSpan pause, Func<CancellationToken, Task> work, Action? rest = null) =>
-        Jobs.Repeat(name, pause, stop =>
+    /// <param name="jobs">By default those of the node.</param>
+    public void RepeatAsLeader(
+        GroupId group, string name, TimeSpan pause, Func<CancellationToken, Task> work, Action? rest = null, Jobs? jobs = null) =>
+        (jobs ?? Jobs).Repeat(name, pause, stop =>
         {
             if (_parts.Leads(_roles.GetValueOrDefault(group) is ReplicaRole.Primary or ReplicaRole.Head))
                 return work(stop);
@@ -193,41 +230,49 @@ internal sealed class ClusterNode
     // The actor hears of the group first, because a caller that finds it may use it at once.
     private GroupHandle Start(GroupSettings group, bool isShard)
     {
-        _send(new StartGroup(group.Validated()));
-        return Know(group, isShard);
+        lock (_starting)
+        {
+            if (Root?.Local.IsDeleted(group.Id) is true)
+                return ClientOf(group.Id);
+            _send(new StartGroup(group.Validated()));
+            return Know(group, isShard);
+        }
     }
 
     private GroupHandle Know(GroupSettings group, bool isShard)
     {
         var handle = Replication.Add(HandleOf(group.Id, _send), isShard);
-        _settings.TryAdd(group.Id, group);
+        _settings.TryAdd(group.Id.Name, group);
         Root?.Greeter.Add(group);
         return handle;
     }
 
     private GroupHandle HandleOf(GroupId group, Action<object> send) =>
-        new(group, message => send(new ForClient(group, message)), message => send(new ForReplica(group, message)))
+        new(group.Name, message => send(new ForClient(group, message)), message => send(new ForReplica(group, message)))
         {
             Time = Time,
             Continuations = _parts.Continuations,
             WatchBytes = _parts.Disk?.Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
         };
 
-    private Keyspace KeyspaceOf(string name, PlaceOrder order) => new(name, order, Connect, _parts.Client.RequestTimeout)
-    {
-        Time = Time,
-        Table = new ShardMapTable(Connect(ShardMaps.Group), name),
-        Jobs = Jobs,
-    };
+    private Keyspace KeyspaceOf(string name, PlaceOrder order, int generation, KeyspaceSettings? settings) =>
+        new(name, order, ClientOf, _parts.Client.RequestTimeout)
+        {
+            Settings = settings,
+            Time = Time,
+            Table = new ShardMapTable(Connect(ShardMaps.Group), name, generation),
+            Jobs = Jobs.Part(),
+        };
 
     private void ShareNearCopies(Keyspace keyspace, IReadOnlyList<NodeId> region)
     {
-        var holders = _parts.ActorOf(NearHolders.Props(keyspace, Id, region, _parts.Peers), $"replication-near-{keyspace.Name}");
-        _send(new ServeRequests(new GroupId(keyspace.Name), holders));
+        var holders = _parts.ActorOf(NearHolders.Props(keyspace, Id, region, _parts.Peers), $"replication-near-{keyspace.Id}");
+        _nearHolders[keyspace.Id] = holders;
+        _send(new ServeRequests(keyspace.Id, holders));
         keyspace.AskHolder = async (query, timeout) =>
         {
             var done = new TaskCompletionSource<GroupReply>(_parts.Continuations);
-            using var stop = Jobs.Stopping.Register(() => done.TrySetResult(NearHolders.Stopped));
+            using var stop = keyspace.Jobs.Stopping.Register(() => done.TrySetResult(NearHolders.Stopped));
             holders.Tell(new Query(query, ReadMode.Near, timeout, reply => done.TrySetResult(reply)), ActorRefs.NoSender);
             return await done.Task.ConfigureAwait(false);
         };

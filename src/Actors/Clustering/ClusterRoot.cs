@@ -71,7 +71,7 @@ internal sealed class ClusterRoot : IShardNodes
         await Greeter.RunAsync(() => awaited = Local.Identity is null ? Greeter.AwaitedNodes() : []).ConfigureAwait(false);
         var (up, copy) = (await UpAsync().ConfigureAwait(false), Local.Copy);
         var groups = copy.Groups.Values.SelectMany(group => group.Nodes, (group, node) => (node, group.Group))
-            .ToLookup(held => held.node, held => held.Group);
+            .ToLookup(held => held.node, held => held.Group.Name);
         var nodes =
             from name in Local.Nodes.Union(copy.Nodes.Keys).Union(awaited.Select(node => node.Name)).Order()
             let record = copy.Node(name) ?? new NodeRecord(name == _self.Id ? Local.Card : new NodeCard(name), NodeState.Joining)

@@ -105,6 +105,9 @@ public sealed record GroupSettings
     /// <summary>True for a shard that came to be while this node ran. So it cannot have begun long ago on other nodes.</summary>
     internal bool IsNew { get; init; }
 
+    /// <summary>The revision before the first entry. For a name that was used before, it is above all earlier revisions.</summary>
+    internal long FirstRevision { get; init; }
+
     /// <summary>Default primary-backup.</summary>
     public Protocol Protocol { get; init; } = Protocol.PrimaryBackup;
 

@@ -12,7 +12,7 @@ namespace Actors.Replication;
 /// <item>3: the group can change its <see cref="GroupMode"/>.</item>
 /// <item>
 /// 4: the group can purge; its nodes take format 6 for their data folders; typed state machines lose no data in JSON; the terms name a loss
-/// that the directory has recorded.
+/// that the directory has recorded; the group can be deleted.
 /// </item>
 /// </list>
 /// </remarks>
@@ -23,6 +23,7 @@ internal static class GroupLevel
     public const int Purges = 4;
     public const int LosslessJson = 4;
     public const int DirectedLosses = 4;
+    public const int Deletions = 4;
 
     public const int Newest = Purges;
 

@@ -135,14 +135,14 @@ public interface IReplication
     /// <summary>The groups of the configuration and those that were created later, by name.</summary>
     IReadOnlyCollection<GroupId> Groups { get; }
 
-    /// <summary>The client of a group. Every call returns the same object.</summary>
+    /// <summary>The client of a group. Every call returns the same object, which refuses all requests after a deletion.</summary>
     /// <exception cref="KeyNotFoundException">No such group is known.</exception>
     IReplicatedGroup Group(GroupId id);
 
-    /// <summary>The names of the keyspaces in the configuration.</summary>
+    /// <summary>The names of the keyspaces of the configuration, and of those that were created later.</summary>
     IReadOnlyCollection<string> Keyspaces => [];
 
-    /// <summary>The client of a keyspace. Every call returns the same object.</summary>
+    /// <summary>The client of a keyspace. Every call returns the same object, which refuses all requests after a deletion.</summary>
     /// <exception cref="KeyNotFoundException">No such keyspace is known.</exception>
     IKeyspace Keyspace(string name) => throw new KeyNotFoundException($"no keyspace '{name}' is known on {Node}");
 

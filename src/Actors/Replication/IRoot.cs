@@ -30,6 +30,15 @@ internal interface IRoot
     /// <summary>The reason why this node must not run a replica of a group; usually null.</summary>
     string? WhyBarred(GroupId group);
 
+    /// <summary>True for a group that is deleted, and for the shards of such a keyspace. It stays true.</summary>
+    bool IsDeleted(GroupId group);
+
+    /// <summary>The id of the latest generation of a created group's name. Any other id stays as it is.</summary>
+    GroupId PresentOf(GroupId name);
+
+    /// <summary>Called when the replica of a deleted group has ended.</summary>
+    void Forget(GroupId group);
+
     /// <summary>Called when a replica has another role or view.</summary>
     void Note(ReplicaNote note);
 }

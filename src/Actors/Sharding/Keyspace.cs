@@ -27,6 +27,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     private readonly ConcurrentDictionary<string, NearCopies> _near = [];      // by the home of their keys
     private volatile Routes? _routes;
     private volatile string? _fault;
+    private bool? _hasKeys;
 
     public string Name => name;
 
@@ -36,6 +37,15 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     public IReadOnlyList<GroupId> Groups => _routes is { } routes ? [.. routes.Map.Groups.Select(group => group.Group)] : [];
 
     public IReplicatedGroup Keys => new KeyspaceKeys(this);
+
+    /// <summary>Null for a client that knows only the name.</summary>
+    public KeyspaceSettings? Settings { get; init; }
+
+    /// <summary>False with another state machine than the key-value map.</summary>
+    public bool HasKeys => _hasKeys ??= Settings is null || Settings.StateMachine() is KeyValueMachine;
+
+    /// <summary>The name with its generation.</summary>
+    public GroupId Id => new GroupId(name).InGeneration(Settings?.Generation ?? 1);
 
     /// <summary>Where the keys are.</summary>
     public PlaceOrder Order => order;
@@ -179,6 +189,14 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
 
     /// <summary>Refuses all requests from now on.</summary>
     public void Refuse(string fault) => _fault = fault;
+
+    /// <summary>Ends the jobs of a deleted keyspace. Near reads go to its shards from now on, which refuse them.</summary>
+    public void End()
+    {
+        Refuse($"keyspace '{Name}' is deleted");
+        Holds = _ => true;
+        Jobs.Stop();
+    }
 
     /// <summary>Sends a request to the group that holds <paramref name="place"/>. While the place is handed over, the request waits.</summary>
     /// <param name="place">The place of the request's key.</param>

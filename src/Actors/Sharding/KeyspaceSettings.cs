@@ -91,7 +91,15 @@ public sealed record KeyspaceSettings
     }
 
     /// <summary>True when no other group may have this name.</summary>
-    internal bool Owns(GroupId group) => group.Value == Name || group.Value.StartsWith($"{Name}.s", StringComparison.Ordinal);
+    internal bool Owns(GroupId group) => ShardNames.IsKeptFor(Name, group.Value);
+
+    /// <summary>How often the name has been created. Each generation has other <see cref="ShardNames"/>.</summary>
+    internal int Generation { get; init; } = 1;
+
+    /// <summary>See <see cref="GroupSettings.FirstRevision"/>.</summary>
+    internal long FirstRevision { get; init; }
+
+    internal GroupId FirstShard => ShardNames.GroupOf(Name, ShardNames.FirstNumberOf(Generation));
 
     /// <summary>The number of copies, also when <see cref="Copies"/> has its default.</summary>
     internal int CopiesWanted => Copies > 0 ? Copies : IsOpen ? 3 : Math.Min(3, Homes.Min(home => NodesOf(home).Count));
@@ -137,6 +145,7 @@ public sealed record KeyspaceSettings
             InitialMembers = defaults.InitialMembers,
             Founder = defaults.InitialMembers[0],
             Placing = Placing.Shard,
+            FirstRevision = FirstRevision,
             Copies = CopiesWanted,
             MinInView = Math.Min(group.MinInView, defaults.InitialMembers.Count),       // there may be more copies now than at the beginning
             StateMachine = defaults.StateMachine,

@@ -27,7 +27,7 @@ internal sealed class NearHolders(Keyspace keyspace, NodeId node, IReadOnlyList<
     /// <summary>The answer to a read on a node that stops.</summary>
     public static readonly GroupReply Stopped = new(Outcome.Unavailable, default, 0, default, "the node stops");
 
-    private readonly GroupId _name = new(keyspace.Name);
+    private readonly GroupId _name = keyspace.Id;
     private readonly KeyspaceKeys _keys = new(keyspace);
     private readonly string _address = peers.AddressOf(Context.Self);
     private readonly SortedDictionary<long, Call> _calls = [];      // the reads that other nodes should answer, by number

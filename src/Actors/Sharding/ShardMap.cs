@@ -1,9 +1,9 @@
-using System.Globalization;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Wire;
+using static Actors.Sharding.ShardNames;
 
 namespace Actors.Sharding;
 
@@ -25,9 +25,6 @@ internal sealed record Shard(byte[] From, GroupId Group, IReadOnlyList<NodeId> N
 /// <param name="Shards">At least one. The first begins with the empty place.</param>
 internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Shards)
 {
-    /// <summary>Between the name of the keyspace and the number of the group.</summary>
-    private const string GroupMark = ".s";
-
     /// <summary>The number of ended hand-overs that are kept. A watch that is further behind must begin again.</summary>
     private const int MovesKept = 64;
 
@@ -49,14 +46,23 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     /// <summary>All groups of the keyspace.</summary>
     public IEnumerable<Shard> Groups => Shards.Concat(Spares);
 
+    /// <summary>See <see cref="KeyspaceSettings.Generation"/>.</summary>
+    public int Generation => OwnerOf(Shards[0].Group).Generation;
+
     /// <summary>Where the keys are.</summary>
     public PlaceOrder Order => Founding.Order;
 
     /// <summary>The first map of a keyspace. Each node holds and leads equally many of its shards.</summary>
     public static ShardMap Found(KeyspaceSettings settings)
     {
-        var founding = settings.Founding;
-        return new ShardMap(founding, [.. Enumerable.Range(0, founding.Count).Select(i => new Shard(founding.RangeOf(i).From, GroupOf(settings.Name, i + 1), HoldersOf(founding.HomeOf(i), i, settings)) { Home = founding.HomeOf(i) })]);
+        var (founding, first) = (settings.Founding, FirstNumberOf(settings.Generation));
+        var shards =
+            from i in Enumerable.Range(0, founding.Count)
+            let home = founding.HomeOf(i)
+            select new Shard(founding.RangeOf(i).From, GroupOf(settings.Name, first + i), HoldersOf(home, i, settings)) { Home = home };
+
+        // The positions of watches in an earlier generation are too old for this map.
+        return new ShardMap(founding, [.. shards]) { Version = settings.FirstRevision, Forgotten = settings.FirstRevision };
     }
 
     /// <summary>The nodes on which a group begins. The next number begins with the next node.</summary>
@@ -95,7 +101,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     /// <summary>The range with which <paramref name="group"/> began; null when it was founded for a split.</summary>
     public PlaceRange? FoundingRangeOf(GroupId group)
     {
-        var number = NumberOf(group);
+        var number = NumberOf(group) - FirstNumberOf(Generation) + 1;
         return number > Founding.Count ? null : Founding.RangeOf(number - 1);
     }
 
@@ -321,8 +327,4 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     }
 
     private static MalformedException Malformed => new("the map of the keyspace has a gap, or is not in order");
-
-    private static GroupId GroupOf(string keyspace, int number) => new(string.Create(CultureInfo.InvariantCulture, $"{keyspace}{GroupMark}{number}"));
-
-    private static int NumberOf(GroupId group) => int.Parse(group.Value.AsSpan(group.Value.LastIndexOf(GroupMark, StringComparison.Ordinal) + GroupMark.Length), CultureInfo.InvariantCulture);
 }

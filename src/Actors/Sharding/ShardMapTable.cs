@@ -8,7 +8,8 @@ namespace Actors.Sharding;
 /// <summary>The map of a keyspace in the group that holds it. Each change is decided there, once.</summary>
 /// <param name="maps">The group <see cref="ShardMaps.Group"/>.</param>
 /// <param name="keyspace">The name of the keyspace.</param>
-internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
+/// <param name="generation">The maps of other generations count as missing. Null for any.</param>
+internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace, int? generation = null)
 {
     private readonly ClusterTable _table = new(maps);
 
@@ -28,8 +29,19 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
     public async Task FoundAsync(Func<KeyspaceSettings> settings)
     {
         // Any replica that has a map is enough, even if most are down.
-        if (await _table.ReadAsync(keyspace, ReadMode.Stale).ConfigureAwait(false) is null)
-            await _table.ChangeAsync(keyspace, map => map is null ? ShardMap.Found(settings()).Encode() : null).ConfigureAwait(false);
+        if (IsFree(await _table.ReadAsync(keyspace, ReadMode.Stale).ConfigureAwait(false)))
+            await _table.ChangeAsync(keyspace, map => IsFree(map) ? ShardMap.Found(settings()).Encode() : null).ConfigureAwait(false);
+
+        bool IsFree(byte[]? map) => map is null || (generation > 1 && ShardMap.Decode(keyspace, map).Generation < generation);
+    }
+
+    /// <summary>Removes the map of a deleted keyspace, if the group answers. A map that stays names only deleted shards.</summary>
+    public async Task TryRemoveAsync()
+    {
+        var keys = new KeyValueClient(maps);
+        var read = await keys.GetAsync(keyspace).ConfigureAwait(false);
+        if (read is { Outcome: Outcome.Ok, Found: true } && ShardMap.Decode(keyspace, read.Value).Generation <= generation)
+            await keys.DeleteAsync(keyspace, Precondition.IfRevision(read.Revision)).ConfigureAwait(false);
     }
 
     /// <summary>See <see cref="ClusterTable.FollowAsync"/>.</summary>
@@ -64,7 +76,8 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace)
             $"the map of keyspace '{keyspace}' would be over its limit of {KeyValueLimits.MaxValueBytes} bytes: "
             + "it has too many shards, or its shard keys are too long");
 
-    private ShardMap Decode(byte[]? stored) => stored is null
-        ? throw new OperationFailedException(Outcome.Failed, $"the cluster has no keyspace '{keyspace}'")
-        : ShardMap.Decode(keyspace, stored);
+    private ShardMap Decode(byte[]? stored) =>
+        stored is not null && ShardMap.Decode(keyspace, stored) is var map && (generation is null || map.Generation == generation)
+            ? map
+            : throw new OperationFailedException(Outcome.Failed, $"the cluster has no keyspace '{keyspace}'");
 }

@@ -73,6 +73,8 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
         {
             if (settings is not null)
             {
+                if (map.Generation != settings.Generation)
+                    return;
                 if (Conflict(map, settings) is { } why)
                 {
                     Refuse(why);

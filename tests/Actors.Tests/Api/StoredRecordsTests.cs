@@ -35,6 +35,22 @@ public sealed class StoredRecordsTests
     public async Task The_bytes_of_every_stored_record_are_the_approved_ones() =>
         Require("StoredRecords", [.. Group(), .. Log(), .. States(), .. StatesWithTerms(), .. Keyspaces(), .. Links(), .. Identity(), .. WriteAheadLog(), .. await BackupAsync()]);
 
+    [Fact]
+    public void The_definition_of_a_created_group_and_the_keys_of_its_generation_are_the_approved_ones()
+    {
+        var created = new Actors.Clustering.Definition("carts", false, new Dictionary<string, string> { ["commit"] = "all" })
+        {
+            Generation = 2,
+            State = Actors.Clustering.DefinitionState.Deleted,
+            FirstRevision = Time,
+            Founders = [N1],
+            Late = [new("n2")],
+        };
+
+        Require("StoredDefinitions",
+            [Line(created.Key, created.ToRow().Value), Line("key of its first entry", new GroupKeys(created.Group).Genesis)]);
+    }
+
     /// <summary>The control group stores JSON, so a new name of a property is a new layout.</summary>
     [Fact]
     public async Task The_commands_and_the_state_of_the_control_group_are_the_approved_ones()

@@ -1,4 +1,6 @@
 using System.Text;
+using Actors.Clustering;
+using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -15,6 +17,24 @@ public sealed class DeletedDataTests
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private static readonly byte[] Key = Bytes($"customer-{Secret}");
+
+    [Fact]
+    public async Task An_application_creates_a_group_with_its_own_machine_and_no_file_has_it_after_a_deletion_and_a_purge()
+    {
+        await using var nodes = await new EmbeddedNodes(1, options => options.StateMachines["own"] = () => new KeyValueMachine())
+            .StartAsync();
+        var settings = new Dictionary<string, string> { ["state-machine"] = "own" };
+        Assert.Equal((GroupCreation.Created, ""), await nodes.Catalog(1).CreateAsync("carts", settings));
+        var keys = new KeyValueClient(nodes[1].Group(new GroupId("carts")));
+        await keys.PutAsync(Key, Bytes(Secret));
+        Assert.Equal([1], Holders(nodes, 1));
+
+        await nodes.Catalog(1).DeleteAsync(new DeletionPlan("carts", IsKeyspace: false));
+        await nodes[1].PurgeAsync(Limit, default);
+
+        Assert.Empty(Holders(nodes, 1));
+        Assert.Equal(Outcome.Failed, (await keys.GetAsync(Key)).Outcome);
+    }
 
     [Fact]
     public async Task A_purge_cleans_every_member_and_names_the_nodes_that_may_still_have_the_data()
@@ -98,8 +118,8 @@ public sealed class DeletedDataTests
         Assert.InRange(Assert.Single(await nodes[1].StatusAsync(EmbeddedNodes.Group, Limit)).StateBytes, 0, 1 << 20);
     }
 
-    private static List<int> Holders(EmbeddedNodes nodes) =>
-        [.. Enumerable.Range(1, 3).Where(node => TemporaryFolder.FilesWith(nodes.FolderOf(node), Secret).Count > 0)];
+    private static List<int> Holders(EmbeddedNodes nodes, int count = 3) =>
+        [.. Enumerable.Range(1, count).Where(node => TemporaryFolder.FilesWith(nodes.FolderOf(node), Secret).Count > 0)];
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

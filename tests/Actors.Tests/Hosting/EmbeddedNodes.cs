@@ -21,6 +21,8 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
 
     public IReplication this[int node] => _hosts[node].Services.GetRequiredService<IReplication>();
 
+    public IGroupCatalog Catalog(int node) => _hosts[node].Services.GetRequiredService<IGroupCatalog>();
+
     public string FolderOf(int node) => Path.Combine(_folder.Root, $"n{node}");
 
     public KeyValueClient Keys(int node) => new(this[node].Group(Group));

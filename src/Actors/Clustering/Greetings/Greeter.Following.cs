@@ -163,6 +163,7 @@ internal sealed partial class Greeter
                 groups.Add(RootFields.Decode(row.Value, Fields.ReadGroup));
         }
 
+        groups.RemoveAll(copy.IsDeleted);
         groups.ForEach(group => _report.Tidy(copy.Groups[group]));
         _store.Put(RootStore.Cursor, w => w.Int64(copy.Cursor));
         Save();     // before a replica acts on the rows, so that the store has them whenever it has the replica's writes

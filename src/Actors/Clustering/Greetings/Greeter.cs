@@ -98,6 +98,11 @@ internal sealed partial class Greeter
     public void AddKeyspace(string name, bool mayHold) =>
         Change(() => _local.Card = _local.Card with { Keyspaces = [.. _local.Card.Keyspaces, (name, mayHold)] });
 
+    public void RemoveKeyspace(string name) =>
+        Change(() => _local.Card = _local.Card with { Keyspaces = [.. _local.Card.Keyspaces.Where(each => each.Name != name)] });
+
+    public void ForgetDeleted() => Change(_report.ForgetDeleted);
+
     /// <param name="isComplete">False when a name could not be looked up.</param>
     public void SetSeeds(IReadOnlyList<string> addresses, bool isComplete) => Post(() =>
     {

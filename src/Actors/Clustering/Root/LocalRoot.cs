@@ -108,6 +108,16 @@ internal sealed class LocalRoot : IRoot
 
     public bool IsRemoved(NodeId node) => Copy.Node(node) is { State: NodeState.Removed };
 
+    public bool IsDeleted(GroupId group) => Copy.IsDeleted(group);
+
+    public GroupId PresentOf(GroupId name) => Copy.DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;
+
+    public void Forget(GroupId group)
+    {
+        Held.TryRemove(group, out _);
+        ImmutableInterlocked.Update(ref _replicas, replicas => replicas.Remove(group));
+    }
+
     public LogEntry? FirstEntryOf(GroupId group)
     {
         var hasTicket = Tickets.TryGetValue(group, out var ticket);

@@ -97,7 +97,7 @@ internal sealed record Lead(GroupId Group, Epoch Epoch, IReadOnlyList<NodeId> No
     /// <summary>The group's record with this report; null when it has no news. An election alone is no news.</summary>
     public PlaceRecord? NewsFor(RootCopy copy)
     {
-        var known = copy.Group(Group) ?? (IsLossy ? new PlaceRecord(Group, GroupOrigin.None) : null);
+        var known = copy.Group(Group) ?? (IsLossy && !copy.IsDeleted(Group) ? new PlaceRecord(Group, GroupOrigin.None) : null);
         if (known is null || (!IsLossy && (LostAt.Value, Epoch.Value).CompareTo((known.LostAt.Value, known.Epoch.Value)) < 0))
             return null;
 

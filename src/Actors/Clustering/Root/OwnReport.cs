@@ -43,6 +43,16 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
             store.Delete(RootStore.Tickets + group.Group);
     }
 
+    public void ForgetDeleted()
+    {
+        foreach (var group in _groups.Keys.Union(local.Tickets.Keys).Where(local.IsDeleted).Order().ToList())
+        {
+            _groups.Remove(group);
+            if (local.Tickets.TryRemove(group, out _))
+                store.Delete(RootStore.Tickets + group);
+        }
+    }
+
     public NodeReport Make(TimeSpan now)
     {
         var (copy, name) = (local.Copy, local.Card.Name);

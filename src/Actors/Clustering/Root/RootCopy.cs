@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Actors.Membership;
+using Actors.Sharding;
 
 namespace Actors.Clustering;
 
@@ -18,6 +19,11 @@ internal sealed record RootCopy
 
     public ImmutableSortedDictionary<NodeId, NodeRecord> Nodes { get; private init; } = ImmutableSortedDictionary<NodeId, NodeRecord>.Empty;
 
+    /// <summary>By the keys of their rows.</summary>
+    public ImmutableSortedDictionary<string, Definition> Created { get; private init; } =
+        ImmutableSortedDictionary.Create<string, Definition>(StringComparer.Ordinal);
+
+    /// <summary>Without those that are deleted.</summary>
     public ImmutableSortedDictionary<GroupId, PlaceRecord> Groups { get; private init; } =
         ImmutableSortedDictionary<GroupId, PlaceRecord>.Empty;
 
@@ -38,7 +44,14 @@ internal sealed record RootCopy
     public bool IsRemoved(Incarnation folder) => Rows.ContainsKey(NodeRecord.TombstoneOf(folder));
 
     /// <summary>True while nothing keeps a durable group from beginning.</summary>
-    public bool MayBegin(GroupId group) => Group(group) is null or { Origin: GroupOrigin.None };
+    public bool MayBegin(GroupId group) => Group(group) is null or { Origin: GroupOrigin.None } && !IsDeleted(group);
+
+    public Definition? DefinitionOf(string name, bool isKeyspace) => Created.GetValueOrDefault(Definition.KeyOf(name, isKeyspace));
+
+    /// <inheritdoc cref="Replication.IRoot.IsDeleted"/>
+    public bool IsDeleted(GroupId group) => !Created.IsEmpty
+        && (DefinitionOf(group.Name.Value, isKeyspace: false)?.HasDeleted(group.Generation) is true
+            || (ShardNames.OwnerOf(group) is ([_, ..] name, var number) && DefinitionOf(name, true)?.HasDeleted(number) is true));
 
     public long VersionOf(NodeId node) => Rows.TryGetValue(NodeRecord.Prefix + node, out var row) ? row.Version : 0;
 
@@ -65,7 +78,14 @@ internal sealed record RootCopy
         if (row.Key.StartsWith(PlaceRecord.Prefix, StringComparison.Ordinal))
         {
             var group = RootFields.Decode(row.Value, PlaceRecord.Read);
-            return copy with { Groups = copy.Groups.SetItem(group.Group, group) };
+            return copy.IsDeleted(group.Group) ? copy : copy with { Groups = copy.Groups.SetItem(group.Group, group) };
+        }
+
+        if (row.Key.StartsWith(Definition.Prefix, StringComparison.Ordinal))
+        {
+            var created = RootFields.Decode(row.Value, Definition.Read);
+            copy = copy with { Created = copy.Created.SetItem(created.Key, created) };
+            return created.HasDeleted(1) ? copy with { Groups = copy.Groups.RemoveRange(copy.Groups.Keys.Where(copy.IsDeleted)) } : copy;
         }
 
         return row.Key == ClusterRecord.Key ? copy with { Cluster = RootFields.Decode(row.Value, ClusterRecord.Read) } : copy;

@@ -38,6 +38,7 @@ internal static class RootRules
     /// <summary>The record of a group after a node has said that it holds this first entry; null when nothing changes.</summary>
     public static PlaceRecord? Adopted(RootCopy copy, NodeId node, GroupId group, Replication.LogEntry first) => copy.Group(group) switch
     {
+        null when copy.IsDeleted(group) => null,
         null or { Origin: GroupOrigin.Lost } => new PlaceRecord(group, GroupOrigin.Adopted, first),
         { Origin: GroupOrigin.Disputed } known when known.Chosen == node => new PlaceRecord(group, GroupOrigin.Adopted, first),
         { Origin: GroupOrigin.Adopted } known when known.First?.Hash != first.Hash && copy.Node(node) is { Told: 0 } =>
@@ -89,6 +90,7 @@ internal static class RootRules
         if (hasGap && present.Count < copy.Usable.Count())
             return [];
         return present.SelectMany(node => node.Report.Offers).Where(offer => hasGap && copy.Group(offer.Group) is null)
+            .Where(offer => !copy.IsDeleted(offer.Group))
             .Select(offer => new PlaceRecord(offer.Group, GroupOrigin.Lost).ToRow())
             .Append((copy.Cluster with { IsSettled = true }).ToRow());
     }

@@ -28,11 +28,9 @@ internal sealed class RootStore(IStore store)
 
     /// <summary>The first entries of all groups in the store, also of those that the settings do not name.</summary>
     public IEnumerable<KeyValuePair<GroupId, LogEntry>> FirstEntries() =>
-        from pair in store.Scan(Table.Meta, [1], [Name.MaxLength + 1])
-        where pair.Key.Length > pair.Key[0]
-        let name = Encoding.ASCII.GetString(pair.Key, 1, pair.Key[0])
-        where Name.IsValid(name) && pair.Key.AsSpan().SequenceEqual(new GroupKeys(new GroupId(name)).Genesis)
-        select KeyValuePair.Create(new GroupId(name), LogEntry.FromFrame(pair.Value));
+        from stored in GroupKeys.RecordsIn(store)
+        where stored.Key.AsSpan().SequenceEqual(new GroupKeys(stored.Group).Genesis)
+        select KeyValuePair.Create(stored.Group, LogEntry.FromFrame(stored.Value));
 
     public void Put(string key, Action<ByteWriter> write) => _writes.Put(Table.Meta, KeyOf(key), RootFields.Encode(write));
 

@@ -35,9 +35,13 @@ internal sealed class RootTable(IReplicatedGroup group, LocalRoot local, Func<Ro
             var copy = await ReadAsync().ConfigureAwait(false);
             if (RootRow.Batch(change(copy)) is not [_, ..] rows)
                 return copy;
-            _ = PayloadOf(await group.SubmitAsync(RootMachine.Write(copy.Cursor, rows)).ConfigureAwait(false));
+            await TryWriteAsync(copy, rows).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Writes the rows, unless the root has changed since <paramref name="copy"/> was read.</summary>
+    public async Task<bool> TryWriteAsync(RootCopy copy, IReadOnlyList<RootRow> rows) =>
+        PayloadOf(await group.SubmitAsync(RootMachine.Write(copy.Cursor, rows)).ConfigureAwait(false)).Span is [1];
 
     private static ReadOnlyMemory<byte> PayloadOf(GroupReply reply) => reply.Outcome is Outcome.Ok
         ? reply.Payload

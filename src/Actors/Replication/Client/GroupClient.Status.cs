@@ -28,7 +28,7 @@ internal sealed partial class GroupClient
     {
         if (!_statusCalls.TryGetValue(m.Number, out var call))
             return;
-        call.Replies[m.Status.Node] = m.Status with { RoundTrip = Now - (call.Deadline - call.Request.Timeout) };
+        call.Replies[m.Status.Node] = m.Status with { Group = _group.Name, RoundTrip = Now - (call.Deadline - call.Request.Timeout) };
         AskForStatus(m.Number, m.Status.Nodes.Where(_nodes.Contains));
         if (call.Replies.Count == call.Asked.Count)
             CompleteStatus(m.Number, call);

@@ -138,6 +138,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     {
         foreach (var call in _queue.Concat(_commands.All).Concat(_reads.Values))
             call.Complete(Undecided(call, "the client was stopped"));
+        foreach (var (number, call) in _statusCalls.ToList())
+            CompleteStatus(number, call);
     }
 
     // ---- Calls ----

@@ -2,7 +2,7 @@ using Actors.Replication.Operations;
 
 namespace Actors.Replication.KeyValue;
 
-/// <summary>Values that all nodes share, in a group that the project keeps for itself. Keys are never deleted.</summary>
+/// <summary>Values that all nodes share, in a group that the project keeps for itself. It reports no deletions.</summary>
 /// <param name="group">A group with a <see cref="KeyValueMachine"/>.</param>
 internal sealed class ClusterTable(IReplicatedGroup group)
 {

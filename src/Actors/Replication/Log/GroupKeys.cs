@@ -46,6 +46,16 @@ internal sealed class GroupKeys
     /// <summary>The end of the group's keys (exclusive).</summary>
     public byte[] End => [.. _prefix.AsSpan(0, _prefix.Length - 1), (byte)(_prefix[^1] + 1)];
 
+    /// <summary>The durable records of all groups in the table Meta.</summary>
+    public static IEnumerable<(GroupId Group, byte[] Key, byte[] Value)> RecordsIn(IStore store)
+    {
+        foreach (var (key, value) in store.Scan(Table.Meta, [1], [VolatileStore.Mark]))
+        {
+            if (key.Length > key[0] && GroupId.Parse(Encoding.ASCII.GetString(key, 1, key[0])) is { } group)
+                yield return (group, key, value);
+        }
+    }
+
     /// <summary>Log: the entry at <paramref name="index"/>. The number is big-endian, so that keys have the order of the entries.</summary>
     public byte[] Entry(long index)
     {

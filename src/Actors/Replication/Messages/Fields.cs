@@ -16,11 +16,8 @@ internal static class Fields
 
     public static LogPosition ReadPosition(ref ByteReader reader) => new(new Epoch(reader.Int64()), reader.Int64());
 
-    public static GroupId ReadGroup(ref ByteReader reader)
-    {
-        var name = reader.Text();
-        return Name.IsValid(name) ? new GroupId(name) : throw new MalformedException("a group name is not valid");
-    }
+    public static GroupId ReadGroup(ref ByteReader reader) =>
+        GroupId.Parse(reader.Text()) ?? throw new MalformedException("a group name is not valid");
 
     public static NodeId ReadNode(ref ByteReader reader)
     {

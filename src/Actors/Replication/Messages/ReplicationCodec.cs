@@ -66,7 +66,8 @@ internal static partial class ReplicationCodec
 
     public static void Write(ByteWriter w, ReplicationMessage message)
     {
-        w.Text(message.Group.Value);
+        // A released client cannot read the id of a later generation.
+        w.Text((message is Replies or Redirect or Changes ? message.Group.Name : message.Group).Value);
         if (message is ReplicaMessage between)
             WriteWithEpoch(w, between);
         else

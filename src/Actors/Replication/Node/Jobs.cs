@@ -14,7 +14,7 @@ internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> re
     public static readonly TimeSpan StopLimit = TimeSpan.FromMilliseconds(250);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<Task> _running = [];
+    private List<Task> _running = [];
 
     public Jobs(TimeProvider time, ILoggingAdapter log) : this(time, (name, failure, isPassing) => Log(log, name, failure, isPassing))
     {
@@ -24,6 +24,15 @@ internal sealed class Jobs(TimeProvider time, Action<string, Exception, bool> re
     public bool KeepsContext { get; init; }
 
     public CancellationToken Stopping => _stop.Token;
+
+    /// <summary>Jobs that stop with these, and can also be stopped earlier.</summary>
+    public Jobs Part()
+    {
+        var part = new Jobs(time, report) { KeepsContext = KeepsContext, _running = _running };
+        var link = Stopping.Register(part.Stop);
+        part.Stopping.Register(() => link.Unregister());
+        return part;
+    }
 
     /// <summary>Does the work once.</summary>
     public void Start(string name, Func<CancellationToken, Task> work) => Keep(RunAsync(name, work));

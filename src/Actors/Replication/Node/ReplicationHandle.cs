@@ -27,6 +27,12 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     public void AddKeyspace(IKeyspace keyspace) => _keyspaces[keyspace.Name] = keyspace;
 
+    public void Remove(GroupId name) => (IsShard(name) ? _shards : _groups).TryRemove(name, out _);
+
+    public void RemoveKeyspace(string name) => _keyspaces.TryRemove(name, out _);
+
+    public IKeyspace? FindKeyspace(string name) => _keyspaces.GetValueOrDefault(name);
+
     public IReplicatedGroup Group(GroupId id) => Find(id);
 
     public IKeyspace Keyspace(string name) => _keyspaces.TryGetValue(name, out var keyspace) ? keyspace
@@ -34,7 +40,9 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     public async Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout)
     {
-        var perGroup = await Task.WhenAll(Groups.Concat(_shards.Keys.Order()).Select(id => StatusAsync(id, timeout))).ConfigureAwait(false);
+        var groups = _groups.Values.Where(group => !ReservedGroups.Contains(group.Id)).OrderBy(group => group.Id)
+            .Concat(_shards.Values.OrderBy(shard => shard.Id));
+        var perGroup = await Task.WhenAll(groups.Select(group => group.StatusAsync(timeout))).ConfigureAwait(false);
         return [.. perGroup.SelectMany(s => s)];
     }
 
@@ -72,7 +80,7 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
         ReasonAsync(Find(id).Operator.AcceptLossAsync(Node, last, default));
 
     /// <exception cref="KeyNotFoundException">No such group is known.</exception>
-    public GroupHandle Find(GroupId id) => _groups.TryGetValue(id, out var group) || _shards.TryGetValue(id, out group)
+    public GroupHandle Find(GroupId id) => _groups.TryGetValue(id.Name, out var group) || _shards.TryGetValue(id, out group)
         ? group
         : throw new KeyNotFoundException($"no group '{id}' is known on {Node}. It knows: {string.Join(", ", Groups)}");
 
@@ -89,4 +97,12 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
             return e.Message;
         }
     }
+}
+
+/// <summary>Lists of a node that a deletion may change at any moment.</summary>
+internal static class ReplicationLists
+{
+    /// <summary>The keyspaces, by name. One that is deleted meanwhile is left out.</summary>
+    public static IEnumerable<IKeyspace> AllKeyspaces(this IReplication replication) => replication.Keyspaces
+        .Select(name => replication is ReplicationHandle own ? own.FindKeyspace(name) : replication.Keyspace(name)).OfType<IKeyspace>();
 }

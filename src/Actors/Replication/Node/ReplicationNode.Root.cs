@@ -82,8 +82,11 @@ public sealed partial class ReplicationNode
 
     private IActorRef ClientOf(GroupId group)
     {
-        if (!_clients.ContainsKey(group))
-            StartClient(group);
+        if (_clients.TryGetValue(group, out var client))
+            return client;
+        if (IsDeleted(group))
+            return Refuser;
+        StartClient(group);
         return _clients[group];
     }
 

@@ -15,7 +15,8 @@ public sealed partial class ReplicationNode
         var replica = _replicas.GetValueOrDefault(m.Group);
 
         // A replica that only asks whether this node belongs to the group gets no changes, and may ask for a long time.
-        if (replica is null or Nobody || (m.Message is Subscribe or AskRevision && _elsewhere.Contains(m.Group)))
+        if (replica is null or Nobody || _ending.Contains(m.Group)
+            || (m.Message is Subscribe or AskRevision && _elsewhere.Contains(m.Group)))
         {
             client.Tell(m.Message);     // the client finds a replica on another node
             return;

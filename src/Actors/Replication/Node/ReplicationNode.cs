@@ -154,7 +154,9 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
             case Requests m when _servers.TryGetValue(m.Group, out var server): server.Tell(m, ActorRefs.NoSender); break;
+            case ReplicationMessage m when IsDeleted(m.Group): OnMessageForDeleted(m); break;
             case ReplicationMessage m: OnMessageWithoutReplica(m); break;
+            case ServeRequests { Server: Nobody } m: _servers.Remove(m.Name); break;
             case ServeRequests m: _servers[m.Name] = m.Server; break;
             case StartGroup m: OnStartGroup(m.Settings); break;
             case ForClient { Message: Submit call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
@@ -164,6 +166,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case StoreWrite: _writer.Tell(message); break;
             case DeleteCopy m: OnDeleteCopy(m); break;
             case CopyDeleted m: OnCopyDeleted(m.Group); break;
+            case DropDeleted: OnDropDeleted(); break;
+            case Dropped m: OnDropped(m.Group); break;
             case ForNextRun m: (_kept.GetValueOrDefault(m.Group) ?? (_kept[m.Group] = [])).AddRange(m.Messages); break;
             case ForReplica m when _kept.TryGetValue(m.Group, out var kept): kept.Add(m.Message); break;
             case ForReplica m: OnForReplica(m); break;
@@ -181,6 +185,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case EndOfPause m when _groups[m.Group].IsLossy: Forget(m.Group, new StartAgain(m.Group)); break;
             case EndOfPause m: StartReplica(m.Group); break;
             case StartAgain m: StartReplica(m.Group); break;
+            case Forgotten m when _ending.Contains(m.Group): break;
             case Forgotten m: _replicas.Remove(m.Group); break;
             case StoreFailed: break;        // the replicas of this node have got the same message, and stop
             case PeerHint: ForwardToReplicas(message); break;
@@ -224,7 +229,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         try
         {
-            if (!Bar(group))
+            if (!IsDeleted(group) && !Bar(group))
                 StartReplica(group, LoadMode(group));
         }
         catch (Exception e) when (e is StoreFailedException or InvariantViolation or Wire.MalformedException)
@@ -318,6 +323,12 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     private void OnReplicaTerminated(GroupId group, IActorRef replica)
     {
         _failures.Remove(replica.Path.Name, out var failure);
+        if (IsDeleted(group))
+        {
+            Drop(group);
+            return;
+        }
+
         if (failure is null && _elsewhere.Contains(group) && !_kept.ContainsKey(group))
         {
             if (_groups[group].IsLossy)

@@ -70,7 +70,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     {
         var now = TimeProvider.System.GetUtcNow();
         return now >= backup.Time
-            ? Math.Max((now - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond, backup.Index + 1)
+            ? Math.Max(RevisionAt(now), backup.Index + 1)
             : throw new OperationFailedException(Outcome.Failed, $"the clock of this node says {now:u}, and the backup is of {backup.Time:u}: correct the clock first, because it sets the revisions of writes after the restore");
     }
 
@@ -103,14 +103,37 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         return step.Point.Value.Index;
     }
 
+    /// <summary>A revision that no group has reached by this time.</summary>
+    public static long RevisionAt(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+
+    /// <summary>Commits a deletion, or the question for one. Returns the revision, or null when the group cannot commit it now.</summary>
+    /// <remarks>A refusal is tried again too, because a group that has just begun reaches the level of deletions within moments.</remarks>
+    public async Task<long?> DeleteAsync(OperationKind kind, int generation, CancellationToken cancellation)
+    {
+        for (var start = Time.GetTimestamp(); AbsenceLimit - Time.GetElapsedTime(start) is { Ticks: > 0 } left;)
+        {
+            var reply = await SubmitAsync(new Operation(kind, 0, generation, default), left).ConfigureAwait(false);
+            if (reply is { Outcome: Outcome.Ok } or { Error: Applier.Deleted })
+                return reply.Index;
+            await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
+    private Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
+    {
+        var done = new TaskCompletionSource<GroupReply>(group.Continuations);
+        client(new Submit(operation.Encode(), default, timeout, reply => done.TrySetResult(reply), IsOperation: true));
+        return done.Task;
+    }
+
     // A step may be repeated without harm, so a step with an unknown result is sent again.
     private async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
     {
         for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
         {
-            var done = new TaskCompletionSource<GroupReply>(group.Continuations);
-            client(new Submit(operation.Encode(), default, null, reply => done.TrySetResult(reply), IsOperation: true));
-            var reply = await done.Task.WaitAsync(cancellation).ConfigureAwait(false);
+            var reply = await SubmitAsync(operation, null).WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
             if (reply.Outcome is Outcome.Failed or Outcome.TooLarge || Time.GetElapsedTime(start) > (patience ?? Patience))

@@ -22,6 +22,12 @@ internal enum OperationKind : byte
 
     /// <summary>One step of a purge; see <see cref="PurgeStep"/>. From <see cref="GroupLevel.Purges"/> on.</summary>
     Purge = 6,
+
+    /// <summary>Changes nothing, and fails where <see cref="Delete"/> would.</summary>
+    MayDelete = 7,
+
+    /// <summary>The group serves nothing after it. The number is the generation. From <see cref="GroupLevel.Deletions"/> on.</summary>
+    Delete = 8,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -49,7 +55,7 @@ internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, lo
     {
         var reader = new ByteReader(payload);
         var kind = (OperationKind)reader.Byte();
-        if (kind is < OperationKind.Point or > OperationKind.Purge)
+        if (kind is < OperationKind.Point or > OperationKind.Delete)
             throw new MalformedException($"the operation {(byte)kind} is unknown");
         return new Operation(kind, reader.UInt128(), reader.Int64(), payload[^reader.Remaining..]);
     }

@@ -24,7 +24,9 @@ internal abstract partial class Replica
                 continue;
             _freezes.RemoveAt(i);
             var time = DateTimeOffset.FromUnixTimeMilliseconds(_environment.Clock.UtcNow.ToUnixTimeMilliseconds());     // with the precision that the backup file has
-            freeze.Complete(_applier.Freeze(), new BackupInfo(_environment.Cluster, _settings.Id, _applier.StateMachine, _applier.Revision, time, 0, 0, 0));
+            freeze.Complete(
+                _applier.Freeze(),
+                new BackupInfo(_environment.Cluster, _settings.Id.Name, _applier.StateMachine, _applier.Revision, time, 0, 0, 0));
         }
     }
 

@@ -171,7 +171,7 @@ internal abstract partial class Replica
             return;
         if (!replies.TryGetValue(pending.ReplyTo, out var items))
             replies.Add(pending.ReplyTo, items = []);
-        var session = pending.Kind is RequestKind.Register ? entry.Position : pending.Session;
+        var session = pending.Kind is RequestKind.Register ? _applier.SessionOf(entry) : pending.Session;
         items.Add(new Reply(pending.Kind, pending.Sequence, session, 0, applied));
     }
 

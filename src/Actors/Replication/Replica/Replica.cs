@@ -54,13 +54,18 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _logTime = new LogTime(environment.Clock);
         var machine = settings.StateMachine();
         _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
-        _applier = new Applier(machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown);
+        _applier = new Applier(
+            machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown)
+        {
+            Generation = settings.Id.Generation,
+            FirstRevision = settings.FirstRevision,
+        };
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
         _pauses = new OwnPauses(settings.HeartbeatInterval);
         _meter = new ReplicaMeter(settings.Id, environment.Node);
-        _traces = new WriteTraces(settings.Id, environment.Node);
+        _traces = new WriteTraces(settings.Id.Name, environment.Node);
         Use(environment.MemoryShare);
     }
 
@@ -424,7 +429,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         ReportToRoot();
         if (Standing.IsWatched)
-            new Standing(_settings.Id, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []]) { IsHandedOver = IsHandedOver }.Report();
+            new Standing(_settings.Id.Name, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []])
+            { IsHandedOver = IsHandedOver }.Report();
     }
 
     protected void ReportToRoot() => _environment.Root?.Note(

@@ -50,7 +50,7 @@ internal sealed class ReplicaMeter
 
     public ReplicaMeter(GroupId group, NodeId node)
     {
-        _tags = [new KeyValuePair<string, object?>("group", group.Value), new KeyValuePair<string, object?>("node", node.Value)];
+        _tags = [new KeyValuePair<string, object?>("group", group.Name.Value), new KeyValuePair<string, object?>("node", node.Value)];
         Living[this] = true;
         foreach (var counter in (Counter<long>[])[Elections, Kicks, Refusals, Lost])
             counter.Add(0, _tags);      // an alarm on any increase sees the first event only if the series existed before

@@ -15,6 +15,9 @@ internal sealed class Applier
     /// <summary>The largest reply to a command. Replies are kept for retries, as many as fit a session's window.</summary>
     public const int MaxReplyBytes = 8 << 10;
 
+    /// <summary>The refusal of each request after a deletion.</summary>
+    public const string Deleted = "the group is deleted";
+
     /// <summary>The key of the record that holds the applied position.</summary>
     public static readonly byte[] PositionKey = [StateSpace.CoreSpace, 0];
 
@@ -22,6 +25,7 @@ internal sealed class Applier
     private static readonly byte[] TokensKey = [StateSpace.CoreSpace, 2];
     private static readonly byte[] ChangeKey = [StateSpace.CoreSpace, 3];
     private static readonly byte[] PurgeKey = [StateSpace.CoreSpace, 4];
+    private static readonly byte[] DeletedKey = [StateSpace.CoreSpace, 5];
 
     private readonly IStateMachine _machine;
     private readonly StateSpace _space;
@@ -29,6 +33,7 @@ internal sealed class Applier
     private readonly Tokens _tokens;
     private readonly ByteWriter _reply = new();
     private long _revisionsAhead;
+    private bool _isDeleted;
     private Restore? _restore;      // the last one that was begun
     private readonly int _levelKnown;
     private readonly Context _context;
@@ -42,6 +47,12 @@ internal sealed class Applier
         Events = new EventRing(eventsKept);
         _context = new Context(this);
     }
+
+    /// <summary>See <see cref="GroupId.InGeneration"/>.</summary>
+    public int Generation { get; init; } = 1;
+
+    /// <summary>See <see cref="GroupSettings.FirstRevision"/>.</summary>
+    public long FirstRevision { get; init => _revisionsAhead = field = value; }
 
     /// <summary>The last applied entry.</summary>
     public LogPosition Position { get; private set; }
@@ -136,6 +147,7 @@ internal sealed class Applier
             Purge = PurgePoint.Read(ref reader);
         }
 
+        _isDeleted = Level >= GroupLevel.Deletions && _space.GetFull(DeletedKey) is not null;
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         FlushedIndex = Position.Index;
@@ -156,6 +168,9 @@ internal sealed class Applier
 
     /// <summary>The reason why no new session can be opened at <paramref name="timestamp"/>; empty when there is room. This also only saves work, because the session is checked again when it is applied.</summary>
     public string WhyNoSession(long timestamp) => View is not null && _sessions.AreInUse(timestamp, Limits.MaxSessions) ? AllInUse : "";
+
+    /// <summary>The id of the session that an entry opens. No other generation has it, because a client may outlive its group.</summary>
+    public LogPosition SessionOf(in LogEntry entry) => new(new Epoch(entry.Epoch.Value + ((long)(Generation - 1) << 40)), entry.Index);
 
     /// <summary>Applies the next committed entry.</summary>
     public Applied Apply(in LogEntry entry)
@@ -181,7 +196,7 @@ internal sealed class Applier
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Register:
                 _sessions.Expire(Timestamp - Limits.SessionTimeoutMs);
-                return _sessions.Open(entry.Position, Timestamp, Limits.MaxSessions)
+                return _sessions.Open(SessionOf(entry), Timestamp, Limits.MaxSessions)
                     ? new Applied(Outcome.Ok, default, Revision, "")
                     : new Applied(Outcome.Overloaded, default, 0, AllInUse);
             default:
@@ -205,6 +220,8 @@ internal sealed class Applier
     /// <summary>Answers a query from the present state. The state machine reads it <paramref name="through"/> another reader, if one is given.</summary>
     public Applied Query(ReadOnlyMemory<byte> query, IStateReader? through = null)
     {
+        if (_isDeleted)
+            return new Applied(Outcome.Failed, default, Revision, Deleted);
         if (Restoring is { } restoring)
             return new Applied(Outcome.Unavailable, default, 0, restoring.Line);
         _reply.Truncate(0);
@@ -269,6 +286,7 @@ internal sealed class Applier
         // A client waits for the request that it sends. If its lowest number were above that, the reply would never be forgotten.
         _sessions.Touch(entry.Session, Math.Min(entry.Lowest, entry.Sequence), entry.Index, entry.Timestamp);
         var applied = entry.Kind is not EntryKind.Operation && Restoring is { } restoring ? new Applied(Outcome.Unavailable, default, 0, restoring.Line)
+            : _isDeleted ? new Applied(Outcome.Failed, default, Revision, Deleted)
             : entry.Token.Length == 0 ? Run(entry)
             : RunOncePerToken(entry);
         _sessions.Store(entry.Session, entry.Sequence, applied);
@@ -343,6 +361,12 @@ internal sealed class Applier
             return;
         }
 
+        if (operation.Kind is OperationKind.MayDelete or OperationKind.Delete)
+        {
+            Delete(operation);
+            return;
+        }
+
         var wasUnderWay = Restoring is not null;
         _restore = Restore.Apply(_restore, operation, StateMachine, _space, _reply);
         if (!wasUnderWay || _restore.IsUnderWay)
@@ -351,6 +375,18 @@ internal sealed class Applier
         _revisionsAhead = Math.Max(_revisionsAhead, revision - Position.Index);
         Events.StartAfter(Revision);        // the restored changes were published in another cluster
         (_machine as ILossAware)?.OnRestored(_context);
+    }
+
+    private void Delete(in Operation operation)
+    {
+        if (Level < GroupLevel.Deletions)
+            throw new MalformedException("no group is deleted at this level");      // older programs store the same refusal
+        if (operation.Number != Generation)
+            throw new CommandRejectedException(Deleted);        // a late request for the first generation, whose id is the name
+        if (operation.Kind is OperationKind.MayDelete)
+            return;
+        _space.Set(DeletedKey, [1]);
+        _isDeleted = true;
     }
 
     private PurgeStep ContinuePurge(ReadOnlySpan<byte> from)

@@ -1,0 +1,89 @@
+using System.Text;
+using Actors.Hosting.Http;
+using Actors.Node.Commands;
+using Actors.Tests.NodeTests;
+
+namespace Actors.Tests.HttpHostingTests;
+
+/// <summary>The routes and commands that create and delete groups and keyspaces, in an application.</summary>
+public sealed class CatalogApiTests
+{
+    [Theory]
+    [InlineData("group", "commit=majority")]
+    [InlineData("keyspace", "shards=2")]
+    public async Task A_name_is_created_deleted_and_created_again_without_its_keys(string kind, string setting)
+    {
+        await using var node = await StartAsync();
+        await RunAsync(node, $"{kind} create carts {setting}", 0, "is ready");
+        await RunAsync(node, $"put --{kind} carts k old", 0, "");
+        await RunAsync(node, $"{kind} create carts", 1, $"{kind} 'carts' exists already");
+        await RunAsync(node, $"{kind} list", 0, "\tcreated\n");
+
+        await RunAsync(node, $"{kind} delete carts", 2, "nothing was done: add --yes");
+        await (await node.SendAsync($"DELETE /v1/{kind}s/carts")).ProblemAsync(400, "bad-parameter");
+        await (await node.SendAsync($"DELETE /v1/{kind}s/carts?confirm=cards")).ProblemAsync(400, "bad-parameter");
+        await RunAsync(node, $"get --{kind} carts k", 0, "old");
+        await RunAsync(node, $"{kind} delete carts --yes", 0, $"{kind} carts is deleted");
+
+        await (await node.SendAsync($"GET /v1/{kind}s/carts")).ProblemAsync(404, $"{kind}-not-found");
+        await RunAsync(node, $"{kind} delete carts --yes", 2, $"there is no created {kind} 'carts'");
+        Assert.DoesNotContain("carts", await RunAsync(node, "status", 0, ""), StringComparison.Ordinal);
+
+        await RunAsync(node, $"{kind} create carts {setting}", 0, "is ready");
+        await RunAsync(node, $"get --{kind} carts k", 1, "");
+        await (await node.SendAsync($"DELETE /v1/{kind}s/carts?confirm=carts&generation=1")).ProblemAsync(409, "refused");
+        Assert.DoesNotContain("~", await RunAsync(node, "status", 0, "carts"), StringComparison.Ordinal);
+        await node.ReadyAsync("");
+    }
+
+    [Fact]
+    public async Task Wrong_names_and_settings_are_refused_in_one_line()
+    {
+        await using var node = await StartAsync();
+        await RunAsync(node, "keyspace create carts shards=1", 0, "is ready");
+
+        await RunAsync(node, "group delete default --yes", 1, "group 'default' is part of the configuration of n1");
+        await RunAsync(node, "group delete actors.cluster --yes", 1, "only what was created");
+        await RunAsync(node, "group delete carts.s1 --yes", 1, "is a shard");
+        await RunAsync(node, "group delete carts --yes", 2, "there is no created group 'carts'");
+        await RunAsync(node, "group delete .. --yes", 2, "is not the name of a group");
+        await RunAsync(node, "group create carts.s7", 2, "belongs to keyspace 'carts'");
+        await RunAsync(node, "group create carts~2", 2, "is not valid");
+        await RunAsync(node, "keyspace create default", 2, "needs the name of group 'default'");
+        await RunAsync(node, "keyspace create actors", 2, "is reserved");
+        await RunAsync(node, $"keyspace create {new string('k', 54)}", 2, "at most 53 characters");
+        await RunAsync(node, "keyspace create k shard=2", 2, "actors.keyspaces.k.shard is not a setting");
+        await RunAsync(node, "keyspace create k on=ssd", 2, "actors.tags");
+    }
+
+    [Fact]
+    public async Task At_a_terminal_only_the_right_name_deletes()
+    {
+        await using var node = await StartAsync();
+        await RunAsync(node, "group create carts", 0, "is ready");
+
+        foreach (var (typed, exitCode) in new[] { ("yes\n", 1), ("", 1), ("carts\n", 0) })
+        {
+            using var input = new MemoryStream(Encoding.UTF8.GetBytes(typed));
+            using var terminal = new TestTerminal("no-runs", input, interactive: true);
+            Assert.Equal(exitCode, await Cli.RunAsync(terminal.Terminal, ["group", "delete", "carts", "--at", node.Url]));
+        }
+
+        await RunAsync(node, "group show carts", 2, "there is no group 'carts'");
+    }
+
+    private static async Task<WebNode> StartAsync()
+    {
+        var node = new WebNode();
+        await node.StartWorkerAsync(akka => akka.WithReplicationApi(node.Port));
+        await node.ReadyAsync("");
+        return node;
+    }
+
+    private static async Task<string> RunAsync(WebNode node, string line, int exitCode, string words)
+    {
+        var (code, output, error) = await TestTerminal.RunAsync([.. line.Split(' '), "--at", node.Url]);
+        Assert.True(code == exitCode && (output + error).Contains(words, StringComparison.Ordinal), $"{line}: {code} {output}{error}");
+        return output;
+    }
+}

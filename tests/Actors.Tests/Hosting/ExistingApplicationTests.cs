@@ -50,7 +50,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         var first = await JoinAsync(1);
         var second = await JoinAsync(2);
         Assert.Equal(1, await SubmitAsync(second));
-        Assert.Contains("web", Cluster.Get(SystemOf(second)).SelfRoles);
+        Assert.Contains("web", Akka.Cluster.Cluster.Get(SystemOf(second)).SelfRoles);
 
         await SystemOf(second).Terminate();     // the old member stays in the cluster
         Assert.Equal(2, await SubmitAsync(await JoinAsync(2)));
@@ -59,7 +59,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         async Task<IHost> JoinAsync(int node)
         {
             var host = await StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering(new ClusterOptions { Roles = ["web"] }).WithReplication(Options(node, FromCluster, FromCluster)));
-            Cluster.Get(SystemOf(host)).Join(Cluster.Get(SystemOf(_hosts[0])).SelfAddress);
+            Akka.Cluster.Cluster.Get(SystemOf(host)).Join(Akka.Cluster.Cluster.Get(SystemOf(_hosts[0])).SelfAddress);
             return host;
         }
     }

@@ -63,7 +63,7 @@ public class MembershipHintsTests : RealTimeTest
     public async Task An_event_of_the_clusters_failure_detector_is_a_hint()
     {
         // A test cannot create a member, but this system has one. To a node elsewhere, it looks like another node.
-        var member = Cluster.Get(Sys).SelfMember;
+        var member = Akka.Cluster.Cluster.Get(Sys).SelfMember;
         using var elsewhere = ActorSystem.Create("hints", Clustered);
         var hints = Sys.ActorOf(MembershipHints.Props(new RemotePeers((ExtendedActorSystem)elsewhere, _nodes), TestActor));
 
@@ -80,8 +80,8 @@ public class MembershipHintsTests : RealTimeTest
         Sys.EventStream.Unsubscribe(_hints, typeof(AssociatedEvent));    // so that only the cluster can tell of the other node
         using var other = ActorSystem.Create("hints", ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp.port = {_other.Port}").WithFallback(Clustered));
 
-        Cluster.Get(Sys).Join(_self);
-        Cluster.Get(other).Join(_self);
+        Akka.Cluster.Cluster.Get(Sys).Join(_self);
+        Akka.Cluster.Cluster.Get(other).Join(_self);
 
         await ExpectMsgAsync(new PeerHint(Other, false));
     }

@@ -115,7 +115,7 @@ public sealed class ReplicatedNodeTests : IDisposable
     public async Task A_node_joins_a_cluster_without_a_downing_provider()
     {
         using var host = await StartedAsync(Config(Ports.Free(1)));
-        var cluster = Cluster.Get(host.Services.GetRequiredService<ActorSystem>());
+        var cluster = Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>());
 
         Assert.IsType<NoDowning>(cluster.DowningProvider);
         Assert.Equal("demo", cluster.System.Name);
@@ -131,7 +131,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         {
             using var host = await StartedAsync(config);
             await ReadyAsync(host);
-            await UntilAsync(() => Task.FromResult(Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).IsUp));
+            await UntilAsync(() => Task.FromResult(Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).IsUp));
             await host.StopAsync();
         }
     }

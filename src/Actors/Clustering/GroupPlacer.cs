@@ -17,7 +17,7 @@ internal sealed class GroupPlacer(ClusterNode self, LocalRoot local, RootKeeper 
         var copy = local.Copy;
         var groups = copy.Groups.Values
             .Where(group => group is { Copies: > 0, Nodes.Count: > 0, Placing: not Placing.Shard })
-            .Where(group => group.Placing is not Placing.Members || group.Nodes.Any(copy.IsLeaving)).ToList();
+            .Where(group => group.Placing is not Placing.Members || copy.IsReplacing(group)).ToList();
 
         // The groups are asked only when their records show work, so a quiet cluster sends nothing.
         List<NodeId> up = [.. local.Nodes.Where(node => keeper.SilenceOf(node) < RootKeeper.DownAfter)];

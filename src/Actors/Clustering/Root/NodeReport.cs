@@ -103,8 +103,9 @@ internal sealed record Lead(GroupId Group, Epoch Epoch, IReadOnlyList<NodeId> No
 
         // The default of copies counts only when a group begins, so an adopted group keeps its members.
         var placing = Placing is Placing.Copies && Copies == 0 ? known.Placing : Placing;
-        var isReplacing = known.Copies > 0 && Nodes.Any(copy.IsLeaving);
-        var copies = Copies > 0 ? Copies : placing is Placing.Copies || isReplacing ? known.Copies : Nodes.Count;
+        var isReplacing = known.Copies > 0 && (Nodes.Any(copy.IsLeaving) || copy.IsReplacing(known));
+        var least = placing is Placing.System ? known.LeastCopies : 0;
+        var copies = Copies > 0 ? Copies : placing is Placing.Copies || isReplacing ? known.Copies : Math.Max(least, Nodes.Count);
         if (known.Nodes.SequenceEqual(Nodes) && (known.Placing, known.Copies, known.LostAt) == (placing, copies, LostAt))
             return null;
         var left = known.Left.Union(known.Epoch > Epoch.Zero ? known.Nodes : []).Except(Nodes);

@@ -41,6 +41,10 @@ internal sealed record RootCopy
 
     public bool IsLeaving(NodeId node) => Node(node) is { IsLeaving: true };
 
+    /// <summary>True during the decommission of a group's node. A node that was no member may leave before another one has come.</summary>
+    public bool IsReplacing(PlaceRecord group) =>
+        group.Nodes.Any(IsLeaving) || group.Left.Any(node => Node(node) is { State: NodeState.Draining });
+
     public bool IsRemoved(Incarnation folder) => Rows.ContainsKey(NodeRecord.TombstoneOf(folder));
 
     /// <summary>True while nothing keeps a durable group from beginning.</summary>

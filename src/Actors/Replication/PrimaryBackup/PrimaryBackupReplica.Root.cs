@@ -21,6 +21,17 @@ internal sealed partial class PrimaryBackupReplica
         }
     }
 
+    // A second process had a member's name for a while, and was refused. Its learner would keep the group from moving for ever.
+    private void DropSecondFolder()
+    {
+        foreach (var learner in _environment.Root is null ? [] : _views.Newest.Learners)
+        {
+            var hasMember = _views.Newest.Members.Any(member => member.Node == learner.Node && Answers(member));
+            if (hasMember && MayChangeMembers && (learner.Node == Id.Node || !HeardWithin(learner, _settings.KickAfter)))
+                ChangeView(_views.Newest.Without(learner));
+        }
+    }
+
     // All members that this replica knows may have been replaced. The present primary then tells it where it stands.
     private void LookForMovedGroup()
     {

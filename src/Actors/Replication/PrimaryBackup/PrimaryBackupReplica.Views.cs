@@ -16,6 +16,7 @@ internal sealed partial class PrimaryBackupReplica
     private void KickIfSlow()
     {
         ObserveLag();
+        DropSecondFolder();
         if (!MayShrink())
             return;
         foreach (var follower in _followers.All)

@@ -255,6 +255,7 @@ internal static class BroadcastCodec
     {
         var w = new ByteWriter();
         Write(w, view);
+        WriteOptional(w, view.Goal);
         return w.ToArray();
     }
 
@@ -262,7 +263,7 @@ internal static class BroadcastCodec
     public static GroupView DecodeView(ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        return View(ref r);
+        return View(ref r) with { Goal = Optional(ref r) };
     }
 
     /// <summary>The order that follows a state.</summary>

@@ -31,4 +31,10 @@ public sealed record BroadcastEnvironment
 
     /// <summary>The register with the members of each group that can change them. Null when this node has none.</summary>
     internal IRegister? Views { get; init; }
+
+    /// <summary>The present nodes of the cluster, for <see cref="BroadcastSettings.IsOpen"/>. It must be cheap and thread-safe.</summary>
+    internal Func<IReadOnlyList<NodeId>>? ClusterNodes { get; init; }
+
+    /// <summary>How a caller continues after an answer. In a simulation it continues at once, on the only thread.</summary>
+    internal TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
 }

@@ -9,10 +9,12 @@ namespace Actors.Broadcast;
 internal sealed class BroadcastHandle : IBroadcast
 {
     private readonly SortedDictionary<GroupId, IBroadcastGroup> _groups = [];
+    private readonly BroadcastEnvironment _environment;
+    private readonly IActorRef _node;
 
-    private BroadcastHandle(NodeId node) => Node = node;
+    private BroadcastHandle(BroadcastEnvironment environment, IActorRef node) => (_environment, _node) = (environment, node);
 
-    public NodeId Node { get; }
+    public NodeId Node => _environment.Node;
 
     public IReadOnlyCollection<GroupId> Groups => _groups.Keys;
 
@@ -22,11 +24,11 @@ internal sealed class BroadcastHandle : IBroadcast
     {
         var node = actorOf(
             BroadcastNode.Props(environment, [.. groups.Where(group => group.Includes(environment.Node))]), BroadcastNode.Name);
-        var handle = new BroadcastHandle(environment.Node);
+        var handle = new BroadcastHandle(environment, node);
         foreach (var group in groups)
         {
             handle._groups[group.Id] = group.Includes(environment.Node)
-                ? new BroadcastGroup(group, message => node.Tell(new ForParticipant(group.Id, message), ActorRefs.NoSender))
+                ? new BroadcastGroup(group, message => handle.Tell(group.Id, message), environment.Continuations)
                 : new OutsideGroup(group, environment.Node);
         }
 
@@ -41,7 +43,27 @@ internal sealed class BroadcastHandle : IBroadcast
         throw new KeyNotFoundException($"no broadcast group '{id}' is configured on {Node}; there are: {string.Join(", ", _groups.Keys)}");
     }
 
-    private sealed class BroadcastGroup(BroadcastSettings settings, Action<object> participant) : IBroadcastGroup
+    /// <summary>See <see cref="MoveMembers"/>. This node must have a participant of the group.</summary>
+    public Task<string> MoveAsync(
+        GroupId group, IReadOnlyList<NodeId> leaving, IReadOnlyList<NodeId> dead, IReadOnlyList<NodeId> candidates)
+    {
+        var done = new TaskCompletionSource<string>(_environment.Continuations);
+        Tell(group, new MoveMembers(leaving, dead, candidates, reason => done.TrySetResult(reason)));
+        return done.Task;
+    }
+
+    /// <summary>Reads the register of a group with agreed views. See <see cref="IRegister.Read"/>.</summary>
+    public Task<(long Revision, ReadOnlyMemory<byte> Value)?> ReadViewAsync(GroupId group)
+    {
+        var done = new TaskCompletionSource<(long, ReadOnlyMemory<byte>)?>(_environment.Continuations);
+        _environment.Views!.Read(group, read => done.TrySetResult(read));
+        return done.Task;
+    }
+
+    private void Tell(GroupId group, object message) => _node.Tell(new ForParticipant(group, message), ActorRefs.NoSender);
+
+    private sealed class BroadcastGroup(BroadcastSettings settings, Action<object> participant, TaskCreationOptions continuations)
+        : IBroadcastGroup
     {
         private const int Buffered = 10_000;    // how many deliveries a slow reader may be behind
 
@@ -49,14 +71,14 @@ internal sealed class BroadcastHandle : IBroadcast
 
         public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload)
         {
-            var done = new TaskCompletionSource<(BroadcastResult, MessageId)>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var done = new TaskCompletionSource<(BroadcastResult, MessageId)>(continuations);
             participant(new BroadcastRequest(payload, (result, id) => done.TrySetResult((result, id))));
             return done.Task;
         }
 
         public Task<BroadcastView> MembersAsync()
         {
-            var done = new TaskCompletionSource<BroadcastView>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var done = new TaskCompletionSource<BroadcastView>(continuations);
             participant(new AskMembers(view => done.TrySetResult(view)));
             return done.Task;
         }
@@ -67,14 +89,19 @@ internal sealed class BroadcastHandle : IBroadcast
 
         private Task<string> ChangeAsync(NodeId node, bool joins)
         {
-            var done = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var done = new TaskCompletionSource<string>(continuations);
             participant(new ChangeMembers(node, joins, refusal => done.TrySetResult(refusal)));
             return done.Task;
         }
 
         public async IAsyncEnumerable<Delivered> ListenAsync(long? after, [EnumeratorCancellation] CancellationToken cancellation)
         {
-            var channel = Channel.CreateBounded<Delivered>(new BoundedChannelOptions(Math.Max(Buffered, settings.DeliveredKept)) { SingleReader = true, SingleWriter = true });
+            var channel = Channel.CreateBounded<Delivered>(new BoundedChannelOptions(Math.Max(Buffered, settings.DeliveredKept))
+            {
+                SingleReader = true,
+                SingleWriter = true,
+                AllowSynchronousContinuations = continuations is TaskCreationOptions.None,
+            });
             participant(new Listen(after, Take, (completeAfter, last) => channel.Writer.TryComplete(new NotKeptException(completeAfter, last))));
             try
             {

@@ -79,8 +79,11 @@ public sealed record BroadcastSettings
     /// <summary>This node's private key and the public keys of all members. <see cref="FaultModel.Byzantine"/> needs them, and other fault models refuse them.</summary>
     public IMemberKeys? Keys { get; init; }
 
+    /// <summary>With agreed views: any node of the cluster may join, whichever nodes <see cref="MayJoin"/> names.</summary>
+    internal bool IsOpen { get; init; }
+
     /// <summary>True when <paramref name="node"/> is a member or may become one.</summary>
-    internal bool Includes(NodeId node) => Members.Contains(node) || (MayJoin?.Contains(node) ?? false);
+    internal bool Includes(NodeId node) => Members.Contains(node) || (MayJoin is not null && (IsOpen || MayJoin.Contains(node)));
 
     /// <summary>Checks every value and combination.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting as in HOCON, and the allowed range.</exception>
@@ -114,8 +117,10 @@ public sealed record BroadcastSettings
         Require(Keys is null || Spec.IsByzantine, "keys", "would protect nothing: only faults = byzantine uses them");
         if (MayJoin is not null)
         {
-            Require(Members.Concat(MayJoin).Distinct().Count() == Members.Count + MayJoin.Count, "views", "name a node twice: a node that may join must not be in 'members' too");
-            Require(Members.Count + MayJoin.Count <= MaxMembers, "views", $"may have at most {MaxMembers} nodes, members included, and have {Members.Count + MayJoin.Count}");
+            Require(IsOpen || Members.Concat(MayJoin).Distinct().Count() == Members.Count + MayJoin.Count, "views",
+                "name a node twice: a node that may join must not be in 'members' too");
+            Require(IsOpen || Members.Count + MayJoin.Count <= MaxMembers, "views",
+                $"may have at most {MaxMembers} nodes, members included, and have {Members.Count + MayJoin.Count}");
             Require(Spec.Reliability is not Reliability.BestEffort, "views", "= agreed needs at least reliable: with best effort, a member drops the messages of a node that it does not know yet");
             Require(!Spec.IsTotal, "views", "= agreed is not available with a total order yet: its members are fixed");
         }

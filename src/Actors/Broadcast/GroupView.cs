@@ -25,6 +25,11 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
     /// <summary>Total order: the last place that any founder had when the group was founded again.</summary>
     public LogPosition After { get; init; }
 
+    /// <summary>While members are replaced: the size to which the group returns. Otherwise 0. Greetings leave it out.</summary>
+    internal int Goal { get; init; }
+
+    internal IReadOnlyList<NodeId> Nodes => [.. Members.Select(member => member.Node)];
+
     /// <summary>True when an incarnation of the node is a member.</summary>
     public bool Has(NodeId node) => Members.Any(member => member.Node == node);
 
@@ -36,9 +41,25 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
     public GroupView? With(ParticipantId life, bool isWhole, BroadcastSpec spec, out string refusal)
     {
         refusal = Members.Contains(life) ? $"{life.Node} is a member already"
+            : !Has(life.Node) && Members.Count >= BroadcastSettings.MaxMembers ? $"a group has at most {Members.Count} members: remove one"
             : !isWhole ? "the members are still exchanging messages after the last change: try again, or remove a member that is down"
             : "";
-        return refusal.Length > 0 ? null : Next([.. Members.Where(member => member.Node != life.Node).Append(life)], Has(life.Node) ? 1 : 0, isWhole, spec, out refusal);
+        return refusal.Length > 0 ? null : WithAll([life], isWhole, spec, out refusal);
+    }
+
+    /// <summary>The next view, with all of <paramref name="lives"/>. This view need not be whole.</summary>
+    /// <remarks>
+    /// That is for a view that cannot become whole, because a member is lost. It is safe, because new members only make majorities larger,
+    /// and removals still count against the last whole view.
+    /// </remarks>
+    public GroupView? WithAll(IReadOnlyList<ParticipantId> lives, bool isWhole, BroadcastSpec spec, out string refusal) =>
+        Next([.. lives.UnionBy(Members, life => life.Node)], lives.Count(life => Has(life.Node)), isWhole, spec, out refusal);
+
+    /// <summary>True when no delivered message is lost if so many more members leave. A majority of two is both, so one may go.</summary>
+    public bool Survives(int leave, bool isWhole, BroadcastSpec spec)
+    {
+        var (whole, gone) = Counted(leave, isWhole);
+        return leave == 0 || (spec.NeedsMajority && whole > 2 ? 2 * gone : gone) < whole;
     }
 
     /// <summary>The next view, without <paramref name="node"/>.</summary>
@@ -51,17 +72,20 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
         return refusal.Length > 0 ? null : Next([.. Members.Where(member => member.Node != node)], 1, isWhole, spec, out refusal);
     }
 
+    private (int Whole, int Gone) Counted(int leave, bool isWhole) => isWhole ? (Members.Count, leave) : (Whole, Gone + leave);
+
     private GroupView? Next(ParticipantId[] members, int leave, bool isWhole, BroadcastSpec spec, out string refusal)
     {
-        var (whole, gone) = isWhole ? (Members.Count, leave) : (Whole, Gone + leave);
-        refusal = leave > 0 && (spec.NeedsMajority ? 2 * gone >= whole : gone >= whole)
+        var (whole, gone) = Counted(leave, isWhole);
+        refusal = !Survives(leave, isWhole, spec)
             ? $"{gone} of {whole} members would be gone before the others have fetched their messages: try again when the last change is complete"
             : "";
         if (refusal.Length > 0)
             return null;
         try
         {
-            spec.RequireMembers(members.Length);
+            if (Goal != 1)      // a group of one has two members while it moves
+                spec.RequireMembers(members.Length);
         }
         catch (ArgumentException e)
         {

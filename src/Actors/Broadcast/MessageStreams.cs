@@ -3,7 +3,8 @@ using Actors.Membership;
 namespace Actors.Broadcast;
 
 /// <summary>The streams of all members: one for each of a member's latest incarnations.</summary>
-internal sealed class MessageStreams(IReadOnlyList<NodeId> members, int window)
+/// <param name="members">The nodes whose messages are taken. Null for any node.</param>
+internal sealed class MessageStreams(IReadOnlyList<NodeId>? members, int window)
 {
     /// <summary>How many incarnations of one member have a stream. Messages of earlier ones are refused.</summary>
     public const int LivesKept = 8;
@@ -25,7 +26,7 @@ internal sealed class MessageStreams(IReadOnlyList<NodeId> members, int window)
         dropped = null;
         if (_streams.TryGetValue(origin, out var stream))
             return stream;
-        if (!members.Contains(origin.Node))
+        if (members?.Contains(origin.Node) is false)
             return null;
         var lives = _streams.Keys.Where(life => life.Node == origin.Node).ToList();     // in the order of their incarnations
         if (lives.Count >= LivesKept)

@@ -183,6 +183,13 @@ internal sealed record BroadcastRequest(ReadOnlyMemory<byte> Payload, Action<Bro
 /// <summary>Local → participant: add or remove <paramref name="Node"/>. <paramref name="Done"/> gets an empty line on success, otherwise the reason.</summary>
 internal sealed record ChangeMembers(NodeId Node, bool Joins, Action<string> Done) : INoSerializationVerificationNeeded;
 
+/// <summary>Local → participant: take the next step that replaces leaving members by candidates.</summary>
+/// <param name="Dead">The leaving nodes that are gone for good.</param>
+/// <param name="Done">Gets the reason why the group waits. Empty after a step, and when this node has none to take.</param>
+internal sealed record MoveMembers(
+    IReadOnlyList<NodeId> Leaving, IReadOnlyList<NodeId> Dead, IReadOnlyList<NodeId> Candidates, Action<string> Done)
+    : INoSerializationVerificationNeeded;
+
 /// <summary>Local → participant: asks for the members.</summary>
 internal sealed record AskMembers(Action<BroadcastView> Answer) : INoSerializationVerificationNeeded;
 

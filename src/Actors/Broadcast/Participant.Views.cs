@@ -16,9 +16,13 @@ internal abstract partial class Participant
     private readonly SortedDictionary<NodeId, Outsider> _outside = [];      // nodes that have sent something and are not members
     private readonly SortedSet<NodeId> _suspected = [];
     private Change? _change;
+    private GroupView? _held;       // the last view that was read from the register; its incarnations may have ended
 
     /// <summary>True when members may join and leave.</summary>
     protected bool ViewsChange => Settings.MayJoin is not null;
+
+    /// <summary>True when any node of the cluster may join.</summary>
+    protected bool IsOpen => ViewsChange && Settings.IsOpen;
 
     /// <summary>True when this node is a member, in this incarnation or an earlier one.</summary>
     protected bool IsMember => View?.Has(Id.Node) is true;
@@ -42,11 +46,32 @@ internal abstract partial class Participant
             SayHello(peer.Node, asks: true);
         if (!IsMember)
         {
-            foreach (var node in Nodes)
+            foreach (var node in IsOpen ? LikelyMembers() : Nodes)
                 SayHello(node, asks: true);
         }
 
         if (View is null || View.Members.All(IsOver))
+            FoundByRegister();
+        if (IsOpen)
+            FollowCluster();
+    }
+
+    private bool MayBeMember(NodeId node) => Nodes.Contains(node);
+
+    /// <summary>The last known members, and one node at random in case all of them have left. Greeting all would cost too much.</summary>
+    private IEnumerable<NodeId> LikelyMembers()
+    {
+        var (known, nodes) = (View is null && _held is not null ? _held.Nodes : Members, Nodes);
+        return known.Intersect(nodes).Union(nodes.Count > 0 ? [nodes[Random.Next(nodes.Count)]] : []);
+    }
+
+    private void FollowCluster()
+    {
+        var nodes = Nodes;
+        foreach (var gone in _outside.Keys.Except(nodes).ToList())
+            _outside.Remove(gone);
+        // A member has left the cluster. The node that removed it from the view may have crashed before it told anybody.
+        if (Members.Except(nodes).Any())
             FoundByRegister();
     }
 
@@ -89,7 +114,9 @@ internal abstract partial class Participant
     {
         if (view is null || view.Number <= (View?.Number ?? 0))
             return;
-        if (view.Members.All(member => RankOf(member.Node) >= 0))
+        if (view.Members.Count > BroadcastSettings.MaxMembers)
+            Refuse("a view with too many members", view.Number);
+        else if (IsOpen || view.Nodes.All(MayBeMember))
             Install(view);
         else
             Refuse("a view with nodes that are not in the configuration", view.Number);
@@ -102,7 +129,8 @@ internal abstract partial class Participant
         var wasMember = IsMember;
         View = view;
         Counts = view.Members.Contains(Id);
-        Members = [.. view.Members.Select(member => member.Node)];
+        Members = view.Nodes;
+        _rankOf.GiveTo(Members);
         _ranks = Members.Aggregate(0UL, (ranks, node) => ranks | (1UL << RankOf(node)));
         Peers = IsMember ? [.. view.Members.Where(member => member.Node != Id.Node).Select(member => PeerOf(member, isNew: wasMember))] : [];
         Log.Info("[{0}] view {1}: {2}", Settings.Id, view.Number, string.Join(", ", Members));
@@ -161,7 +189,8 @@ internal abstract partial class Participant
 
     private void OnChangeMembers(ChangeMembers m)
     {
-        var refusal = RankOf(m.Node) < 0 ? $"{m.Node} is not one of the group's nodes: {string.Join(", ", Nodes)} are"
+        var refusal = !MayBeMember(m.Node) && !Members.Contains(m.Node)
+            ? $"{m.Node} is not one of the group's nodes: {string.Join(", ", Nodes)} are"
             : !Counts ? $"{Id.Node} was restarted and does not count as a member: ask another node{(View is null ? "" : $", of {string.Join(", ", Members)}")}"
             : _change is not null ? "another change is under way here: try again"
             : "";
@@ -222,6 +251,7 @@ internal abstract partial class Participant
             return;
         }
 
+        _held = held;
         var (next, refusal) = m.Change.Next(held);
         if (held is not null && (View is not null || next == held))
             Adopt(held);
@@ -231,6 +261,8 @@ internal abstract partial class Participant
             return;
         }
 
+        if (next.Members.Count == held?.Members.Count)
+            next = next with { Goal = held.Goal };      // new incarnations do not end a move
         var (self, change) = (Self, m.Change with { Decided = next });
         _change = change;
         _views!.Write(Settings.Id, read.Revision, BroadcastCodec.Encode(next), (outcome, why) => self.Tell(new RegisterWritten(change, outcome, why), ActorRefs.NoSender));
@@ -260,6 +292,10 @@ internal abstract partial class Participant
         var change = _change;
         _change = null;
         change?.Done(refusal);
+        if (_nextMove is not { } move)
+            return;
+        _nextMove = null;
+        OnMoveMembers(move);
     }
 
     private readonly record struct Outsider(long Incarnation, TimeSpan HeardAt, TimeSpan ToldAt);

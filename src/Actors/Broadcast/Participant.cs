@@ -17,13 +17,18 @@ internal abstract partial class Participant : ParticipantBase
     /// <summary>The most payload bytes in one message to a peer. A single longer message travels alone.</summary>
     protected const int MaxBatchBytes = 48 << 10;
 
+    private readonly Func<IReadOnlyList<NodeId>> _nodes;
+    private readonly Ranks _rankOf;
     private ulong _ranks = ulong.MaxValue;      // one bit for each member
     private ParticipantId[] _told = [];         // the founders that this member has proposed to the others
 
     protected Participant(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives) : base(environment, settings, lives)
     {
         Members = [.. settings.Members.Order()];
-        Nodes = settings.MayJoin is null ? Members : [.. settings.Members.Concat(settings.MayJoin).Order()];
+        var named = settings.MayJoin is null || IsOpen ? Members : [.. settings.Members.Concat(settings.MayJoin).Order()];
+        _rankOf = new Ranks(named);
+        _nodes = !IsOpen ? () => named : environment.ClusterNodes
+            ?? throw new ArgumentException($"broadcast group '{settings.Id}' is open to the cluster's nodes, and this node knows none");
         Peers = Members.Contains(environment.Node) ? [.. Members.Where(node => node != environment.Node).Select(NewPeer)] : [];
         _state = settings.State?.Invoke();
         _views = settings.MayJoin is null ? null : environment.Views
@@ -32,8 +37,8 @@ internal abstract partial class Participant : ParticipantBase
             Found(GroupView.Found(1, [Id]));
     }
 
-    /// <summary>All nodes that are or may become members, sorted by name. A node's index here is its rank.</summary>
-    protected IReadOnlyList<NodeId> Nodes { get; }
+    /// <summary>The nodes that may be members: those of the settings, or in an open group the present ones of the cluster.</summary>
+    protected IReadOnlyList<NodeId> Nodes => _nodes();
 
     /// <summary>All members, sorted by name.</summary>
     protected IReadOnlyList<NodeId> Members { get; private set; }
@@ -68,6 +73,7 @@ internal abstract partial class Participant : ParticipantBase
             case BroadcastMessage m: OnMessage(m); break;
             case PeerHint m: OnHint(m); break;
             case ChangeMembers m: OnChangeMembers(m); break;
+            case MoveMembers m: OnMoveMembers(m); break;
             case RegisterRead m: OnRegisterRead(m); break;
             case RegisterWritten m: OnRegisterWritten(m); break;
             case HelloTick: OnHelloTick(); break;
@@ -110,16 +116,7 @@ internal abstract partial class Participant : ParticipantBase
         base.Deliver(item);
     }
 
-    protected int RankOf(NodeId node)
-    {
-        for (var rank = 0; rank < Nodes.Count; rank++)
-        {
-            if (Nodes[rank] == node)
-                return rank;
-        }
-
-        return -1;
-    }
+    protected int RankOf(NodeId node) => _rankOf.Of(node);
 
     /// <summary>True when the present incarnation of <paramref name="peer"/> counts.</summary>
     protected bool CountsAsFounder(Peer peer) => Founders.Contains(new ParticipantId(peer.Node, peer.Incarnation));
@@ -141,7 +138,7 @@ internal abstract partial class Participant : ParticipantBase
         var peer = Peers.FirstOrDefault(p => p.Node == m.From.Node);
         if (peer is null)
         {
-            if (ViewsChange && m.From.Node != Id.Node && RankOf(m.From.Node) >= 0)
+            if (ViewsChange && m.From.Node != Id.Node && MayBeMember(m.From.Node))
                 OnOutsider(m);
             else
                 Refuse("not a member", m.From);

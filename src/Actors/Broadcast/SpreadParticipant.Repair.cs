@@ -7,6 +7,7 @@ internal sealed partial class SpreadParticipant
 {
     private const int MaxPulled = 512;                  // messages in one request
     private const int MaxAnswerBytes = 512 << 10;       // bytes in one answer
+    private const int MaxPastStreams = 64;              // in one digest
 
     private readonly SortedDictionary<long, Sent> _unacknowledged = [];         // best effort: own messages, by number
     private readonly SortedDictionary<ParticipantId, (TimeSpan AgainAt, long UpTo)> _asked = [];     // the last request for each incarnation's messages
@@ -79,7 +80,19 @@ internal sealed partial class SpreadParticipant
 
     private Digest DigestNow(bool asks) => new(Settings.Id, Id, asks, ExtentsNow());
 
-    private IReadOnlyList<Extent> ExtentsNow() => [.. _streams.All.Where(stream => stream.Top > 0).Select(stream => stream.Extent)];
+    /// <summary>An open group has any number of former members. Of their streams that are all forgotten, it names some at random.</summary>
+    private IReadOnlyList<Extent> ExtentsNow()
+    {
+        var streams = _streams.All.Where(stream => stream.Top > 0);
+        if (IsOpen && _streams.All.Count > MaxPastStreams)
+        {
+            var past = streams.Where(stream => stream.Forgotten >= stream.Top && !Members.Contains(stream.Origin.Node)).ToArray();
+            Random.Shuffle(past);
+            streams = streams.Except(past.Skip(MaxPastStreams));
+        }
+
+        return [.. streams.Select(stream => stream.Extent)];
+    }
 
     private void OnDigestTick()
     {

@@ -82,6 +82,8 @@ internal sealed partial class SpreadParticipant
     {
         if (_isWhole || !Counts)
             return;
+        if (IsOpen && LacksState && TakesState && Peers.Count > 0)
+            return;     // the members that have the state may leave as soon as the view is whole
         if (!_hasAll && Peers.All(peer => _present.TryGetValue(peer.Node, out var present) && HasAllOf(present)))
         {
             _hasAll = true;

@@ -21,7 +21,7 @@ internal sealed partial class SpreadParticipant : Participant
 
     public SpreadParticipant(BroadcastEnvironment environment, BroadcastSettings settings, Lives lives) : base(environment, settings, lives)
     {
-        _streams = new MessageStreams(Nodes, settings.Window);
+        _streams = new MessageStreams(IsOpen ? null : Nodes, settings.Window);
         _own = _streams.Of(Id, out _)!;
         _order = new DeliveryOrder(settings.Spec.Ordering);
     }
@@ -338,7 +338,7 @@ internal sealed partial class SpreadParticipant : Participant
         }
 
         if (stream is null)
-            Refuse(RankOf(origin.Node) < 0 ? "not a member" : "an old incarnation", origin);
+            Refuse(!IsOpen && RankOf(origin.Node) < 0 ? "not a member" : "an old incarnation", origin);
         return stream;
     }
 

@@ -67,6 +67,9 @@ internal sealed class ClusterNode
     /// <summary>Null before <see cref="StartBroadcast"/>.</summary>
     public IBroadcast? Broadcast { get; private set; }
 
+    /// <summary>Null before <see cref="StartBroadcast"/>.</summary>
+    public BroadcastMoves? BroadcastMoves { get; private set; }
+
     /// <summary>One for each keyspace of <see cref="AddKeyspace"/>.</summary>
     public IReadOnlyList<ShardBalancer> Balancers => _balancers;
 
@@ -165,8 +168,11 @@ internal sealed class ClusterNode
             Orderer = group =>
                 new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), Replicas, group.DeliveredKept, group.MaxBufferedBytes),
             Views = new ReplicatedRegister(Replicas, ReplicatedRegister.Views),
+            ClusterNodes = () => _parts.Nodes,
+            Continuations = _parts.Continuations,
         };
-        (Broadcast, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);
+        (var handle, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);
+        (Broadcast, BroadcastMoves) = (handle, new BroadcastMoves(handle, Time));
         return _participants;
     }
 

@@ -60,7 +60,7 @@ internal sealed class ReplicationExtension : IExtension
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
         if (Settings.Tls is { } tls)
-            system.ActorOf(CertificateWatch.Props(Settings.Node, tls), "replication-certificates");
+            system.ActorOf(CertificateWatch.Props(Settings.Node, tls, _labels), "replication-certificates");
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "replication-hand-over", () => HandOver(system));
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopJobs);

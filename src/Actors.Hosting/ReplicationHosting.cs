@@ -64,7 +64,7 @@ public static class ReplicationHosting
         var config = builder.Configuration.GetOrElse(Config.Empty);
         Listening.RequireHostName(config, settings.MayBeReached);
         if (settings.Tls is { } tls)
-            builder.AddHocon("akka.remote.dot-netty.tcp.enable-ssl = on", HoconAddMode.Prepend).AddSetup(tls.ToSetup());
+            builder.AddHocon(tls.ToConfig(), HoconAddMode.Prepend).AddSetup(tls.ToSetup());
         if (settings.NodesFromCluster.Contains(settings.Node))
             builder.AddHocon(ClusterAddresses.Roles(config, settings.Node), HoconAddMode.Prepend);
         var setup = ReplicationSetup.Take(settings, config);

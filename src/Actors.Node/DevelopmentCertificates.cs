@@ -11,32 +11,52 @@ namespace Actors.Node;
 internal sealed class DevelopmentCertificates(string folder)
 {
     private const int TokenBytes = 24;
+    private const string AuthorityKeyFile = "authorities.key";
+    private static readonly TimeSpan AuthorityTime = TimeSpan.FromDays(20 * 365);
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(5);
     private static readonly string[] Everywhere = ["localhost", "127.0.0.1", "::1"];
 
     public string Folder => folder;
 
+    /// <summary>The file by which the nodes trust the certificates that are made here.</summary>
+    public string TrustFile => HasAuthority ? CertificateTrust.AuthoritiesFile : NodeIdentity.TrustedFile;
+
+    private bool HasAuthority => File.Exists(FileOf(AuthorityKeyFile));
+
     /// <summary>Adds a certificate for each of <paramref name="nodes"/>, valid for <paramref name="time"/> from now.</summary>
+    /// <remarks>An authority issues them if <paramref name="byAuthority"/> is set, or was set for this folder before.</remarks>
     /// <exception cref="IOException">A node already has a certificate, which may be in use.</exception>
-    public void Create(IReadOnlyList<(string Name, string[] Hosts)> nodes, TimeSpan time)
+    public void Create(IReadOnlyList<(string Name, string[] Hosts)> nodes, TimeSpan time, bool byAuthority = false)
     {
         Directory.CreateDirectory(folder);
         foreach (var (name, _) in nodes)
         {
+            if (name + ".pem" is CertificateTrust.AuthoritiesFile)
+                throw new IOException($"{FileOf(name + ".pem")} is the file of the authorities: choose another name than {name}");
+            if (HasAuthority && File.Exists(FileOf(name + ".pem")))
+                throw new IOException($"{FileOf(name + ".pem")} already exists: to create a new one, remove it and {name}.key");
             if (File.Exists(FileOf(name + ".pem")))
                 throw new IOException($"{FileOf(name + ".pem")} already exists: to create a new one, remove it and its certificate in {FileOf(NodeIdentity.TrustedFile)}");
         }
 
+        if (!HasAuthority && CertificateTrust.AuthoritiesIn(folder) is { } foreign)
+            throw new IOException($"the key of {foreign} is not in {FileOf(AuthorityKeyFile)}: ask that authority, or name another folder");
+        if (byAuthority && !HasAuthority)
+            CreateAuthority();
+        using var authority = HasAuthority ? CertificateFile.Read(FileOf(TrustFile), FileOf(AuthorityKeyFile)).Certificate : null;
         var trusted = new StringBuilder();
         foreach (var (name, hosts) in nodes)
         {
             var now = DateTimeOffset.UtcNow;
-            var (certificate, key) = SelfSigned(name, hosts.Concat(Everywhere).Distinct(), now - TimeSpan.FromMinutes(5), now + time);
+            var names = hosts.Union(authority is null ? Everywhere : [name, .. Everywhere]);
+            var (certificate, key) = Issue(name, names, now - ClockSkew, now + time, authority);
             WriteSecret(name + ".key", key);
             File.WriteAllText(FileOf(name + ".pem"), certificate);
             trusted.Append(certificate).Append('\n');
         }
 
-        File.AppendAllText(FileOf(NodeIdentity.TrustedFile), trusted.ToString());
+        if (authority is null)
+            File.AppendAllText(FileOf(NodeIdentity.TrustedFile), trusted.ToString());
         if (!File.Exists(FileOf(NodeIdentity.TokenFile)))
             WriteSecret(NodeIdentity.TokenFile, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes)) + "\n");
     }
@@ -57,7 +77,12 @@ internal sealed class DevelopmentCertificates(string folder)
     }
 
     /// <summary>A certificate and its key in PEM, for both sides of a connection.</summary>
-    public static (string Certificate, string Key) SelfSigned(string name, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to)
+    public static (string Certificate, string Key) SelfSigned(
+        string name, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to) =>
+        Issue(name, hosts, from, to, authority: null);
+
+    private static (string Certificate, string Key) Issue(
+        string name, IEnumerable<string> hosts, DateTimeOffset from, DateTimeOffset to, X509Certificate2? authority)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -74,8 +99,24 @@ internal sealed class DevelopmentCertificates(string folder)
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], critical: false));    // server and client
-        using var certificate = request.CreateSelfSigned(from, to);
+        if (authority is not null)
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, true, false));
+        using var certificate = authority is null
+            ? request.CreateSelfSigned(from, to)
+            : request.Create(authority, from, to < authority.NotAfter ? to : authority.NotAfter, RandomNumberGenerator.GetBytes(16));
         return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    private void CreateAuthority()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=Actors development authority", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow - 2 * ClockSkew, DateTimeOffset.UtcNow + AuthorityTime);
+        WriteSecret(AuthorityKeyFile, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(FileOf(CertificateTrust.AuthoritiesFile), certificate.ExportCertificatePem() + "\n");
     }
 
     private string FileOf(string name) => Path.Combine(folder, name);

@@ -40,6 +40,25 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
     });
 
     [LongFact]
+    public async Task Nodes_that_trust_an_authority_take_a_node_with_a_certificate_that_they_have_never_seen()
+    {
+        await ActorsAsync("certs", "new", Certs, "--authority").SucceedsAsync();
+        await RealCluster.WithAsync(output, certs: Certs, test: async cluster =>
+        {
+            await ActorsAsync("put", "greeting", "hello", "--at", cluster["n1"].Http.Url, "--certs", Certs).SucceedsAsync();
+            cluster["n3"].Kill();
+            File.Delete(Path.Combine(Certs, "n3.pem"));
+            File.Delete(Path.Combine(Certs, "n3.key"));
+            await ActorsAsync("certs", "new", Certs, "n3=127.0.0.1").SucceedsAsync();
+
+            cluster["n3"].Start();
+
+            await cluster.WholeAsync();
+            Assert.Equal("hello", (await ActorsAsync("get", "greeting", "--at", cluster["n3"].Http.Url, "--certs", Certs)).Output);
+        });
+    }
+
+    [LongFact]
     public Task A_node_with_a_certificate_of_another_set_and_one_without_are_refused() => RunAsync(async cluster =>
     {
         var other = _scratch.File("other");

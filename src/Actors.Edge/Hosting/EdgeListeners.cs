@@ -92,13 +92,7 @@ internal sealed class EdgeListeners : IHostLifetime
         ServerCertificateContext = Edge.Follower.Sites.AtHost(host.ToLowerInvariant())?.Certificate ?? throw new AuthenticationException("no distribution has a certificate for this host name"),
     };
 
-    private static SslServerAuthenticationOptions ForPeer(NodeIdentity identity)
-    {
-        var options = identity.ToServerOptions();
-        options.ClientCertificateRequired = true;
-        options.RemoteCertificateValidationCallback = (_, certificate, _, _) => identity.Trusted.Refusal(certificate) is null;
-        return options;
-    }
+    private static SslServerAuthenticationOptions ForPeer(NodeIdentity identity) => identity.ToConnectionTls().ServerOptions("an edge");
 
     /// <summary>A web page can send neither the header nor this host to a listener on loopback. An edge sends the header to no origin.</summary>
     private async Task ServePeerAsync(HttpContext context)

@@ -32,11 +32,9 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     {
         var handler = CreateHandler();
         handler.MaxConnectionsPerServer = int.MaxValue;     // a question must not wait behind fetches
-        if (replication.Settings.Tls is { } tls)
-        {
-            handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => tls.Certificate;
-            handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => tls.Trusted.Refusal(certificate) is null;
-        }
+        // The handler takes a secured stream as it is. Its own TLS could not send a renewed certificate with the intermediate ones.
+        if (replication.Settings.Tls?.ToConnectionTls() is { } tls)
+            handler.ConnectCallback = (to, cancellation) => new(tls.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation));
 
         (_replication, _peers, _origins) = (replication, new HttpMessageInvoker(handler), ToOrigins(null));
     }

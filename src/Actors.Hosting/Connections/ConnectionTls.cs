@@ -1,20 +1,44 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
 
 namespace Actors.Hosting.Connections;
 
-/// <summary>The TLS of direct connections: the certificate that Akka.Remote sends, and the check that it applies to those of others.</summary>
+/// <summary>The TLS between nodes: the certificate of Akka.Remote's settings, and their check of other certificates.</summary>
+/// <remarks>No session is resumed, because the other side would not show its intermediate certificates again.</remarks>
 internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateValidationCallback validator, ILoggingAdapter log)
 {
+    /// <summary>Has the renewed certificate and the intermediate ones. Null with an application's own TLS.</summary>
+    public NodeIdentity? Identity { get; } = validator.Target as NodeIdentity;
+
+    /// <summary>Opens a connection and secures it.</summary>
+    public async Task<Stream> OpenAsync(string host, int port, CancellationToken cancellation)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+            return await ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     public async Task<Stream> ConnectAsync(Stream stream, string host, CancellationToken cancellation)
     {
         var secured = new SslStream(stream);
         await secured.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = host,
-            ClientCertificates = [certificate],
+            ClientCertificates = Identity is null ? [certificate] : null,
+            ClientCertificateContext = Identity?.PresentChain(),
+            CertificateChainPolicy = Identity is null ? null : CertificateTrust.Offline(),
+            AllowTlsResume = false,
             RemoteCertificateValidationCallback = (_, other, chain, errors) => Accepts(other, chain, host, errors),
         }, cancellation).ConfigureAwait(false);
         return secured;
@@ -23,14 +47,19 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
     public async Task<Stream> AcceptAsync(Stream stream, string from, CancellationToken cancellation)
     {
         var secured = new SslStream(stream);
-        await secured.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
-        {
-            ServerCertificate = certificate,
-            ClientCertificateRequired = true,
-            RemoteCertificateValidationCallback = (_, other, chain, errors) => Accepts(other, chain, from, errors),
-        }, cancellation).ConfigureAwait(false);
+        await secured.AuthenticateAsServerAsync(ServerOptions(from), cancellation).ConfigureAwait(false);
         return secured;
     }
+
+    public SslServerAuthenticationOptions ServerOptions(string from) => new()
+    {
+        ServerCertificate = Identity is null ? certificate : null,
+        ServerCertificateContext = Identity?.PresentChain(),
+        CertificateChainPolicy = Identity is null ? null : CertificateTrust.Offline(),
+        AllowTlsResume = false,
+        ClientCertificateRequired = true,
+        RemoteCertificateValidationCallback = (_, other, chain, errors) => Accepts(other, chain, from, errors),
+    };
 
     private bool Accepts(X509Certificate? other, X509Chain? chain, string from, SslPolicyErrors errors) => validator(other as X509Certificate2, chain, from, errors, log);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Actors.Membership;
 using Akka.Actor;
 using Akka.Event;
@@ -15,22 +16,25 @@ internal sealed class CertificateWatch : UntypedActor, IWithTimers
 
     private readonly NodeId _node;
     private readonly NodeIdentity _identity;
+    private readonly IDictionary<string, string>? _labels;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     static CertificateWatch() => Meter.CreateObservableGauge(
         "actors.certificate.remaining", () => Living.Keys.Select(watch => watch.Remaining), "s", "Time until the first of the node's own certificates expires");
 
-    public CertificateWatch(NodeId node, NodeIdentity identity)
+    public CertificateWatch(NodeId node, NodeIdentity identity, IDictionary<string, string>? labels)
     {
         _node = node;
         _identity = identity;
+        _labels = labels;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private Measurement<double> Remaining => new((_identity.Until - TimeProvider.System.GetUtcNow()).TotalSeconds, new KeyValuePair<string, object?>("node", _node.Value));
 
-    public static Props Props(NodeId node, NodeIdentity identity) => Akka.Actor.Props.Create(() => new CertificateWatch(node, identity));
+    public static Props Props(NodeId node, NodeIdentity identity, IDictionary<string, string>? labels = null) =>
+        Akka.Actor.Props.Create(() => new CertificateWatch(node, identity, labels));
 
     protected override void PreStart()
     {
@@ -44,9 +48,15 @@ internal sealed class CertificateWatch : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case Look: _identity.Report(_log); break;
+            case Look: OnLook(); break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnLook()
+    {
+        _identity.Report(_log);
+        _labels?["certificate-until"] = _identity.Until.UtcDateTime.ToString("O", CultureInfo.InvariantCulture);
     }
 
     private sealed class Look

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Actors.Hosting.Connections;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
@@ -11,8 +12,9 @@ namespace Actors.Hosting;
 /// <summary>The certificate and token of a node or a client application, and the certificates that it trusts.</summary>
 /// <remarks>
 /// The files are in a folder that <c>actors certs new</c> creates: <c>NAME.pem</c>, <c>NAME.key</c>, <c>trusted.pem</c> with the certificates of all, and
-/// <c>token</c> for the HTTP API. Replaced certificates are used within seconds. Two things need a restart: the certificate that Akka.Remote sends, and the
-/// token.
+/// <c>token</c> for the HTTP API. Or cert-manager writes the folder: <c>tls.crt</c>, <c>tls.key</c>, and <c>ca.crt</c> with the
+/// authorities. Replaced certificates are used within seconds. A new token needs a restart. Without an authority, so does the certificate
+/// that Akka.Remote sends.
 /// </remarks>
 public sealed class NodeIdentity
 {
@@ -22,6 +24,8 @@ public sealed class NodeIdentity
     /// <summary>The name of the file with the token.</summary>
     public const string TokenFile = "token";
 
+    private const string IssuedFile = "tls.crt";
+    private const string IssuedKeyFile = "tls.key";
     private const int MinTokenLength = 16;
     private const int MaxTold = 1000;
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(5);
@@ -34,6 +38,7 @@ public sealed class NodeIdentity
     private readonly string _name;
     private readonly CertificateFile _atStart;
     private volatile Files _files;
+    private volatile string? _fault;        // why the files could not be used at the last look
     private long _lookedAt;
 
     /// <summary>As <see cref="Load"/>; <paramref name="time"/> tells when to look at the files again.</summary>
@@ -51,8 +56,8 @@ public sealed class NodeIdentity
     /// <summary>The node's own certificate, with its key.</summary>
     public X509Certificate2 Certificate => _files.Own.Certificate;
 
-    /// <summary>The certificates that the node accepts.</summary>
-    public PinnedCertificates Trusted => _files.Trusted;
+    /// <summary>The certificates of <c>trusted.pem</c>. The node also accepts those of its authorities.</summary>
+    public PinnedCertificates Trusted => _files.Trust.Pinned;
 
     /// <summary>The bearer token that clients of the HTTP API must send. Empty when the folder has none.</summary>
     public string Token { get; }
@@ -61,7 +66,12 @@ public sealed class NodeIdentity
     public static TimeSpan ReportedBefore { get; } = TimeSpan.FromDays(30);
 
     /// <summary>When the first certificate in use expires: the one in the files, or the one from the start, which Akka.Remote still sends.</summary>
-    internal DateTimeOffset Until => _atStart.Until < _files.Own.Until ? _atStart.Until : _files.Own.Until;
+    internal DateTimeOffset Until => !IsRenewedEverywhere && _atStart.Until < _files.Own.Until ? _atStart.Until : _files.Own.Until;
+
+    /// <summary>True when Akka.Remote takes the present certificate for each connection.</summary>
+    internal bool IsRenewedEverywhere { get; set; }
+
+    private bool IsIssued => _files.Trust.NeedsAuthority(Certificate);
 
     /// <summary>Reads <paramref name="name"/>'s files in <paramref name="folder"/>.</summary>
     /// <exception cref="ConfigurationException">A file is missing or does not fit the others, or the certificate is not valid now. The message is one line that
@@ -70,23 +80,23 @@ public sealed class NodeIdentity
 
     /// <summary>
     /// Settings that make Akka.Remote send this certificate and accept only trusted ones, in both directions. Also needs
-    /// <c>akka.remote.dot-netty.tcp.enable-ssl = on</c>.
+    /// <see cref="ToConfig"/>.
     /// </summary>
-    public DotNettySslSetup ToSetup() => new(_atStart.Certificate, suppressValidation: false, requireMutualAuthentication: true, (certificate, _, peer, _, log) =>
-    {
-        Report(log);
-        if (Trusted.Refusal(certificate) is not { } refusal)
-            return true;
-        Warn(log, Minute, refusal, $"refused the certificate of {peer}: {refusal}");
-        return false;
-    });
+    public DotNettySslSetup ToSetup() => new(_atStart.Certificate, suppressValidation: false, requireMutualAuthentication: true, Accepts);
+
+    /// <summary>
+    /// Switches TLS on for Akka.Remote. With an authority, Akka.Remote then also sends intermediate and renewed certificates, and downloads
+    /// none. Also needs <see cref="ToSetup"/>.
+    /// </summary>
+    public Config ToConfig() => ConfigurationFactory.ParseString($$"""
+        akka.remote.dot-netty.tcp {
+          enable-ssl = on
+          {{(_files.Trust.HasAuthorities ? $"transport-class = \"{typeof(TlsTransport).FullName}, Actors.Hosting\"" : "")}}
+        }
+        """);
 
     /// <summary>The settings of an HTTP server for its next connection. They contain the certificate that is in the files now, with its intermediate ones.</summary>
-    public SslServerAuthenticationOptions ToServerOptions()
-    {
-        _ = Renew();
-        return new SslServerAuthenticationOptions { ServerCertificateContext = _files.Own.Context };
-    }
+    public SslServerAuthenticationOptions ToServerOptions() => new() { ServerCertificateContext = PresentChain() };
 
     /// <summary>The token in <paramref name="folder"/>; empty when there is none.</summary>
     /// <exception cref="ConfigurationException">The token is too short.</exception>
@@ -100,50 +110,74 @@ public sealed class NodeIdentity
             : throw new ConfigurationException($"{file} contains no valid token: it needs at least {MinTokenLength} printable characters without spaces, as 'actors certs new' creates it");
     }
 
-    /// <summary>Refuses a certificate that was made for another machine.</summary>
+    /// <summary>The certificate that is in the files now, with its intermediate ones.</summary>
+    internal SslStreamCertificateContext PresentChain()
+    {
+        Renew();
+        return _files.Own.Context;
+    }
+
+    /// <summary>The TLS of further connections between nodes. It logs nothing.</summary>
+    internal ConnectionTls ToConnectionTls() => new(Certificate, Accepts, NoLogger.Instance);
+
+    /// <summary>Refuses a listed certificate that was made for another machine. One from an authority names the node instead.</summary>
     /// <exception cref="ConfigurationException">The certificate does not name <paramref name="host"/>.</exception>
     internal void RequireHost(string setting, string host)
     {
-        if (!Certificate.MatchesHostname(host))
+        if (!IsIssued && !Certificate.MatchesHostname(host))
             throw new ConfigurationException($"{setting} = {host}: the certificate {Certificate.Subject} is not for this host, but for {Names(Certificate)}");
     }
 
     /// <summary>Checks the files. Once a day, logs what an operator should do about them.</summary>
     internal void Report(ILoggingAdapter log)
     {
-        if (Renew() is { } fault)
+        Renew();
+        if (_fault is { } fault)
             Warn(log, Day, fault, $"the certificates in {_folder} were replaced, but the new ones cannot be used: {fault}");
         if (Until - _time.GetUtcNow() > ReportedBefore)
             return;
         var advice = _files.Own.Until > Until
             ? $"restart this process, so that Akka.Remote uses the new one in {_folder}"
+            : IsIssued ? $"put a new one from the authority with its key into {_folder}"
             : $"add a new one to {Path.Combine(_folder, TrustedFile)} on all nodes, then put it with its key into {_folder} on this node";
-        Warn(log, Day, advice, $"{_atStart.Certificate.Subject}: the certificate expires on {Until.UtcDateTime:yyyy-MM-dd HH:mm} UTC: {advice}");
+        Warn(log, Day, advice,
+            $"{PinnedCertificates.NameOf(Certificate)}: the certificate expires on {Until.UtcDateTime:yyyy-MM-dd HH:mm} UTC: {advice}");
+    }
+
+    // Akka's own transport sends no intermediate certificates. They are often the same as this node's.
+    private bool Accepts(X509Certificate2? certificate, X509Chain? chain, string peer, SslPolicyErrors errors, ILoggingAdapter log)
+    {
+        Report(log);
+        var (own, trust, _) = _files;
+        var sent = chain?.ChainPolicy.ExtraStore ?? [];
+        if (trust.Refusal(certificate, sent.Concat(own.Context.IntermediateCertificates)) is not { } refusal)
+            return true;
+        Warn(log, Minute, refusal, $"refused the certificate of {peer}: {refusal}");
+        return false;
     }
 
     /// <summary>Loads replaced files, unless they were checked a few seconds ago. While the new files do not fit together, the old ones stay in use.</summary>
-    /// <returns>Why the new files cannot be used. Null when they can.</returns>
-    private string? Renew()
+    private void Renew()
     {
         var now = _time.GetTimestamp();
         var last = Interlocked.Read(ref _lookedAt);
         if (_time.GetElapsedTime(last, now) < LookAgain || Interlocked.CompareExchange(ref _lookedAt, now, last) != last)
-            return null;
+            return;
         try
         {
             if (!HashOf(_folder, _name).SequenceEqual(_files.Hash))
                 _files = Read(_folder, _name);
-            return null;
+            _fault = null;
         }
         catch (ConfigurationException e)
         {
-            return e.Message;
+            _fault = e.Message;
         }
     }
 
     private void Warn(ILoggingAdapter log, TimeSpan pause, string key, string text)
     {
-        if (_told.TryGetValue(key, out var last) && _time.GetElapsedTime(last) < pause)
+        if (!log.IsWarningEnabled || (_told.TryGetValue(key, out var last) && _time.GetElapsedTime(last) < pause))
             return;
         if (_told.Count >= MaxTold)
             _told.Clear();      // strangers choose the names in refused certificates, so the memory must be bounded
@@ -156,7 +190,10 @@ public sealed class NodeIdentity
     {
         try
         {
-            return SHA256.HashData([.. new[] { TrustedFile, name + ".pem", name + ".key" }.SelectMany(file => File.ReadAllBytes(Path.Combine(folder, file)))]);
+            var (own, key) = OwnFiles(folder, name);
+            var files = new[] { TrustedFile, own, key }.Select(file => Path.Combine(folder, file));
+            files = files.Append(CertificateTrust.AuthoritiesIn(folder) ?? "");
+            return SHA256.HashData([.. files.SelectMany(file => SHA256.HashData(File.Exists(file) ? File.ReadAllBytes(file) : []))]);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -167,13 +204,34 @@ public sealed class NodeIdentity
     private static Files Read(string folder, string name)
     {
         var hash = HashOf(folder, name);
-        var file = Path.Combine(folder, name + ".pem");
-        var trusted = PinnedCertificates.Load(Existing(folder, TrustedFile, name));
-        var own = CertificateFile.Read(Existing(folder, name + ".pem", name), Existing(folder, name + ".key", name));
-        if (trusted.Refusal(own.Certificate) is { } refusal)
+        if (CertificateTrust.AuthoritiesIn(folder) is null && !File.Exists(Path.Combine(folder, TrustedFile)))
+            _ = Existing(folder, File.Exists(Path.Combine(folder, IssuedFile)) ? CertificateTrust.IssuerFile : TrustedFile, name);
+        var trust = CertificateTrust.Load(folder);
+        var (certificate, key) = OwnFiles(folder, name);
+        var file = Existing(folder, certificate, name);
+        var own = CertificateFile.Read(file, Existing(folder, key, name));
+        if (trust.Refusal(own.Certificate, own.Context.IntermediateCertificates) is { } refusal)
             throw new ConfigurationException($"{file}: {refusal}: no other node would accept it");
-        return new Files(own, trusted, hash);
+        if (trust.NeedsAuthority(own.Certificate) && !Covers(own.Certificate, name))
+        {
+            throw new ConfigurationException(
+                $"{file} is not for {name}, but for [{Names(own.Certificate)}]: it needs the DNS name {name}, {name}.DOMAIN or *.DOMAIN");
+        }
+
+        return new Files(own, trust, hash);
     }
+
+    private static (string Certificate, string Key) OwnFiles(string folder, string name) =>
+        !File.Exists(Path.Combine(folder, name + ".pem")) && File.Exists(Path.Combine(folder, IssuedFile))
+            ? (IssuedFile, IssuedKeyFile)
+            : (name + ".pem", name + ".key");
+
+    /// <summary>True when a DNS name begins with the labels of <paramref name="node"/>. A wildcard stands for the first label.</summary>
+    private static bool Covers(X509Certificate2 certificate, string node) => certificate.Extensions
+        .OfType<X509SubjectAlternativeNameExtension>()
+        .SelectMany(names => names.EnumerateDnsNames())
+        .Select(name => name.StartsWith("*.", StringComparison.Ordinal) ? node.Split('.')[0] + name[1..] : name)
+        .Any(name => $"{name}.".StartsWith($"{node}.", StringComparison.OrdinalIgnoreCase));
 
     private static string Names(X509Certificate2 certificate)
     {
@@ -187,5 +245,5 @@ public sealed class NodeIdentity
         return File.Exists(file) ? file : throw new ConfigurationException($"actors.tls.folder = {folder}: there is no {file}; 'actors certs new {folder} {node}=HOST' creates a set for development");
     }
 
-    private sealed record Files(CertificateFile Own, PinnedCertificates Trusted, byte[] Hash);
+    private sealed record Files(CertificateFile Own, CertificateTrust Trust, byte[] Hash);
 }

@@ -12,11 +12,19 @@ public sealed class PinnedCertificates
 
     private PinnedCertificates(HashSet<string> pinned) => _pinned = pinned;
 
+    internal static PinnedCertificates None { get; } = new([]);
+
     /// <summary>Reads a PEM file with one or more certificates.</summary>
     /// <exception cref="ConfigurationException">The file does not exist or contains no certificate. The message is one line.</exception>
     public static PinnedCertificates Load(string file)
     {
         ArgumentNullException.ThrowIfNull(file);
+        return new PinnedCertificates([.. Read(file, "all nodes").Select(PrintOf)]);
+    }
+
+    /// <summary>The certificates of a file, at least one. An error names their <paramref name="owners"/>.</summary>
+    internal static X509Certificate2Collection Read(string file, string owners)
+    {
         X509Certificate2Collection certificates;
         try
         {
@@ -28,9 +36,11 @@ public sealed class PinnedCertificates
         }
 
         if (certificates.Count == 0)
-            throw new ConfigurationException($"{file} contains no certificate: it must be a PEM file with the certificates of all nodes");
-        return new PinnedCertificates([.. certificates.Select(PrintOf)]);
+            throw new ConfigurationException($"{file} contains no certificate: it must be a PEM file with the certificates of {owners}");
+        return certificates;
     }
+
+    internal bool Has(X509Certificate2 certificate) => _pinned.Contains(PrintOf(certificate));
 
     /// <summary>Why <paramref name="certificate"/> is not accepted, in a few words; null when it is.</summary>
     public string? Refusal(X509Certificate? certificate)
@@ -38,17 +48,23 @@ public sealed class PinnedCertificates
         if (certificate is null)
             return "there is no certificate";
         using var own = new X509Certificate2(certificate);
-        return !_pinned.Contains(PrintOf(own)) ? $"{own.Subject} is not in this node's list of trusted certificates" : ValidityRefusal(own);
+        return !Has(own) ? $"{NameOf(own)} is not in this node's list of trusted certificates" : ValidityRefusal(own);
     }
 
     /// <summary>Why <paramref name="certificate"/> is not valid now; null when it is.</summary>
     internal static string? ValidityRefusal(X509Certificate2 certificate)
     {
         var now = TimeProvider.System.GetUtcNow();
-        return now > certificate.NotAfter ? $"{certificate.Subject} expired on {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC"
-            : now < certificate.NotBefore ? $"{certificate.Subject} is valid only from {certificate.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm} UTC on"
+        return now > certificate.NotAfter
+                ? $"{NameOf(certificate)} expired on {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC"
+            : now < certificate.NotBefore
+                ? $"{NameOf(certificate)} is valid only from {certificate.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm} UTC on"
             : null;
     }
+
+    /// <summary>The subject, or a DNS name: cert-manager often leaves the subject empty.</summary>
+    internal static string NameOf(X509Certificate2 certificate) =>
+        certificate.Subject.Length > 0 ? certificate.Subject : certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false);
 
     private static string PrintOf(X509Certificate2 certificate) => certificate.GetCertHashString(HashAlgorithmName.SHA256);
 }

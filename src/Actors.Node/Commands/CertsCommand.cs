@@ -14,21 +14,30 @@ internal static class CertsCommand
         var folder = new Argument<string>("DIR") { Description = "The folder, for the setting actors.tls.folder; created if it does not exist" };
         var nodes = new Argument<string[]>("NODE=HOST") { Description = $"The name of a node or of a client application, and its addresses or host names, separated by commas [default: {string.Join(' ', ExampleNodes)}]", Arity = ArgumentArity.ZeroOrMore };
         var days = NumberOption.Create("--days", "How long the certificates are valid, in days", otherwise: 365, min: 1, max: 3650, helpName: "DAYS");
-        var make = new Command("new", "Creates a certificate for each node, the list of trusted certificates, and a token for HTTP. Adds to an existing set") { folder, nodes, days };
+        var authority = new Option<bool>("--authority")
+        {
+            Description = "Creates an authority in place of the list, so that a later node needs no change on the others",
+        };
+        var make = new Command("new", "Creates a certificate for each node, the list of them, and a token for HTTP. Adds to a set")
+        {
+            folder, nodes, days, authority,
+        };
         make.SetAction(async parsed =>
         {
             var given = parsed.GetValue(nodes) is { Length: > 0 } some ? some : ExampleNodes;
             var set = new DevelopmentCertificates(UserPath.Folder(parsed.GetValue(folder)!));
             try
             {
-                set.Create([.. given.Select(Parse)], TimeSpan.FromDays(parsed.GetValue(days)!.Value));
+                set.Create([.. given.Select(Parse)], TimeSpan.FromDays(parsed.GetValue(days)!.Value), parsed.GetValue(authority));
             }
             catch (IOException e)
             {
                 throw new CommandException(ExitCode.Usage, e.Message);
             }
 
-            await terminal.Error.WriteLineAsync($"{set.Folder} has certificates for {string.Join(", ", given.Select(node => node.Split('=')[0]))}; each node needs its own .pem and .key, trusted.pem and token; clients use --certs {set.Folder}");
+            await terminal.Error.WriteLineAsync(
+                $"{set.Folder} has certificates for {string.Join(", ", given.Select(node => node.Split('=')[0]))}; "
+                + $"each node needs its own .pem and .key, {set.TrustFile} and token; clients use --certs {set.Folder}");
             return ExitCode.Ok;
         });
         return new Command("certs", "Creates certificates for nodes that other machines can reach") { make, Keys(terminal) };

@@ -62,7 +62,8 @@ internal static class ClientCommand
 
     public static Option<string?> CertsOption() => new("--certs")
     {
-        Description = $"The folder with trusted.pem and token, for nodes with TLS [default: {ClientIdentity.CertsVariable}, or the folder of your running 'actors up']",
+        Description = "The folder with trusted.pem or ca.crt, and token, for nodes with TLS "
+            + $"[default: {ClientIdentity.CertsVariable}, or the folder of your running 'actors up']",
         HelpName = "DIR",
     };
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -11,10 +12,10 @@ internal sealed class ClientIdentity
     public const string CertsVariable = "ACTORS_CERTS";
     public const string TokenVariable = "ACTORS_TOKEN";
 
-    private readonly PinnedCertificates? _trusted;
+    private readonly CertificateTrust? _trusted;
     private readonly string _token;
 
-    private ClientIdentity(PinnedCertificates? trusted, string token)
+    private ClientIdentity(CertificateTrust? trusted, string token)
     {
         _trusted = trusted;
         _token = token;
@@ -23,7 +24,7 @@ internal sealed class ClientIdentity
     /// <summary>Why the last certificate was refused. Null when none was.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Loads the identity from a folder of <c>actors certs new</c>. It needs only <c>trusted.pem</c> and <c>token</c>.</summary>
+    /// <summary>Loads the identity from a folder. It needs only <c>trusted.pem</c> or the authorities, and <c>token</c>.</summary>
     /// <param name="folder">The folder; empty for none.</param>
     /// <param name="token">The token; empty for the one in the folder.</param>
     /// <exception cref="CommandException">The token has a character that is not allowed, or the folder is a file.</exception>
@@ -35,7 +36,8 @@ internal sealed class ClientIdentity
             throw new CommandException(ExitCode.Usage, $"--token or {TokenVariable} is not a token: it contains a space or a character outside ASCII");
         if (folder.Length == 0)
             return new ClientIdentity(null, token);
-        return new ClientIdentity(PinnedCertificates.Load(Path.Combine(UserPath.Folder(folder), NodeIdentity.TrustedFile)), token.Length > 0 ? token : NodeIdentity.ReadToken(folder));
+        var trusted = CertificateTrust.Load(UserPath.Folder(folder));
+        return new ClientIdentity(trusted, token.Length > 0 ? token : NodeIdentity.ReadToken(folder));
     }
 
     /// <summary>A handler that connects directly to nodes: no proxy, no cookies, no redirects.</summary>
@@ -44,7 +46,13 @@ internal sealed class ClientIdentity
         UseProxy = false,
         UseCookies = false,
         AllowAutoRedirect = false,
-        SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, certificate, _, errors) => Accepts(certificate, errors) },
+        SslOptions = new SslClientAuthenticationOptions
+        {
+            CertificateChainPolicy = _trusted is null ? null : CertificateTrust.Offline(),
+            AllowTlsResume = _trusted is not { HasAuthorities: true },      // a resumed session shows no intermediate certificates
+            RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
+                Accepts(((SslStream)stream).TargetHostName, certificate as X509Certificate2, chain, errors),
+        },
     };
 
     /// <summary>Adds the token, unless others could read it on its way.</summary>
@@ -54,12 +62,20 @@ internal sealed class ClientIdentity
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
     }
 
-    private bool Accepts(X509Certificate? certificate, SslPolicyErrors errors)
+    /// <summary>True for a node's certificate from an authority that names no address, because the address changes.</summary>
+    private bool FitsAnyAddress(X509Certificate2? certificate) =>
+        certificate is not null && _trusted!.NeedsAuthority(certificate)
+        && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any(names => names.EnumerateIPAddresses().Any());
+
+    private bool Accepts(string host, X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        Refusal = _trusted is null && errors is SslPolicyErrors.None ? null      // this machine trusts it
+        var lacksHost = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
+        var refusal = _trusted is null && errors is SslPolicyErrors.None ? null      // this machine trusts it
             : _trusted is null ? $"no trusted certificates are known: give --certs DIR or {CertsVariable}"
-            : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? $"{certificate?.Subject} is for another host"
-            : _trusted.Refusal(certificate);
-        return Refusal is null;
+            : lacksHost && !(IPAddress.IsValid(host) && FitsAnyAddress(certificate))
+                ? $"{PinnedCertificates.NameOf(certificate!)} is for another host"
+            : _trusted.Refusal(certificate, chain?.ChainPolicy.ExtraStore ?? [], isNode: lacksHost);
+        Refusal = refusal;
+        return refusal is null;
     }
 }

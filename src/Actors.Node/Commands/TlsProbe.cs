@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Actors.Hosting;
 
 namespace Actors.Node.Commands;
 
@@ -22,7 +23,9 @@ internal static class TlsProbe
                 isShown = certificate is not null;
                 return false;
             });
-            await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = node.DnsSafeHost }, limit.Token);
+            await tls.AuthenticateAsClientAsync(
+                new SslClientAuthenticationOptions { TargetHost = node.DnsSafeHost, CertificateChainPolicy = CertificateTrust.Offline() },
+                limit.Token);
         }
         catch (Exception e) when (e is IOException or SocketException or AuthenticationException or OperationCanceledException)
         {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Actors.Hosting;
@@ -58,11 +59,17 @@ internal sealed class HttpNode : IDisposable
     {
         Url = url;
         var handler = new SocketsHttpHandler { UseProxy = false };
-        if (certs is not null)
+        _token = certs is null ? null : NodeIdentity.ReadToken(certs);
+        if (certs is not null && Path.Combine(certs, "authorities.pem") is var authorities && File.Exists(authorities))
+        {
+            X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            policy.CustomTrustStore.ImportFromPemFile(authorities);
+            handler.SslOptions.CertificateChainPolicy = policy;
+        }
+        else if (certs is not null)
         {
             var trusted = PinnedCertificates.Load(Path.Combine(certs, NodeIdentity.TrustedFile));
             handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => trusted.Refusal(certificate) is null;
-            _token = NodeIdentity.ReadToken(certs);
         }
 
         if (networkNamespace is not null)

@@ -104,7 +104,7 @@ public sealed class NodeIdentityTests(ITestOutputHelper output) : RealTimeTest("
     [Fact]
     public async Task Replaced_files_are_used_without_a_restart_once_they_fit_together()
     {
-        var clock = new Clock();
+        var clock = new AheadClock();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var first = Issue("n1", key, days: 10);
         Write(first, key);
@@ -199,15 +199,6 @@ public sealed class NodeIdentityTests(ITestOutputHelper output) : RealTimeTest("
         File.WriteAllText(FileOf("n1.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(FileOf("trusted.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(FileOf("n1.key"), key.ExportECPrivateKeyPem());
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        private TimeSpan _ahead;
-
-        public void Advance(TimeSpan time) => _ahead += time;
-
-        public override long GetTimestamp() => base.GetTimestamp() + (long)(_ahead.TotalSeconds * TimestampFrequency);
     }
 
     private string FileOf(string name) => Path.Combine(_folder.Root, name);

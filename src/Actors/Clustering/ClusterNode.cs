@@ -168,11 +168,14 @@ internal sealed class ClusterNode
             Orderer = group =>
                 new ReplicatedOrderer(ReplicatedOrderer.NameFor(group.Id), Replicas, group.DeliveredKept, group.MaxBufferedBytes),
             Views = new ReplicatedRegister(Replicas, ReplicatedRegister.Views),
-            ClusterNodes = () => _parts.Nodes,
+            ClusterNodes = () => Nodes,
             Continuations = _parts.Continuations,
         };
+        groups = Root is { Settings.IsOpen: true } ? [.. groups.Select(group => group with { IsOpen = true })] : groups;
         (var handle, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);
         (Broadcast, BroadcastMoves) = (handle, new BroadcastMoves(handle, Time));
+        if (Root is { } root && groups.Any(group => group.MayJoin is not null))
+            Jobs.Repeat("move broadcast groups", TimeSpan.FromSeconds(1), _ => root.Decommissions.MoveBroadcastAsync(_parts.Log));
         return _participants;
     }
 

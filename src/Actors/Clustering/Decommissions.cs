@@ -1,5 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Event;
 using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Clustering;
@@ -7,6 +9,8 @@ namespace Actors.Clustering;
 /// <summary>Begins and ends the decommission of nodes. It is a state in the root, so it outlives the command and every node.</summary>
 internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
 {
+    private volatile IReadOnlyList<string> _broadcastWaits = [];
+
     private RootCopy Copy => root.Local.Copy;
 
     /// <summary>Marks the nodes, so that the placers move their copies. Nothing changes when the call is refused.</summary>
@@ -80,6 +84,20 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 : [];
     }
 
+    /// <summary>Replaces the draining nodes in broadcast groups. Every node runs it, because only members can change a group.</summary>
+    public async Task MoveBroadcastAsync(ILoggingAdapter log)
+    {
+        var copy = Copy;
+        var draining = copy.Nodes.Values.Where(node => node.State is NodeState.Draining && copy.Cluster.IsSettled).ToList();
+        var waits = draining.Count == 0 ? [] : await self.BroadcastMoves!.RoundAsync(
+            [.. draining.Select(node => node.Name)],
+            [.. draining.Where(node => node.IsDead).Select(node => node.Name)],
+            [.. copy.Usable.Select(node => node.Name)]).ConfigureAwait(false);
+        foreach (var line in waits.Except(_broadcastWaits))
+            log.Info("a decommission waits for {0}", line);
+        _broadcastWaits = waits;
+    }
+
     private static IEnumerable<RootRow> RowsOf(NodeRecord node) => node.Former.Append(node.Card.Incarnation).Distinct()
         .Where(folder => folder != default && (node.IsDead || node.State is NodeState.Removed))
         .Select(folder => new RootRow(NodeRecord.TombstoneOf(folder), [])).Append(node.ToRow());
@@ -89,6 +107,12 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
 
     private void RequireEnough(RootCopy copy, IReadOnlyCollection<NodeId> leaving)
     {
+        foreach (var node in leaving)
+        {
+            if (self.BroadcastMoves?.FixedGroupsWith(node) is [var group, ..])
+                throw Refused($"{node} is a fixed member of broadcast group '{group}': first change actors.broadcast.{group}.members");
+        }
+
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name)];
         var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
         foreach (var group in copy.Groups.Values.Where(group => group.Nodes.Any(Leaves)))
@@ -105,6 +129,20 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
         bool Leaves(NodeId node) => leaving.Contains(node) || copy.IsLeaving(node);
     }
 
+    private async Task<IReadOnlyList<string>> BroadcastObstaclesAsync(BroadcastMoves moves, NodeId node)
+    {
+        try
+        {
+            var groups = await moves.AgreedGroupsWithAsync(node).ConfigureAwait(false);
+            var lines = groups.Select(group => $"broadcast group '{group}': {node} is still a member; the members log what they wait for");
+            return groups.Count == 0 ? [] : [.. lines, .. _broadcastWaits];
+        }
+        catch (OperationFailedException e)
+        {
+            return [e.Message];
+        }
+    }
+
     // The groups that the records name come first. All others are asked only once, at the end.
     private async Task<IReadOnlyList<string>> ObstaclesAsync(NodeRecord node)
     {
@@ -114,7 +152,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 return obstacles;
         }
 
-        return [];
+        return self.BroadcastMoves is { } moves ? await BroadcastObstaclesAsync(moves, node.Name).ConfigureAwait(false) : [];
 
         async Task<string?> ObstacleAsync(PlaceRecord group)
         {

@@ -23,6 +23,21 @@ groups:
         for: 10s
         labels: { severity: critical }
         annotations: { summary: "Group {{ $labels.group }} has no primary and no head" }
+      - alert: ActorsGroupStuck
+        expr: max by (job, kind) (actors_cluster_stuck{kind=~"no-quorum|waiting|lost|disputed"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $value }} groups take no writes ({{ $labels.kind }}); 'actors status' says what helps" }
+      - alert: ActorsClusterWaits
+        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "The cluster does not get further ({{ $labels.kind }}); 'actors status' says what helps" }
+      - alert: ActorsNoSpareMember    # twice replace-after; a cluster of one or two nodes always has it
+        expr: min by (job) (actors_cluster_survives) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "One more failure stops a group; 'actors status' names it" }
       - alert: ActorsReplicaNotServing
         expr: actors_replica_role < 2 or actors_replica_role == 3
         for: 10m

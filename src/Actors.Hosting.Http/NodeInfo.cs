@@ -7,16 +7,15 @@ namespace Actors.Hosting.Http;
 /// <summary>The parts of the configuration that the HTTP API needs.</summary>
 /// <param name="Name">This node.</param>
 /// <param name="Http">The base URL of this node's HTTP API, such as <c>http://127.0.0.1:8081</c>.</param>
-/// <param name="Nodes">All nodes, this one included.</param>
 /// <param name="DataDirectory">The data folder of this node, for temporary files.</param>
-internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> Nodes, string DataDirectory)
+internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
 {
     private const int MaxUrlLength = 256;       // the status carries it as a label
 
     /// <summary>In the server of an application, it gets its port and prefix when that server listens.</summary>
     public string Http { get; set; } = Http;
 
-    /// <summary>The region and zone of each node, such as <c>eu/a</c>. Empty when the configuration has no regions.</summary>
+    /// <summary>The zones in the configuration, such as <c>eu/a</c>. They count for nodes that have not named their own.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The folder with the certificates and the tokens. Empty without TLS.</summary>
@@ -36,7 +35,7 @@ internal sealed record NodeInfo(NodeId Name, string Http, IReadOnlyList<NodeId> 
     {
         var added = HttpAccess.Of(options.Hosts, options.Origins, (name, why) => new ConfigurationException($"the option {name} {why}"));
         url = options.Url is null ? url : Checked(options.Url);
-        return new NodeInfo(settings.Node, url, [.. settings.Nodes.Keys], settings.DataDirectory)
+        return new NodeInfo(settings.Node, url, settings.DataDirectory)
         {
             Zones = settings.Zones,
             TlsFolder = settings.TlsFolder,

@@ -48,6 +48,7 @@ internal sealed class ReplicationExtension : IExtension
         Peers.OnDetours(text => _labels["detours"] = text);
 
         Node = new ClusterNode(PartsOf(system, store), Settings.Groups);
+        new ClusterMeter(Node).Start();
         Node.Jobs.Repeat("describe the store", LogSizeInterval, _ =>
         {
             Describe(store, _labels);

@@ -100,3 +100,16 @@ tests:
         values: '0+75x20 1500x40'
     alert_rule_test:
       - { eval_time: 12m, alertname: ActorsRefusedMessages, exp_alerts: [] }
+
+  - name: A group without a spare member, a stuck group and a stuck hand-over are seen when they last
+    interval: 15s
+    input_series:
+      - { series: 'actors_cluster_survives{node="n1"}', values: 'NaN+0x100' }
+      - { series: 'actors_cluster_survives{node="n2"}', values: '0x47 -1x60' }                  # stuck from 12m on
+      - { series: 'actors_cluster_stuck{node="n2",kind="no-quorum"}', values: '0x47 2x60' }
+      - { series: 'actors_cluster_stuck{node="n2",kind="hand-over"}', values: '0x47 1x60' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 9m }
+      - { expr: *firing, eval_time: 11m, exp_samples: [{ labels: '{alertname="ActorsNoSpareMember"}', value: 1 }] }
+      - { expr: *firing, eval_time: 15m, exp_samples: [&stuck { labels: '{alertname="ActorsGroupStuck"}', value: 1 }] }
+      - { expr: *firing, eval_time: 23m, exp_samples: [*stuck, { labels: '{alertname="ActorsClusterWaits"}', value: 1 }] }

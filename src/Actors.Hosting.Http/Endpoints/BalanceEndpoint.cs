@@ -7,7 +7,11 @@ namespace Actors.Hosting.Http;
 /// <summary>The body of <c>/v1/balance</c>.</summary>
 /// <param name="On">Whether the copies of shards move by themselves.</param>
 /// <param name="Drained">The nodes that should hold no shards.</param>
-internal sealed record BalanceState(bool On, IReadOnlyList<string> Drained);
+internal sealed record BalanceState(bool On, IReadOnlyList<string> Drained)
+{
+    /// <summary>For each drained node, the groups that stay on it.</summary>
+    public Dictionary<string, string[]> Staying { get; init; } = [];
+}
 
 /// <summary>
 /// <c>GET /v1/balance</c> and <c>PUT /v1/balance?on=true</c>: whether the copies of shards move by themselves. <c>PUT</c> and <c>DELETE
@@ -18,8 +22,11 @@ internal static class BalanceEndpoint
     public static async Task GetAsync(ApiRequest request)
     {
         _ = new Query(request.Context);
-        var (isOn, drained) = await AdminOf(request).GetBalanceAsync(request.Context.RequestAborted);
-        await request.Context.AnswerAsync(new BalanceState(isOn, [.. drained.Select(node => node.Value)]));
+        var balance = await AdminOf(request).GetBalanceAsync(request.Context.RequestAborted);
+        await request.Context.AnswerAsync(new BalanceState(balance.IsOn, [.. balance.Drained.Select(node => node.Value)])
+        {
+            Staying = balance.Staying.ToDictionary(node => node.Key.Value, node => node.Value.Select(group => group.Value).ToArray()),
+        });
     }
 
     public static async Task PutAsync(ApiRequest request)

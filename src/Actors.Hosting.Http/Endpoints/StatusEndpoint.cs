@@ -11,6 +11,10 @@ namespace Actors.Hosting.Http;
 /// <summary>One node of the cluster. While it does not answer, pid and http are its last known ones, or 0 and empty.</summary>
 internal sealed record NodeEntry(string Name, int Pid, string Http, bool Reachable)
 {
+    /// <summary>Joining, draining or removed. Left out for an active node.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? State { get; init; }
+
     /// <summary>When the node's certificate expires. Left out without TLS.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? CertificateUntil { get; init; }
@@ -76,13 +80,32 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
     /// <summary>The nodes that belong to the group. Those that are no members now come back by themselves.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
+    /// <summary>How many copies the cluster keeps by itself. Left out when an operator names the members.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Copies { get; init; }
+
     /// <summary>The keyspace, if the group holds one of its shards. Left out otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Keyspace { get; init; }
 }
 
+/// <summary>See <see cref="ClusterReport.Weakest"/>.</summary>
+internal sealed record WeakestEntry(string Group, int Survives);
+
+/// <summary>See <see cref="Trouble"/>.</summary>
+internal sealed record TroubleEntry(string Group, string Kind, string Line);
+
 /// <summary>The answer of <c>GET /v1/status</c>.</summary>
-internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups);
+internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups)
+{
+    /// <summary>Left out while no group has begun.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WeakestEntry? Weakest { get; init; }
+
+    /// <summary>Left out while nothing is stuck.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
+}
 
 /// <summary><c>GET /v1/status</c>: the nodes and groups, as far as this node knows them.</summary>
 internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin admin, IGroupCatalog catalog, NodeInfo self)
@@ -98,19 +121,29 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
     /// <summary>The status of all groups, or of <paramref name="one"/>.</summary>
     public async Task<StatusDocument> CollectAsync(GroupId? one)
     {
-        var replicas = one is { } id ? await StatusAsync(id) : await admin.StatusAsync();
-        var nodes = self.Nodes.Select(node => Node(node, replicas.FirstOrDefault(replica => replica.Node == node)) with { Zone = self.Zones.GetValueOrDefault(node.Value) });
-        var byGroup = replicas.ToLookup(replica => replica.Group);
+        var health = await ExamineAsync(one);
+        var (byNode, byGroup) = (health.Replicas.ToLookup(replica => replica.Node), health.Replicas.ToLookup(replica => replica.Group));
+        var nodes = health.Nodes.Select(node => Node(node.Name, byNode[node.Name].FirstOrDefault()) with
+        {
+            Zone = node.Zone.Length > 0 ? node.Zone : self.Zones.GetValueOrDefault(node.Name.Value),
+            State = node.State is NodeState.Active ? null : GroupMode.Word(node.State),
+        });
+        var copies = health.Groups.ToDictionary(group => group.Group.Value, group => group.Copies);
         var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards.Select(shard => (shard, keyspace))).ToDictionary();
         var groups = (one is { } only ? [only] : replication.Groups.Order().Concat(shards.Keys)).Select(group => Describe(group, [.. byGroup[group]], shards.GetValueOrDefault(group)));
-        return new StatusDocument([.. nodes], [.. groups]);
+        var stuck = health.Troubles.Select(each => new TroubleEntry(each.Group.Value, ClusterMeter.WordOf(each.Kind), each.Line)).ToList();
+        return new StatusDocument([.. nodes], [.. groups.Select(group => group with { Copies = copies.GetValueOrDefault(group.Name) })])
+        {
+            Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
+            Stuck = stuck.Count > 0 ? stuck : null,
+        };
     }
 
-    private async Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group)
+    private async Task<ClusterReport> ExamineAsync(GroupId? group)
     {
         try
         {
-            return await admin.StatusAsync(group);
+            return await admin.ExamineAsync(group);
         }
         catch (KeyNotFoundException e)
         {

@@ -68,7 +68,9 @@ internal sealed class ClusterWatch(
         _second = now;
         var recordings = await Task.WhenAll(document.Nodes.Select(async node => (node.Name, Recording: await RecordingAsync(node, now))));
         var names = document.Nodes.Select(node => node.Name).ToList();
-        var since = long.MaxValue;
+        var since = _last?.Status.Nodes.Select(node => node.Name).SequenceEqual(names) is false ? 0 : long.MaxValue;
+        foreach (var gone in _known.Keys.Except(names).ToList())
+            _known.Remove(gone);
         foreach (var (name, recording) in recordings)
             since = Math.Min(since, recording is null ? long.MaxValue : Of(name).Add(recording, now));
         if (since < long.MaxValue)

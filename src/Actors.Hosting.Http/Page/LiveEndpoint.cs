@@ -30,6 +30,7 @@ internal sealed class LiveEndpoint(
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         var events = new ChangedEvents();
         var lastRow = 0L;
+        IReadOnlyList<string> rowNodes = [];
         var interval = DuringChange;
         try
         {
@@ -45,7 +46,9 @@ internal sealed class LiveEndpoint(
                 events.Add("trials", new { picture.Trials, picture.Up });
                 events.AddChanged("broadcast", picture.Broadcast, group => group.Group);
                 events.Add("events", picture.Events);
-                events.Add("time", new { nodes = picture.Status.Nodes.Select(node => node.Name), rows = picture.Rows.Where(row => row.Second > lastRow - SecondsAgain) });
+                List<string> names = [.. picture.Status.Nodes.Select(node => node.Name)];
+                (lastRow, rowNodes) = (names.SequenceEqual(rowNodes) ? lastRow : 0, names);     // each row has a column for each node
+                events.Add("time", new { nodes = names, rows = picture.Rows.Where(row => row.Second > lastRow - SecondsAgain) });
                 lastRow = picture.Rows.Count > 0 ? picture.Rows[^1].Second : 0;
                 await SendAsync();
                 var isSettled = groups.All(group => group.Members.Any(member => Roles.Leads(member.Role)));
@@ -65,6 +68,7 @@ internal sealed class LiveEndpoint(
             events.Add("nodes", document.Nodes);
             events.Add("groups", document.Groups.Select(group => group.Name));
             events.AddChanged("group", document.Groups, group => group.Name);
+            events.Add("health", new { document.Weakest, Stuck = document.Stuck ?? [] });
         }
 
         async Task SendAsync()

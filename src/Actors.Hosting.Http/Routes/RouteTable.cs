@@ -105,7 +105,9 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => LossEndpoint.GetAsync(r.Context, r.Admin, r.GroupName)) { Parameters = ["from"], Answer = Json<LossDocument>() },
         new("POST", Group + "/accept-loss", Right.Operate, "acceptLoss", "Continues a group with one replica alone.",
             r => LossEndpoint.PostAsync(r.Context, r.Admin, r.GroupName, r.Replication))
-        { Parameters = [Number("epoch"), Number("index"), "from"], Answer = AnyJson },
+        { Parameters = [Number("epoch"), Number("index"), "from", "kind"], Answer = AnyJson },
+        new("GET", "/v1/accept-loss", Right.Operate, "planLosses", "Plans for the stuck groups that are next.",
+            r => LossEndpoint.GetRoundAsync(r.Context, r.Admin)) { Answer = Json<LossRoundDocument>() },
         new("POST", "/v1/purge", Right.Operate, "purge", "Purges deleted data from the disks of all nodes.",
             r => r.Get<OperationEndpoints>().PurgeAsync(r.Context)) { Answer = Json<PurgeDocument>() },
     ];

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Text;
 using Actors.Clustering;
 using Actors.Hosting.Http;
@@ -9,34 +10,89 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors accept-loss</c>: a group that has lost its quorum for good continues from its most up-to-date remaining replica.</summary>
 internal static class AcceptLossCommand
 {
+    private const int AtOnce = 32;      // each group waits for an election
+
     public static Command Create(Terminal terminal)
     {
         var yes = new Option<bool>("--yes") { Description = "Accepts the loss without a question, for scripts" };
-        var from = new Option<string>("--from") { Description = "The replica from which the group continues, instead of the most up-to-date one. Needed when earlier accepted losses left two versions of the group", HelpName = "NODE" };
-        var description = "Restarts a group that has lost its quorum for good, from the most up-to-date replica that can be reached. Says first what will be lost, and asks";
-        return ClientCommand.Create(terminal, "accept-loss", description, [yes, from], async context =>
+        var from = new Option<string>("--from")
         {
-            var path = $"/v1/groups/{context.Group}/accept-loss";
+            Description = "The replica from which the group continues, instead of the most up-to-date one. Needed for two histories",
+            HelpName = "NODE",
+        };
+        var all = new Option<bool>("--all") { Description = "Takes all stuck groups, the system groups first" };
+        var description = "Restarts a group that has lost its quorum for good, from the most up-to-date replica that can be reached. Says first what will be lost, and asks";
+        return ClientCommand.Create(terminal, "accept-loss", description, [yes, from, all], async context =>
+        {
+            using var input = context.Parsed.GetValue(yes) ? null : new StreamReader(terminal.Input, Encoding.UTF8);
             var wanted = context.Parsed.GetValue(from) is { } node ? $"?from={Uri.EscapeDataString(node)}" : "";
-            var plan = (await context.Client.RequireAsync(HttpMethod.Get, path + wanted)).As<LossDocument>();
-            await terminal.Error.WriteLineAsync(plan.Warning);
-            if (!context.Parsed.GetValue(yes))
-                await ConfirmAsync(terminal, plan.Group);
-            await context.Client.RequireAsync(HttpMethod.Post, $"{path}?from={plan.Node}&epoch={plan.Epoch}&index={plan.Index}");
-            await terminal.Error.WriteLineAsync($"group '{plan.Group}' continues from {plan.Node}; 'actors status' shows the loss");
+            if (context.Parsed.GetValue(all))
+            {
+                return wanted.Length > 0 || context.Parsed.GetResult("--group") is OptionResult { Implicit: false }
+                    ? throw new CommandException(ExitCode.Usage, "--all takes all stuck groups: leave out --group and --from")
+                    : await AcceptAllAsync(context, input);
+            }
+
+            var plan = (await context.Client.RequireAsync(HttpMethod.Get, PathOf(context.Group) + wanted)).As<LossDocument>();
+            await AcceptAsync(context, [plan], input);
             if (plan.Group == GroupSettings.Directory.Value)
                 await terminal.Error.WriteLineAsync("before it changes the view of another group, the directory asks the group's members for it; 'actors status' names the members that it waits for");
             return ExitCode.Ok;
         }, timeoutSeconds: 2 * ClusterAdmin.LeaderLimit.TotalSeconds);
     }
 
-    private static async Task ConfirmAsync(Terminal terminal, string group)
+    private static string PathOf(string group) => $"/v1/groups/{group}/accept-loss";
+
+    private static async Task<int> AcceptAllAsync(ClientContext context, StreamReader? input)
+    {
+        HashSet<string> accepted = [];
+        LossRoundDocument round;
+        while ((round = (await context.ReadAsync("/v1/accept-loss")).As<LossRoundDocument>()).Plans.Count > 0)
+        {
+            if (round.Plans.FirstOrDefault(plan => !accepted.Add(plan.Group)) is { } again)
+                throw new CommandException(ExitCode.Unavailable, $"group '{again.Group}' is stuck again: see 'actors status'");
+            await AcceptAsync(context, round.Plans, input);
+        }
+
+        var others = ((await context.Client.StatusAsync()).Stuck ?? []).Select(trouble => trouble.Line).DefaultIfEmpty("no group is stuck");
+        foreach (var line in round.Refusals.Count > 0 ? round.Refusals : others)
+            await context.Terminal.Error.WriteLineAsync(line);
+        return round.Refusals.Count > 0 ? ExitCode.Negative : ExitCode.Ok;
+    }
+
+    /// <param name="input">Null when no question is asked.</param>
+    private static async Task AcceptAsync(ClientContext context, IReadOnlyList<LossDocument> plans, StreamReader? input)
+    {
+        foreach (var plan in plans)
+            await context.Terminal.Error.WriteLineAsync(plan.Warning);
+        if (input is not null)
+            await ConfirmAsync(context.Terminal, plans, input);
+        foreach (var some in plans.Chunk(AtOnce))
+        {
+            foreach (var line in await Task.WhenAll(some.Select(plan => CarryOutAsync(context.Client, plan))))
+                await context.Terminal.Error.WriteLineAsync(line);
+        }
+    }
+
+    private static async Task<string> CarryOutAsync(NodeClient client, LossDocument plan)
+    {
+        var how = plan.Kind is "continue" ? $"epoch={plan.Epoch}&index={plan.Index}" : $"kind={plan.Kind}";
+        await client.RequireAsync(HttpMethod.Post, $"{PathOf(plan.Group)}?from={plan.Node}&{how}");
+        return plan.Kind switch
+        {
+            "empty" => $"group '{plan.Group}' has begun again, empty",
+            "choose" => $"group '{plan.Group}' continues with the history of {plan.Node}",
+            _ => $"group '{plan.Group}' continues from {plan.Node}; 'actors status' shows the loss",
+        };
+    }
+
+    private static async Task ConfirmAsync(Terminal terminal, IReadOnlyList<LossDocument> plans, StreamReader input)
     {
         if (!terminal.IsInteractive)
             throw new CommandException(ExitCode.Usage, "nothing was done: add --yes to accept the loss without a question");
-        await terminal.Error.WriteLineAsync($"Type the name of the group, {group}, to accept the loss:");
-        using var input = new StreamReader(terminal.Input, Encoding.UTF8);
-        if (await input.ReadLineAsync() != group)
+        var (what, word) = plans is [var one] ? ("name of the group", one.Group) : ("number of groups", TextTable.Number(plans.Count));
+        await terminal.Error.WriteLineAsync($"Type the {what}, {word}, to accept the loss:");
+        if (await input.ReadLineAsync() != word)
             throw new CommandException(ExitCode.Negative, "not accepted: nothing was done");
     }
 }

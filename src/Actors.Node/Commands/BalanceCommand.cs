@@ -21,9 +21,18 @@ internal static class BalanceCommand
 
             return ExitCode.Ok;
         }, hasGroup: false);
-        command.Add(Drain(terminal, "drain", HttpMethod.Put, "Moves all copies of shards away from a node, for example before the node is taken out of use"));
+        command.Add(Drain(terminal, "drain", HttpMethod.Put, "Moves all copies of shards away from a node. Its other groups stay"));
         command.Add(Drain(terminal, "use", HttpMethod.Delete, "Lets a drained node hold shards again"));
         return command;
+    }
+
+    /// <summary>Says when the shards of a node move, and what stays on it.</summary>
+    public static async Task ReportAsync(ClientContext context, string node, bool isDrained)
+    {
+        var state = (await context.ReadAsync("/v1/balance")).As<BalanceState>();
+        var (where, when) = (isDrained ? "away from" : "to", state.On ? "now" : "after 'actors balance on'");
+        await context.Terminal.Error.WriteLineAsync($"copies of shards move {where} {node} {when}; 'actors shards' shows how far they are");
+        await NodesCommand.ReportStayingAsync(context, node, state.Staying.GetValueOrDefault(node, []));
     }
 
     private static Command Drain(Terminal terminal, string name, HttpMethod method, string description)
@@ -32,6 +41,8 @@ internal static class BalanceCommand
         return ClientCommand.Create(terminal, name, description, [node], async context =>
         {
             await context.WriteAsync(method, $"/v1/balance/drained/{Uri.EscapeDataString(context.Parsed.GetValue(node)!)}");
+            if (method == HttpMethod.Put)
+                await ReportAsync(context, context.Parsed.GetValue(node)!, isDrained: true);
             return ExitCode.Ok;
         }, hasGroup: false);
     }

@@ -23,11 +23,12 @@ internal static class MembersCommand
         });
 
     public static Command Remove(Terminal terminal) => Create(
-        terminal, "remove", "Removes a node from the group until it joins again. Its data stays on its disk", HttpMethod.Delete, (_, node) => Task.FromResult($"{node} does not belong to the group any more"));
+        terminal, "remove", "Removes a node from the group until it joins again. Its other groups stay", HttpMethod.Delete,
+        (_, node) => Task.FromResult($"{node} does not belong to the group any more"));
 
     private static Command Create(Terminal terminal, string name, string description, HttpMethod method, Func<ClientContext, string, Task<string>> finish)
     {
-        var node = new Argument<string>("NODE") { Description = "A node of actors.nodes, such as n3" };
+        var node = new Argument<string>("NODE") { Description = "A node of the cluster, such as n3" };
         var broadcast = new Option<string?>("--broadcast") { Description = "The name of a broadcast group with views = agreed, instead of a replicated group", HelpName = "NAME" };
         return ClientCommand.Create(terminal, name, description, [node, broadcast], async context =>
         {
@@ -39,8 +40,26 @@ internal static class MembersCommand
             if (!answer.IsOk)
                 throw answer.ToException();
             await terminal.Error.WriteLineAsync(group is null ? await finish(context, who) : await MembersAsync(context, groups));
+            if (group is null)
+                await ReportPlacingAsync(context, who, joins: method == HttpMethod.Put);
             return ExitCode.Ok;
         });
+    }
+
+    private static async Task ReportPlacingAsync(ClientContext context, string node, bool joins)
+    {
+        if ((await context.Client.StatusAsync(context.Group)).Groups is [{ Copies: > 0 } group])
+        {
+            await context.Terminal.Error.WriteLineAsync($"group {group.Name} has copies = {group.Copies}, so the cluster will place it "
+                + $"again{(group.Keyspace is null ? "" : " while balancing is on")}, which may undo this");
+        }
+
+        // A token for one group may not list the nodes, and a released node cannot.
+        if (!joins && await context.Client.SendAsync("/v1/nodes", uri => new(HttpMethod.Get, uri)) is { IsOk: true } answer)
+        {
+            var held = answer.As<NodesDocument>().Nodes.Where(each => each.Name == node).SelectMany(each => each.Groups);
+            await NodesCommand.ReportStayingAsync(context, node, [.. held.Except([context.Group])]);
+        }
     }
 
     private static bool HasShardsInstead(StatusDocument status) => status.Groups.Any(group => group.Keyspace is not null) && status.Groups.All(group => group.Name != ClientCommand.DefaultGroup);
@@ -48,8 +67,7 @@ internal static class MembersCommand
     private static async Task<int> ChangeShardsAsync(ClientContext context, string node, bool joins)
     {
         await context.WriteAsync(joins ? HttpMethod.Delete : HttpMethod.Put, $"/v1/balance/drained/{Uri.EscapeDataString(node)}");
-        var when = (await context.ReadAsync("/v1/balance")).As<BalanceState>().On ? "now" : "after 'actors balance on'";
-        await context.Terminal.Error.WriteLineAsync($"copies of shards move {(joins ? "to" : "away from")} {node} {when}; 'actors shards' shows how far they are");
+        await BalanceCommand.ReportAsync(context, node, isDrained: !joins);
         return ExitCode.Ok;
     }
 

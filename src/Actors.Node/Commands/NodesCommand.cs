@@ -8,6 +8,7 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors nodes</c> lists the nodes. <c>decommission</c> retires them, and <c>recommission</c> takes that back.</summary>
 internal static class NodesCommand
 {
+    private const int MaxGroups = 10;
     private const int MaxNamed = 3;      // how many obstacles a line of progress names
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -34,6 +35,15 @@ internal static class NodesCommand
         command.Add(Decommission(terminal));
         command.Add(Recommission(terminal));
         return command;
+    }
+
+    /// <summary>Names the groups that a node still has, so that it is not turned off too early.</summary>
+    public static async Task ReportStayingAsync(ClientContext context, string node, IReadOnlyList<string> groups)
+    {
+        if (groups.Count == 0)
+            return;
+        var named = string.Join(", ", groups.Take(MaxGroups)) + (groups.Count > MaxGroups ? $" and {groups.Count - MaxGroups} more" : "");
+        await context.Terminal.Error.WriteLineAsync($"{node} keeps {named}; to retire the machine: actors nodes decommission {node}");
     }
 
     private static string[] Row(ListedNode node)

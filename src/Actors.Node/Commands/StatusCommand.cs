@@ -30,8 +30,20 @@ internal static class StatusCommand
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
                 await terminal.Text.WriteLineAsync($"{node.Name} sends its messages by Akka.Remote, which is slower, to {node.Detours}");
+            foreach (var line in Verdict(status))
+                await terminal.Error.WriteLineAsync(line);      // scripts read the table
             return ExitCode.Ok;
         });
+    }
+
+    private static IEnumerable<string> Verdict(StatusDocument status)
+    {
+        if (status.Weakest is (var group, >= 0 and var failures))
+            yield return $"the weakest group, {group}, survives {failures} more {(failures == 1 ? "failure" : "failures")}";
+        foreach (var trouble in status.Stuck ?? [])
+            yield return trouble.Line;
+        if (status.Stuck?.Count(trouble => trouble.Kind is "no-quorum" or "lost") > 1)
+            yield return "'actors accept-loss --all' takes these groups in the right order";
     }
 
     private static IEnumerable<string> Losses(GroupEntry group)

@@ -76,7 +76,7 @@ internal static class EdgeServer
     /// <summary><c>POST /purge</c> and <c>GET /metrics</c>.</summary>
     private static void Manage(IApplicationBuilder branch, int port)
     {
-        var pages = new ForeignPages(new NodeInfo(new NodeId("edge"), $"http://127.0.0.1:{port}", [], ""));
+        var pages = new ForeignPages(new NodeInfo(new NodeId("edge"), $"http://127.0.0.1:{port}", ""));
         var purge = branch.ApplicationServices.GetRequiredService<HttpCachePurge>();
         branch.Use(next => async context =>
         {

@@ -16,7 +16,9 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     /// <summary>How long a group may take to have a leader after an accepted loss.</summary>
     public static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);      // a stopped node must not delay the status
+    /// <summary>How long a replica may take to answer. A stopped node must not delay the status.</summary>
+    public static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);
+
     private static readonly TimeSpan ChangeLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan VerifyLimit = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -42,6 +44,9 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation = default) =>
         Groups.StatusAsync(group, StatusLimit).WaitAsync(cancellation);
+
+    public Task<ClusterReport> ExamineAsync(GroupId? group = null, CancellationToken cancellation = default) =>
+        new Examination(self).RunAsync(group).WaitAsync(cancellation);
 
     public Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
         Groups.Find(group).Operator.HandOverAsync(node, ChangeLimit, cancellation);
@@ -111,9 +116,20 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     public Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default) =>
         BalancerOf(shard, cancellation).WhyAsync(shard).WaitAsync(cancellation);
 
-    public async Task<BalanceStatus> GetBalanceAsync(CancellationToken cancellation = default) => new(
-        await Balance(cancellation).IsOnAsync().WaitAsync(cancellation).ConfigureAwait(false),
-        await Balance(cancellation).DrainedAsync().WaitAsync(cancellation).ConfigureAwait(false));
+    public async Task<BalanceStatus> GetBalanceAsync(CancellationToken cancellation = default)
+    {
+        var isOn = await Balance(cancellation).IsOnAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        var drained = await Balance(cancellation).DrainedAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        var copy = self.Root?.Local.Copy ?? RootCopy.Empty;
+        var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
+        return new BalanceStatus(isOn, drained) { Staying = drained.ToDictionary(node => node, StayingOn) };
+
+        IReadOnlyList<GroupId> StayingOn(NodeId node) =>
+            [.. copy.Groups.Values.Where(group => group.Nodes.Contains(node) && !CanMove(group)).Select(group => group.Group.Name)];
+
+        bool CanMove(PlaceRecord group) =>
+            homes.TryGetValue(group.Group, out var nodes) && nodes.Except(drained).Count(node => !copy.IsLeaving(node)) >= group.Copies;
+    }
 
     public Task SetBalanceAsync(bool isOn, CancellationToken cancellation = default) =>
         Balance(cancellation).SetAsync(isOn).WaitAsync(cancellation);
@@ -122,21 +138,21 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     public Task UndrainAsync(NodeId node, CancellationToken cancellation = default) => DrainAsync(node, isDrained: false, cancellation);
 
-    public async Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default)
-    {
-        var answers = await StatusAsync(group, cancellation).ConfigureAwait(false);
-        return LossPlan.Choose(group, self.SettingsOf(group)?.Authority ?? ViewAuthority.Self, answers, from);
-    }
+    public Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default) =>
+        new LossRecovery(self).PlanAsync(group, from).WaitAsync(cancellation);
+
+    public Task<LossRound> PlanLossesAsync(CancellationToken cancellation = default) =>
+        new LossRecovery(self).PlanRoundAsync(cancellation).WaitAsync(cancellation);
 
     public async Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(plan);
         var group = Groups.Find(plan.Group).Operator;
-        await group.AcceptLossAsync(plan.Node, plan.Last, cancellation).ConfigureAwait(false);
+        await new LossRecovery(self).AcceptAsync(plan, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
         await UntilAsync(
             async () => !(await group.LeaderAsync(cancellation).ConfigureAwait(false)).IsNone,
             LeaderLimit,
-            $"{plan.Node} accepted the loss, but is not the primary or head {LeaderLimit.TotalSeconds} s later: see its log",
+            $"the loss is accepted, but group '{plan.Group}' has no leader {LeaderLimit.TotalSeconds} s later: see 'actors status'",
             cancellation).ConfigureAwait(false);
     }
 

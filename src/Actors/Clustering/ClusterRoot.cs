@@ -65,11 +65,13 @@ internal sealed class ClusterRoot : IShardNodes
         return answers.SelectMany(replicas => replicas).Select(replica => replica.Node).Append(_self.Id).ToHashSet();
     }
 
-    public async Task<NodeList> ListAsync()
+    public async Task<NodeList> ListAsync() => await ListAsync(await UpAsync().ConfigureAwait(false)).ConfigureAwait(false);
+
+    public async Task<NodeList> ListAsync(IReadOnlySet<NodeId> up)
     {
         IReadOnlyList<(NodeId Name, bool IsUp)> awaited = [];
         await Greeter.RunAsync(() => awaited = Local.Identity is null ? Greeter.AwaitedNodes() : []).ConfigureAwait(false);
-        var (up, copy) = (await UpAsync().ConfigureAwait(false), Local.Copy);
+        var copy = Local.Copy;
         var groups = copy.Groups.Values.SelectMany(group => group.Nodes, (group, node) => (node, group.Group))
             .ToLookup(held => held.node, held => held.Group.Name);
         var nodes =

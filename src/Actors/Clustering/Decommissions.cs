@@ -1,5 +1,4 @@
 using Actors.Membership;
-using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Event;
 using static Actors.Replication.Operations.GroupOperator;
@@ -10,6 +9,12 @@ namespace Actors.Clustering;
 internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
 {
     private volatile IReadOnlyList<string> _broadcastWaits = [];
+
+    /// <summary>Why the draining nodes cannot leave before there is a new one; usually null.</summary>
+    public string? Shortage =>
+        Copy.Nodes.Values.Where(node => node.State is NodeState.Draining).Select(node => node.Name).ToList() is [_, ..] draining
+            ? WhyTooFew(Copy, draining)
+            : null;
 
     private RootCopy Copy => root.Local.Copy;
 
@@ -33,8 +38,8 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 throw Refused($"{silent.Name} does not answer: start it, or add --dead if the machine is gone");
 
             // A root in doubt must hear of dead nodes, however few remain.
-            if (next.Exists(node => !node.IsLeaving) && (copy.Cluster.IsSettled || !isDead))
-                RequireEnough(copy, nodes);
+            if (next.Exists(node => !node.IsLeaving) && (copy.Cluster.IsSettled || !isDead) && WhyTooFew(copy, nodes) is { } why)
+                throw Refused(why);
             return next.SelectMany(node => RowsOf(node with { State = NodeState.Draining, IsDead = isDead }));
 
             NodeRecord RecordIn(NodeId name) => copy.Node(name) ?? (copy.Groups.Values.Any(group => group.Nodes.Contains(name))
@@ -63,7 +68,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
         {
             null => throw Unknown(name),
             { State: NodeState.Removed } => new DecommissionProgress(name, true, []),
-            { State: NodeState.Draining } node => new DecommissionProgress(name, false, await ObstaclesAsync(node).ConfigureAwait(false)),
+            { State: NodeState.Draining } node => new DecommissionProgress(name, false, await WaitingAsync(node).ConfigureAwait(false)),
             _ => throw Refused($"{name} is not being decommissioned"),
         };
     }
@@ -105,12 +110,12 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     private KeyNotFoundException Unknown(NodeId name) =>
         new($"the cluster has no node '{name}': it has {string.Join(", ", root.Local.Nodes)}");
 
-    private void RequireEnough(RootCopy copy, IReadOnlyCollection<NodeId> leaving)
+    private string? WhyTooFew(RootCopy copy, IReadOnlyCollection<NodeId> leaving)
     {
         foreach (var node in leaving)
         {
             if (self.BroadcastMoves?.FixedGroupsWith(node) is [var group, ..])
-                throw Refused($"{node} is a fixed member of broadcast group '{group}': first change actors.broadcast.{group}.members");
+                return $"{node} is a fixed member of broadcast group '{group}': first change actors.broadcast.{group}.members";
         }
 
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name)];
@@ -121,10 +126,12 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
             var remaining = group.Nodes.Union(homes.GetValueOrDefault(group.Group, usable)).Count(node => !Leaves(node));
             if (remaining < needed)
             {
-                throw Refused($"group '{group.Group}' needs {needed} nodes, and would have {remaining} without "
-                    + $"{string.Join(", ", leaving)}: start a new node first");
+                return $"group '{group.Group}' needs {needed} nodes, and would have {remaining} without "
+                    + $"{string.Join(", ", leaving)}: start a new node first";
             }
         }
+
+        return null;
 
         bool Leaves(NodeId node) => leaving.Contains(node) || copy.IsLeaving(node);
     }
@@ -142,6 +149,12 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
             return [e.Message];
         }
     }
+
+    private async Task<IReadOnlyList<string>> WaitingAsync(NodeRecord node) =>
+    [
+        .. new[] { root.Local.Condition, Shortage ?? "" }.Where(line => line.Length > 0),
+        .. await ObstaclesAsync(node).ConfigureAwait(false),
+    ];
 
     // The groups that the records name come first. All others are asked only once, at the end.
     private async Task<IReadOnlyList<string>> ObstaclesAsync(NodeRecord node)

@@ -18,6 +18,11 @@ public interface IClusterAdmin
     /// <summary>The replicas of one group. It may also be a group of the cluster itself, such as the directory.</summary>
     Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation = default);
 
+    /// <summary>How many more failures each group survives, and what is stuck. It needs no quorum.</summary>
+    /// <param name="group">Null for the whole cluster, with the system groups.</param>
+    /// <param name="cancellation">Ends the waiting.</param>
+    Task<ClusterReport> ExamineAsync(GroupId? group = null, CancellationToken cancellation = default);
+
     /// <summary>The nodes of the cluster. It needs no quorum.</summary>
     Task<NodeList> NodesAsync(CancellationToken cancellation = default);
 
@@ -88,13 +93,17 @@ public interface IClusterAdmin
     /// <summary>Lets a drained node hold shards again.</summary>
     Task UndrainAsync(NodeId node, CancellationToken cancellation = default);
 
-    /// <summary>Chooses the replica from which a group that has lost its quorum can continue. Changes nothing.</summary>
+    /// <summary>Chooses how a group that has lost its quorum can continue. Changes nothing.</summary>
     /// <param name="group">The group. The call is refused while a replica of it serves.</param>
-    /// <param name="from">Null for the most up-to-date replica. Needed when earlier losses have left two versions of the group.</param>
+    /// <param name="from">Null for the most up-to-date replica. Needed when the group has two histories.</param>
     /// <param name="cancellation">Ends the waiting.</param>
     Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default);
 
-    /// <summary>Lets the group continue from the planned replica alone, and waits for a leader. All other writes are lost.</summary>
+    /// <summary>Plans for the stuck groups that are next: the root, then the directory and the maps, and then all others.</summary>
+    /// <remarks>It watches the groups for some seconds. Accept the plans, and call it again until there are none.</remarks>
+    Task<LossRound> PlanLossesAsync(CancellationToken cancellation = default);
+
+    /// <summary>Carries out a plan, and waits for a leader. <see cref="LossPlan.Warning"/> says what is lost.</summary>
     /// <remarks>The call is refused when the log of that replica has changed since the plan was made.</remarks>
     Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation = default);
 }
@@ -102,4 +111,8 @@ public interface IClusterAdmin
 /// <summary>The operator's wishes for the copies of shards.</summary>
 /// <param name="IsOn">True when the copies move by themselves.</param>
 /// <param name="Drained">The nodes that should hold none.</param>
-public sealed record BalanceStatus(bool IsOn, IReadOnlyList<NodeId> Drained);
+public sealed record BalanceStatus(bool IsOn, IReadOnlyList<NodeId> Drained)
+{
+    /// <summary>For each drained node, the groups that stay on it: those that are no shards, and shards without another node.</summary>
+    public IReadOnlyDictionary<NodeId, IReadOnlyList<GroupId>> Staying { get; init; } = new Dictionary<NodeId, IReadOnlyList<GroupId>>();
+}

@@ -4,7 +4,28 @@ using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Clustering;
 
-/// <summary>The replica from which a group would continue after an accepted loss. See <see cref="IClusterAdmin.PlanLossAsync"/>.</summary>
+/// <summary>The ways in which a group continues after an accepted loss.</summary>
+public enum LossKind
+{
+    /// <summary>It continues from one replica alone.</summary>
+    Continue = 0,
+
+    /// <summary>It has begun twice, and keeps the history of one node.</summary>
+    Choose = 1,
+
+    /// <summary>No node has a copy, so it begins again without data.</summary>
+    Empty = 2,
+
+    /// <summary>The root has no replica left, and gets its records back from the nodes.</summary>
+    Rebuild = 3,
+}
+
+/// <summary>The next step for all stuck groups. See <see cref="IClusterAdmin.PlanLossesAsync"/>.</summary>
+/// <param name="Plans">Plans that do not depend on each other.</param>
+/// <param name="Refusals">One line for each stuck group that needs something else first.</param>
+public sealed record LossRound(IReadOnlyList<LossPlan> Plans, IReadOnlyList<string> Refusals);
+
+/// <summary>How a group would continue after an accepted loss. See <see cref="IClusterAdmin.PlanLossAsync"/>.</summary>
 public sealed class LossPlan
 {
     internal LossPlan(GroupId group, NodeId node, LogPosition last, string warning = "") =>
@@ -13,10 +34,13 @@ public sealed class LossPlan
     /// <summary>The group.</summary>
     public GroupId Group { get; }
 
-    /// <summary>The node of the replica.</summary>
+    /// <summary>What happens to it.</summary>
+    public LossKind Kind { get; internal init; }
+
+    /// <summary>The node of the replica. Without a replica, the node that has made the plan.</summary>
     public NodeId Node { get; }
 
-    /// <summary>The end of its log. All later writes are lost.</summary>
+    /// <summary>For <see cref="LossKind.Continue"/>, the end of its log. All later writes are lost.</summary>
     public LogPosition Last { get; }
 
     /// <summary>What is lost, and what the operator must make sure first. Show it to a person.</summary>
@@ -55,7 +79,7 @@ public sealed class LossPlan
             answers.Where(replica => replica.Role == role && replica != chosen).Select(replica => $"{replica.Node} ({word})");
     }
 
-    private static bool Leads(ReplicaStatus replica) => replica.Role is ReplicaRole.Primary or ReplicaRole.Head;
+    internal static bool Leads(ReplicaStatus replica) => replica.Role is ReplicaRole.Primary or ReplicaRole.Head;
 
     private static bool Serves(ReplicaStatus replica) =>
         Leads(replica) || replica.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail;

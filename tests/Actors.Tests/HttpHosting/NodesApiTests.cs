@@ -1,3 +1,4 @@
+using Actors.Cluster.Tests;
 using Actors.Hosting.Http;
 using Actors.Tests.NodeTests;
 
@@ -16,23 +17,51 @@ public sealed class NodesApiTests
         Assert.Contains("start a new node first", await RunAsync(node, "nodes decommission n1", exitCode: 1));
         Assert.Contains("leave out --dead", await RunAsync(node, "nodes decommission n1 --dead", exitCode: 1));
         Assert.Equal("the cluster has no node 'n9': it has n1\n", await RunAsync(node, "nodes recommission n9", exitCode: 2));
+        foreach (var line in (string[])["group create carts", "group delete carts --yes", "group create carts"])
+            await RunAsync(node, line);
+        Assert.Equal("the weakest group, carts, survives 0 more failures\n", await RunAsync(node, "status"));
+        Assert.Equal("no group is stuck\n", await RunAsync(node, "accept-loss --all"));
+        Assert.Contains("leave out --group", await RunAsync(node, "accept-loss --all --group stock", exitCode: 2));
+        await (await node.SendAsync("POST /v1/groups/default/accept-loss?kind=empty")).ProblemAsync(409, "not-accepted");
+        Assert.Contains("kind=\"no-quorum\"", await (await node.SendAsync("GET /metrics")).TextAsync());
         await (await node.SendAsync("GET /v1/decommissions/n1")).ProblemAsync(409, "refused");
         foreach (var body in (string[])["", "null", "{}", """{"nodes":[]}""", """{"nodes":[null]}""", """{"nodes":["a b"]}"""])
             await (await node.SendAsync("POST /v1/decommissions", body)).ProblemAsync(400, "bad-parameter");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_leaving_node_says_itself_when_it_may_be_turned_off_and_says_it_again()
     {
         var ports = Ports.Free(4);
         await using WebNode n1 = Node("n1"), n2 = Node("n2"), n3 = Node("n3"), n4 = Node("n4");
         await Task.WhenAll(StartAsync(n1), StartAsync(n2), StartAsync(n3), StartAsync(n4));
 
+        Assert.Matches(
+            "n1 keeps actors.cluster, stock; to retire the machine: actors nodes decommission n1\n$",
+            await RunAsync(n2, "remove n1"));
+
         const string Done = "n1 is decommissioned: its machine may be turned off\n";
         Assert.EndsWith(Done, await RunAsync(n1, "nodes decommission n1"));
         Assert.EndsWith(Done, await RunAsync(n1, "nodes decommission n1"));
         Assert.Contains("is final", await RunAsync(n2, "nodes recommission n1", exitCode: 1));
         Assert.Matches(@"\nn1 +removed ", await WebNode.RunAsync("nodes", "--at", n2.Url));
+
+        WebNode Node(string name) => new() { Name = name, Cluster = ports };
+    }
+
+    [LongFact]
+    public async Task The_status_names_the_stuck_groups_and_one_command_serves_them_all()
+    {
+        var ports = Ports.Free(3);
+        await using WebNode n1 = Node("n1"), n2 = Node("n2"), n3 = Node("n3");
+        await Task.WhenAll(StartAsync(n1), StartAsync(n2), StartAsync(n3));
+        await RunAsync(n1, "put a 1");
+        await Task.WhenAll(n2.StopAsync(), n3.StopAsync());
+
+        Assert.Contains("group actors.cluster has no quorum: bring back n2, n3;", await RunAsync(n1, "status"));
+        Assert.Contains("nothing was done", await RunAsync(n1, "accept-loss --all", exitCode: 2));
+        Assert.Matches("(?s)'actors.cluster' continues.*'default' continues.*--dead", await RunAsync(n1, "accept-loss --all --yes"));
+        Assert.Equal("1", await WebNode.RunAsync("get", "a", "--at", n1.Url));
 
         WebNode Node(string name) => new() { Name = name, Cluster = ports };
     }

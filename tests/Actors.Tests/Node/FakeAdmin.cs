@@ -25,6 +25,14 @@ internal sealed class FakeAdmin(FakeReplication replication) : IClusterAdmin
 
     public Task RecommissionAsync(NodeId node, CancellationToken cancellation = default) => throw new NotSupportedException();
 
+    public async Task<ClusterReport> ExamineAsync(GroupId? group, CancellationToken cancellation) => new(
+        [new(new NodeId("n1"), NodeState.Active, true), new(new NodeId("n2"), NodeState.Active, true)],
+        await (group is { } one ? StatusAsync(one, cancellation) : StatusAsync(cancellation)),
+        [],
+        []);
+
+    public Task<LossRound> PlanLossesAsync(CancellationToken cancellation) => throw Absent();
+
     public Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation) =>
         RequireAsync(Groups.TransferAsync(group, node, default));
 

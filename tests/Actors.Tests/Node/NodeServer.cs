@@ -53,7 +53,7 @@ public sealed class NodeServer : IAsyncDisposable
         builder.Services.AddSingleton<IReplication>(replication);
         builder.Services.AddSingleton<IClusterAdmin>(new FakeAdmin(replication));
         builder.Services.AddSingleton<IBroadcast>(new NoBroadcast());
-        var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", [new NodeId("n1"), new NodeId("n2")], Path.GetTempPath())
+        var node = new NodeInfo(new NodeId("n1"), "http://127.0.0.1:8081", Path.GetTempPath())
         {
             Token = token ?? "",
             Access = HttpAccess.Read(

@@ -8,12 +8,16 @@ import { COPIES, Picture } from "./picture.js";
 import { bytes, count, duration, hitRatio, list, rate, several } from "./words.js";
 
 const picture = new Picture(byId("picture"));
+const STUCK_SHOWN = 6;
+const STUCK_AFTER_MS = 3000;      // an ordinary election must not move the buttons of the page
+let wholeAt = -Infinity;
 let isDue = false;
 
 function show() {
   const all = spaces();
   const chosen = chosenOf(all);
   showHealth(all);
+  showMargin();
   if (chosen) {
     showGroups(all, chosen);
     showChosen(chosen);
@@ -58,9 +62,11 @@ function showHealth(all) {
   const edges = (cluster.network?.edges ?? []).map(healthOfEdge).filter(([tone]) => tone !== "good");
   const [tone, text] = without.length > 0 ? ["bad", cluster.all.length === 1 ? "Nobody leads the group, so writes wait" : `${count(without.length)} of ${count(cluster.all.length)} groups cannot take writes`]
     : broken ? ["bad", `In ${broken.name}, ${healthOf(broken)[1]}`]
+    : cluster.weakest?.survives < 0 ? ["bad", `Group ${cluster.weakest.group} cannot take writes`]
     : off.length > 0 ? ["warn", `${list(off.map(said))}. Writes continue.`]
     : edges.length > 0 ? ["warn", list(edges.map(([, words]) => words))]
     : cluster.all.some(group => healthOf(group)[0] !== "good") ? ["info", "All nodes run. Some of them are still joining."]
+    : cluster.stuck.length > 0 ? ["warn", "All nodes run, but the cluster waits"]
     : ["good", cluster.nodes.length === 1 ? "The node serves" : `All ${count(cluster.nodes.length)} nodes serve`];
   set(byId("health"), { "data-tone": tone });
   say(byId("health").lastElementChild, text);
@@ -72,6 +78,22 @@ function showHealth(all) {
     say(figure.firstChild, name);
     say(figure.lastChild, value);
   });
+}
+
+/**
+ * Shows how many more failures the weakest group survives, and what is stuck.
+ * @returns {void}
+ */
+function showMargin() {
+  const { group, survives } = cluster.weakest ?? { group: "", survives: -1 };
+  set(byId("margin"), { "data-tone": survives === 0 ? "warn" : null });
+  say(byId("margin"), survives < 0 ? "" : `The weakest group, ${group}, survives ${several(survives, "more failure")}.`);
+  const lines = cluster.stuck.slice(0, STUCK_SHOWN).map(trouble => trouble.line);
+  if (cluster.stuck.length > STUCK_SHOWN)
+    lines.push(`and ${count(cluster.stuck.length - STUCK_SHOWN)} more, which 'actors status' lists`);
+  if (lines.length === 0)
+    wholeAt = performance.now();
+  keyed(byId("stuck"), performance.now() - wholeAt < STUCK_AFTER_MS ? [] : lines, (_, i) => i, () => html("li", {}), say);
 }
 
 /** Several events come together, and the page is drawn once. */

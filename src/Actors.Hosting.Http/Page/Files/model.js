@@ -15,11 +15,16 @@ export const cluster = {
   rows: new Map(),        // of the time line, by second
   rowNodes: [],
   events: [],
+  /** @type {?{group: string, survives: number}} */
+  weakest: null,
+  /** @type {{group: string, kind: string, line: string}[]} */
+  stuck: [],
 
   /** Takes an event of /v1/live. */
   take(name, data) {
     switch (name) {
       case "nodes": this.nodes = data; break;
+      case "health":
       case "trials": Object.assign(this, data); break;
       case "groups": this.names = data; break;
       case "group": this.groups.set(data.name, data); break;

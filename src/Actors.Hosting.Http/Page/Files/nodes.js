@@ -28,7 +28,10 @@ export function showNodes() {
   keyed(byId("node-list"), cluster.nodes, node => node.name, newRow, (row, node) => {
     const [condition, tone] = conditionOf(node);
     const { held, led } = counts.get(node.name);
-    const facts = [node.zone, tone === "off" ? null : cluster.names.length > 1 && held ? `leads ${led} of ${held} groups` : led ? "leads" : held ? "follows" : cluster.network?.edges.some(edge => edge.name === node.name) ? "edge" : "in no group", tone !== "off" && node.logBytes ? `log ${bytes(node.logBytes)}` : null];
+    const work = cluster.names.length > 1 && held ? `leads ${led} of ${held} groups` : led ? "leads" : held ? "follows"
+      : cluster.network?.edges.some(edge => edge.name === node.name) ? "edge"
+      : cluster.all.some(group => group.nodes?.includes(node.name)) ? "waits for its groups" : "in no group";
+    const facts = [node.state, node.zone, ...tone === "off" ? [] : [work, node.logBytes ? `log ${bytes(node.logBytes)}` : null]];
     set(row, { "data-tone": tone, "data-colour": colour(node.name) });
     say(row.querySelector(".state"), condition);
     say(row.querySelector(".facts"), facts.filter(fact => fact).join(" · "));

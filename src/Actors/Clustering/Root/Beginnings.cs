@@ -32,10 +32,13 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
         return chosen;
     }
 
-    public static LogEntry FirstEntry(IEnumerable<NodeCard> members, CommitRule commit, GroupLimits limits, Epoch epoch, DateTimeOffset now)
+    /// <param name="isAfterLoss">True for a group that begins again. Its status and its state machine must know that.</param>
+    public static LogEntry FirstEntry(
+        IEnumerable<NodeCard> members, CommitRule commit, GroupLimits limits, Epoch epoch, DateTimeOffset now, bool isAfterLoss = false)
     {
         var view = new View([.. members.Select(node => new MemberId(node.Name, node.Incarnation, LogPosition.Zero))], []);
-        var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, new ViewRecord(view, commit, limits).Encode());
+        var record = new ViewRecord(view, commit, limits) { Losses = isAfterLoss ? [new Loss(new LogPosition(epoch, 1), 0)] : [] };
+        var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         return LogEntry.Create(new LogPosition(epoch, 1), default, now.ToUnixTimeMilliseconds(), draft);
     }
 
@@ -57,8 +60,9 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
                 continue;
             members.ForEach(node => load[node.Name] = load.GetValueOrDefault(node.Name) + 1);
             var epoch = (copy.Group(group.Key)?.Epoch ?? Epoch.Zero).Next();
+            var isAfterLoss = copy.Group(group.Key)?.LostAt > Epoch.Zero;
             yield return new PlaceRecord(
-                group.Key, GroupOrigin.Begun, FirstEntry(members, offer.Commit, offer.Limits, epoch, time.GetUtcNow()))
+                group.Key, GroupOrigin.Begun, FirstEntry(members, offer.Commit, offer.Limits, epoch, time.GetUtcNow(), isAfterLoss))
             {
                 Tickets = [.. group.Where(each => members.Contains(each.Card)).Select(each => each.Offer.Ticket)],
                 Epoch = new Epoch(1),

@@ -18,6 +18,9 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     public IReadOnlyCollection<GroupId> Groups => [.. _groups.Keys.Where(id => !ReservedGroups.Contains(id)).Order()];
 
+    /// <summary>The groups with the shards and the reserved ones.</summary>
+    public IReadOnlyList<GroupHandle> All => [.. _groups.Values.Concat(_shards.Values).OrderBy(group => group.Id)];
+
     public IReadOnlyCollection<string> Keyspaces => [.. _keyspaces.Keys.Order(StringComparer.Ordinal)];
 
     /// <summary>Makes a group known. A shard can be found by its name, but is not among <see cref="Groups"/>.</summary>

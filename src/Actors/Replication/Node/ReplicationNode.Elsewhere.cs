@@ -30,6 +30,16 @@ public sealed partial class ReplicationNode
             StartReplica(group);
     }
 
+    // No leader is left that could take this node in.
+    private void OnRebuild(GroupId group, Operations.AcceptLoss loss)
+    {
+        if (_elsewhere.Remove(group))
+            ClientOf(group).Tell(new HomeChanged(_environment.Node));
+        if (!_replicas.ContainsKey(group))
+            StartReplica(group);
+        OnForReplica(new ForReplica(group, loss));
+    }
+
     private void OnElsewhereTick()
     {
         if (_elsewhere.AskedFirst is not { } group)

@@ -161,6 +161,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case StartGroup m: OnStartGroup(m.Settings); break;
             case ForClient { Message: Submit call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
             case ForClient { Message: Query call } m when _hopeless.TryGetValue(m.Group, out var refusal): call.Complete(refusal); break;
+            case ForClient { Message: Operations.AcceptLoss loss } m: OnRebuild(m.Group, loss); break;
             case ForClient m: ClientOf(m.Group).Tell(m.Message); break;
             case RootChanged m: OnRootChanged(m); break;
             case StoreWrite: _writer.Tell(message); break;

@@ -61,6 +61,13 @@ internal sealed class GroupOperator(GroupHandle group, Action<object> client)
         $"the replica on {node} has not answered within {GroupOperations.AbsenceLimit.TotalSeconds} s",
         cancellation);
 
+    /// <summary>Lets the group continue on this node from its first entry. Ends when that decision is durable.</summary>
+    public Task RebuildAsync(BareStart start, CancellationToken cancellation) => AskAsync(
+        complete => new AcceptLoss(start.First.Position, complete) { Start = start },
+        GroupOperations.AbsenceLimit,
+        $"the replica has not answered within {GroupOperations.AbsenceLimit.TotalSeconds} s",
+        cancellation);
+
     /// <summary>The primary or head; none while no replica says that it leads.</summary>
     public async Task<NodeId> LeaderAsync(CancellationToken cancellation)
     {

@@ -16,7 +16,17 @@ internal sealed record Freeze(long AtLeast, Action<FrozenState, BackupInfo> Comp
 /// <summary>Local → replica: let the group go on from this replica alone, without the entries that only others hold.</summary>
 /// <param name="Last">The end of this replica's log, as the operator has seen it.</param>
 /// <param name="Complete">Called with an empty text when the decision is durable, or with the reason why it was refused.</param>
-internal sealed record AcceptLoss(LogPosition Last, Action<string> Complete) : INoSerializationVerificationNeeded;
+internal sealed record AcceptLoss(LogPosition Last, Action<string> Complete) : INoSerializationVerificationNeeded
+{
+    /// <summary>Null unless the group has no replica left.</summary>
+    public BareStart? Start { get; init; }
+}
+
+/// <summary>Lets an empty replica accept the loss of all entries but the first.</summary>
+/// <param name="First">The group's first entry.</param>
+/// <param name="Epoch">Above all epochs that the group has had.</param>
+/// <param name="Nodes">The nodes that belong to the group afterwards.</param>
+internal sealed record BareStart(LogEntry First, Epoch Epoch, IReadOnlyList<NodeId> Nodes);
 
 /// <summary>Checker → its replica: the check is done, and found no damage.</summary>
 internal sealed record Checked(ReplicaCheck Result) : INoSerializationVerificationNeeded;

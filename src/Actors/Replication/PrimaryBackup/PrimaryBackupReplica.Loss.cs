@@ -17,19 +17,24 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>Makes this replica the only member and commits its whole log, in one atomic write. A new run starts from that and leads.</summary>
     private void OnAcceptLoss(AcceptLoss m)
     {
+        if (m.Start is { } start && IsEmpty && IsJoining)
+            _log.Offer(LogPosition.Zero, default, [start.First], 0, OnEntry, OnRemoved);
         if (WhyNot(m) is { } refusal)
         {
             m.Complete(refusal);
             return;
         }
 
+        if (m.Start?.Epoch > Epoch)
+            _records.Vote(m.Start.Epoch, default);
         Save();
         var known = AcceptedLosses.Union(_history.Known, _history.Rivals);
         var latest = Math.Max(Epoch.Value, known.Count == 0 ? 0 : known[^1].At.Epoch.Value);
         var position = new LogPosition(new Epoch(latest + EpochsSkipped + _random.Next(EpochsDrawn)), _log.Last.Index + 1);
         var self = Id.IsNone ? new MemberId(_environment.Node, _environment.Incarnation, position) : Id;
         var losses = AcceptedLosses.Union(known, [new Loss(position, 0)]);
-        var record = new ViewRecord(new View([self], []) { Nodes = Nodes }, _settings.Commit, GroupLimits.Of(_settings)) { Losses = losses };
+        var view = new View([self], []) { Nodes = m.Start?.Nodes ?? Nodes };
+        var record = new ViewRecord(view, _settings.Commit, GroupLimits.Of(_settings)) { Losses = losses };
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         var entry = LogEntry.Create(position, _log.LastHash, Math.Max(_logTime.Now, _log.LastTimestamp), draft);
         var writes = new WriteSet();
@@ -50,7 +55,7 @@ internal sealed partial class PrimaryBackupReplica
     private string? WhyNot(AcceptLoss m)
     {
         // A replica that was left out has no id, but still has its log and belongs to the group. It may be the only one that is left.
-        if (IsEmpty || (Id.IsNone && !_history.IsReturning && !Nodes.Contains(_environment.Node)))
+        if (IsEmpty || (Id.IsNone && !_history.IsReturning && !(m.Start?.Nodes ?? Nodes).Contains(_environment.Node)))
             return $"{_environment.Node} is no member of group '{_settings.Id}'";
         if (_role is ReplicaRole.Primary || !KnownLeader.IsNone)
             return $"group '{_settings.Id}' has a primary: nothing has to be given up";

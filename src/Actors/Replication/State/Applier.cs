@@ -182,7 +182,9 @@ internal sealed class Applier
         {
             case EntryKind.View:
                 (View, ViewIndex) = (ViewRecord.Decode(entry.Payload), entry.Index);
-                if (_machine is ILossAware machine && (Terms is not null || !machine.NeedsTerms) && View.Losses is [.., var loss] && loss.At == entry.Position)
+                var isKnownToAll = Terms is not null || entry.Index == 1;       // no released version begins a durable group with a loss
+                if (_machine is ILossAware machine && (isKnownToAll || !machine.NeedsTerms)
+                    && View.Losses is [.., var loss] && loss.At == entry.Position)
                     machine.OnAcceptedLoss(_context);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Terms:

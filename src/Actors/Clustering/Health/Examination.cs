@@ -1,0 +1,72 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Client;
+using Actors.Sharding;
+
+namespace Actors.Clustering;
+
+/// <summary>Asks the replicas of all groups that this node knows, and finds what is stuck. It needs no quorum.</summary>
+internal sealed class Examination(ClusterNode self)
+{
+    /// <summary>0 for the root, 1 for the other groups that say where groups are, and 2 for those that depend on them.</summary>
+    public static int RankOf(GroupId group) => group == ReservedGroups.Root ? 0 : ReservedGroups.HasUserData(group) ? 2 : 1;
+
+    /// <param name="only">Null for the whole cluster.</param>
+    public async Task<ClusterReport> RunAsync(GroupId? only)
+    {
+        var known = self.Replication.All;
+        List<GroupHandle> groups = only is { } one ? [self.Replication.Find(one)] : [.. known.OrderBy(group => RankOf(group.Id))];
+        var needsDirectory = groups.Exists(group => self.SettingsOf(group.Id)?.Authority is ViewAuthority.Directory);
+        var asked = groups.Union(known.Where(group => needsDirectory && group.Id == GroupSettings.Directory));
+        var copy = self.Root?.Local.Copy ?? RootCopy.Empty;
+        var answers = (await Task.WhenAll(asked.Select(AskAsync)).ConfigureAwait(false)).SelectMany(each => each).ToList();
+        var byGroup = answers.ToLookup(replica => replica.Group);
+
+        var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(LossPlan.Leads);
+        var diagnoses = groups.Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
+            .Select(group => new GroupDiagnosis(group, copy.Group(group.Id), [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
+        List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>()];
+        return new ClusterReport(
+            await NodesAsync([self.Id, .. answers.Select(replica => replica.Node)]).ConfigureAwait(false),
+            answers,
+            [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>()],
+            only is null ? [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))] : stuck);
+
+        // In a large cluster, only the holders of a group are asked. So the root shows which nodes are up.
+        Task<IReadOnlyList<ReplicaStatus>> AskAsync(GroupHandle group) =>
+            group.StatusAsync(ClusterAdmin.StatusLimit, asksAll: only is not null || group.Id == ReservedGroups.Root);
+    }
+
+    private static IEnumerable<Trouble> OfKeyspace(Keyspace keyspace, List<Trouble> stuck)
+    {
+        if (keyspace.Map is not { } map)
+        {
+            var line = $"keyspace {keyspace.Name} has no map here: it needs {ShardMaps.Group}, and the same settings on most nodes";
+            return [new Trouble(new GroupId(keyspace.Name), TroubleKind.NotBegun, line)];
+        }
+
+        return from move in map.Moves
+               let cause = stuck.Find(each => each.Group == move.Source || each.Group == move.Target || each.Group == ShardMaps.Group)
+               where move.IsUnderWay && cause is not null
+               select new Trouble(
+                   move.Source, TroubleKind.HandOver, $"the hand-over from {move.Source} to {move.Target} waits: {cause.Line}");
+    }
+
+    private IEnumerable<Trouble> OfCluster(List<Trouble> stuck)
+    {
+        if (self.Root is not { } root)
+            yield break;
+        if (root.Local.Condition is { Length: > 0 } condition && !stuck.Exists(each => each.Group == ReservedGroups.Root))
+            yield return new Trouble(ReservedGroups.Root, TroubleKind.Cluster, condition);
+        if (root.Decommissions.Shortage is { } shortage)
+            yield return new Trouble(ReservedGroups.Root, TroubleKind.Decommission, $"a decommission waits: {shortage}");
+    }
+
+    private async Task<IReadOnlyList<NodeStatus>> NodesAsync(HashSet<NodeId> up)
+    {
+        if (self.Root is not { } root)
+            return [.. self.Nodes.Select(node => new NodeStatus(node, NodeState.Active, up.Contains(node)))];
+        var list = await root.ListAsync(up).ConfigureAwait(false);
+        return [.. list.Nodes.IntersectBy(self.Nodes, node => node.Name)];
+    }
+}

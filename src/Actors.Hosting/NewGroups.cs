@@ -11,12 +11,18 @@ namespace Actors.Hosting;
 /// <remarks>A starting node waits a moment for them. After that they only degrade it, so a roll-out that adds one gets to its end.</remarks>
 internal sealed class NewGroups
 {
+    /// <summary>The key in the data of a degraded result whose only cause are such groups. The node serves all others.</summary>
+    public const string OnlyNew = "only-new-groups";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, long> _waitingSince = [];
 
     /// <summary>True when this process has been ready.</summary>
     public bool WasReady { get; set; }
+
+    public static HealthCheckResult Degraded(string? line) =>
+        HealthCheckResult.Degraded(line, data: new Dictionary<string, object> { [OnlyNew] = true });
 
     /// <summary>Null for a group that has begun, and for one that does not need the root.</summary>
     public HealthCheckResult? OfGroup(LocalRoot? root, GroupSettings? group, IReadOnlyList<ReplicaStatus> answers)
@@ -31,7 +37,7 @@ internal sealed class NewGroups
         if (answers.Any(replica => replica.CommitIndex > 0 || replica.Role is ReplicaRole.OutOfService))
             return null;
         if (!root.Copy.MayBegin(group.Id))
-            return WasReady && IsYoung(root.Copy.Group(group.Id)) ? HealthCheckResult.Degraded($"{group.Id}: it begins now") : null;
+            return WasReady && IsYoung(root.Copy.Group(group.Id)) ? Degraded($"{group.Id}: it begins now") : null;
         var missing = group.Placing is Placing.Members ? group.InitialMembers.Except(answers.Select(replica => replica.Node)).ToList() : [];
         return Waiting(root, group.Id.Value, missing.Count > 0 && root.Copy.Cluster.IsSettled
             ? $"{group.Id}: not founded until it starts on {string.Join(", ", missing)}"
@@ -51,6 +57,6 @@ internal sealed class NewGroups
     {
         var hasWaited = root is { Copy.Cluster.IsSettled: true, IsRegistered: true }
             && Stopwatch.GetElapsedTime(_waitingSince.GetOrAdd(name, Stopwatch.GetTimestamp())) > Patience;
-        return WasReady || hasWaited ? HealthCheckResult.Degraded(line) : HealthCheckResult.Unhealthy(line);
+        return WasReady || hasWaited ? Degraded(line) : HealthCheckResult.Unhealthy(line);
     }
 }

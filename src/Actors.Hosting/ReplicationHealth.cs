@@ -23,15 +23,24 @@ internal static class ReplicationHealth
             return HealthCheckResult.Unhealthy(refusal);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards);
-        var troubles = replication.Groups.Select(group => OfAddedGroup(group, statuses) ?? Of(group))
+        var troubles = replication.Groups.Select(OfAny)
             .Concat(shards.Select(Of))
             .Concat(replication.AllKeyspaces().OfType<Keyspace>().Select(OfKeyspace))
             .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
+        var areNew = troubles.TrueForAll(IsNew);
         if (troubles.Count > 0 && root?.Condition.Length > 0)
             troubles.Add(HealthCheckResult.Degraded(root.Condition));
         extension.NewGroups.WasReady |= troubles.Count == 0 && statuses.Count > 0;
-        return troubles.Count == 0 ? HealthCheckResult.Healthy() : new HealthCheckResult(troubles.Min(result => result.Status), string.Join("; ", troubles.Select(result => result.Description)));
+        var lines = string.Join("; ", troubles.Select(result => result.Description));
+        return troubles.Count == 0 ? HealthCheckResult.Healthy()
+            : areNew ? NewGroups.Degraded(lines)
+            : new HealthCheckResult(troubles.Min(result => result.Status), lines);
+
+        static bool IsNew(HealthCheckResult result) => result.Data.ContainsKey(NewGroups.OnlyNew);
+
+        HealthCheckResult OfAny(GroupId group) =>
+            OfAddedGroup(group, statuses) is not { } added ? Of(group) : IsNew(Of(group)) ? NewGroups.Degraded(added.Description) : added;
 
         HealthCheckResult Of(GroupId group) => extension.NewGroups.OfGroup(root, extension.Node.SettingsOf(group), [.. statuses[group]])
             ?? OfGroup(group, replication.Node, [.. statuses[group]]);

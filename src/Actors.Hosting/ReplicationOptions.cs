@@ -210,7 +210,7 @@ public sealed partial class ReplicationOptions
                 HttpAccess = HttpAccess,
                 Otlp = Otlp,
                 TraceShare = TraceShare,
-                StateMachines = StateMachines.AsReadOnly(),
+                StateMachines = StateMachines.ToImmutableDictionary(),
                 Maps = Registers(ShardMaps.Group),
                 LaterKeyspace = (name, block) =>
                 {

@@ -19,7 +19,8 @@ internal sealed class Health(HealthCheckService checks)
         // The checks of the application are left out: this answer needs no login, and shows the reasons.
         var report = await checks.CheckHealthAsync(
             check => check.Tags.Contains("replication") && check.Tags.Contains(tag), context.RequestAborted);
-        if (report.Status is not HealthStatus.Healthy || report.Entries.Count == 0)
+        var serves = report.Entries.Values.All(entry => entry.Status is HealthStatus.Healthy || entry.Data.ContainsKey(NewGroups.OnlyNew));
+        if (!serves || report.Entries.Count == 0)
         {
             var reasons = report.Entries.Values.Where(entry => entry.Status is not HealthStatus.Healthy).Select(entry => entry.Description ?? entry.Exception?.Message);
             throw new ProblemException(new Problem(503, $"not-{tag}", string.Join("; ", reasons)) { RetryAfter = 1 });

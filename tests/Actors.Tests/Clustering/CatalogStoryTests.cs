@@ -6,6 +6,7 @@ using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Storage;
 using Actors.TestKit;
+using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ClusteringTests;
 
@@ -278,6 +279,51 @@ public sealed class CatalogStoryTests
         }
     }
 
+    [Theory, Seeds(3)]
+    public void Generations_never_mix_while_all_nodes_create_delete_crash_and_lose_messages(int seed)
+    {
+        using var cluster = Begin(Shop, seed);
+        var (random, network) = (new Random(seed), cluster.Simulation.Network);
+        string[] kinds = seed % 3 == 0 ? ["keyspace"] : ["members", "copies", "chain", "lossy"];
+        var plan = new DeletionPlan("carts", IsKeyspace: kinds is ["keyspace"]);
+        List<(string Generation, Task<GetResult> Read)> reads = [];
+        network.Faults = network.Faults with { Loss = 0.02, Duplicate = 0.02 };
+        for (var step = 0; step < 120; step++)
+        {
+            var node = cluster.Members[random.Next(3)];
+            var catalog = _catalogs[node.Name.Value];
+            switch (random.Next(12))
+            {
+                case 0: node.Start(); break;
+                case 1: network.Isolate(node.Name); break;
+                case < 5: network.Heal(); break;
+                case < 7: _ = catalog.Deletions.DeleteAsync(plan with { IsForced = random.Next(2) == 0 }); break;
+                default: _ = catalog.Creations.CreateAsync(Wanted(kinds[random.Next(kinds.Length)])); break;
+            }
+
+            foreach (var (name, each) in _catalogs.Where(each => each.Value.Find(plan.Name, plan.IsKeyspace) is not null))
+            {
+                reads.Add(($"{each.Find(plan.Name, plan.IsKeyspace)!.Generation}", Keys(name).GetAsync("k")));
+                _ = Keys(name).PutAsync("k", reads[^1].Generation);
+            }
+
+            cluster.Wait(3 * Math.Pow(random.NextDouble(), 3));
+        }
+
+        network.Heal();
+        cluster.Wait(30);
+        if (cluster.Root.DefinitionOf(plan.Name, plan.IsKeyspace) is { IsDeleted: false })
+            cluster.Await(_catalogs["n1"].Deletions.DeleteAsync(plan));
+        cluster.Wait(5);
+
+        Assert.DoesNotContain(cluster.Members, HasRows);
+        var found = reads.Select(each => (each.Generation, Value: ValueOf(each.Read))).Where(each => each.Value.Length > 0).ToList();
+        Assert.NotEmpty(found);
+        Assert.All(found, each => Assert.Equal(each.Generation, each.Value));
+
+        string ValueOf(Task<GetResult> read) => read.IsCompleted ? cluster.Await(read).Value.ToText() : "";
+    }
+
     private static Definition Wanted(string kind, string? members = null) => new("carts", kind == "keyspace",
         members is null ? new Dictionary<string, string> { ["kind"] = kind } : new() { ["kind"] = kind, ["members"] = members });
 
@@ -285,9 +331,9 @@ public sealed class CatalogStoryTests
     private static bool HasRows(SimMember node) => Enum.GetValues<Table>()
         .Any(table => node.Machine.Disk.Scan(table, [1], null).Any(row => row.Key.AsSpan(1).StartsWith("carts"u8)));
 
-    private SimCluster Begin(SimSettings settings)
+    private SimCluster Begin(SimSettings settings, long seed = 1)
     {
-        _cluster = new SimCluster(1, settings);
+        _cluster = new SimCluster(seed, settings);
         _cluster.Started += (member, _) =>
         {
             if (member.Node.Root is null)

@@ -312,6 +312,8 @@ public class SettingsTests
         var inCode = options.Validated();
         var inHocon = ReplicationOptions.Read(ConfigurationFactory.ParseString(Good)).Validated();
 
+        Assert.Equal(inHocon.Maps.InitialMembers, inCode.Maps.InitialMembers);
+        inHocon = inHocon with { Maps = inCode.Maps, LaterKeyspace = inCode.LaterKeyspace };
         Assert.Equal(inHocon.Roles, inCode.Roles);
         Assert.Equal(inHocon.Zones, inCode.Zones);
         Assert.Equivalent(inHocon.HttpAccess, inCode.HttpAccess, strict: true);

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
@@ -70,6 +71,25 @@ public sealed class CatalogApiTests
         }
 
         await RunAsync(node, "group show carts", 2, "there is no group 'carts'");
+    }
+
+    [Fact]
+    public async Task A_group_that_waits_for_a_member_leaves_the_node_ready()
+    {
+        var ports = Ports.Free(2);
+        await using var n1 = new WebNode
+        {
+            Cluster = ports,
+            Replication = options => options.StateMachines["only-here"] = () => new Actors.Replication.KeyValue.KeyValueMachine(),
+        };
+        await using var n2 = new WebNode { Name = "n2", Cluster = ports };
+        await Task.WhenAll(new[] { n1, n2 }.Select(node => node.StartWorkerAsync(akka => akka.WithReplicationApi(node.Port))));
+        await n1.ReadyAsync("");
+
+        await RunAsync(n1, "group create carts state-machine=only-here", 0, "begins when all of its members are up");
+
+        Assert.Equal(HttpStatusCode.OK, (await n1.SendAsync("GET /healthz/ready")).StatusCode);
+        await RunAsync(n2, "group delete carts --yes", 0, "is deleted");
     }
 
     private static async Task<WebNode> StartAsync()

@@ -64,7 +64,8 @@ public sealed partial class RightsTests : IDisposable
         // The rules of the manual, apart from the route table.
         static bool IsOpen(ApiRoute route) => route.Path is "/" or "/page/{file}" or "/healthz/live" or "/healthz/ready";
 
-        static int NeededFor(ApiRoute route) => route.Method == "GET" ? (route.Path.Split('/')[^1] is "backup" or "accept-loss" ? 2 : 0)
+        static int NeededFor(ApiRoute route) => route.Method == "GET"
+            ? (route.Path.Split('/')[^1] is "backup" or "deletion" or "accept-loss" ? 2 : 0)
             : route.Path.EndsWith("/keys/{key}", StringComparison.Ordinal)
                 || route.Path is "/v1/broadcast/{group}" or "/v1/distributions/{id}/invalidations" ? 1 : 2;
     }

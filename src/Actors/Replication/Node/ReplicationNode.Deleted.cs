@@ -87,9 +87,9 @@ public sealed partial class ReplicationNode
     // A client outside the cluster knows only the name of a group, which is also the id of its first generation.
     private void OnMessageForDeleted(ReplicationMessage m)
     {
-        if (m is not (Requests or AskChanges))
+        if (((m as Requests)?.ReplyTo ?? (m as AskChanges)?.ReplyTo) is not { } client)
             return;
-        if (_environment.Root!.PresentOf(m.Group) is var present && present != m.Group)
+        if (_environment.Root!.PresentOf(m.Group) is var present && present != m.Group && !IsOfNode(client))
             OnReceive(m with { Group = present });
         else
             Refuser.Tell(m);

@@ -15,7 +15,7 @@ public sealed partial class ReplicationNode
     /// <summary>True when a relay has taken the request. The clients and relays of nodes are children of this actor, and need none.</summary>
     private bool Relay(ReplicationMessage request, string client)
     {
-        if (_environment.Root is not { } root || client.Contains($"/{Name}/", StringComparison.Ordinal)
+        if (_environment.Root is not { } root || IsOfNode(client)
             || _roles.GetValueOrDefault(request.Group) is ReplicaRole.Primary || !root.HasUnlistedNode(request.Group))
         {
             return false;
@@ -30,6 +30,8 @@ public sealed partial class ReplicationNode
             Timers.StartPeriodicTimer(RelayTick.Instance, RelayTick.Instance, RelayLife);
         return true;
     }
+
+    private static bool IsOfNode(string client) => client.Contains($"/{Name}/", StringComparison.Ordinal);
 
     private void OnRelayTick()
     {

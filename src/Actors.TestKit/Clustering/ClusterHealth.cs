@@ -1,6 +1,7 @@
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Sharding;
 
 namespace Actors.TestKit;
 
@@ -71,6 +72,7 @@ internal sealed class ClusterHealth(SimCluster cluster)
     [
         .. cluster.Running.SelectMany(member => member.Settings.AllGroups().Select(group => group.Id)
             .Concat(member.Node.Replication.Groups.Select(name => member.Node.SettingsOf(name)!.Id))
+            .Concat(member.Node.SettingsOf(ShardMaps.Group) is null ? [] : [ShardMaps.Group])
             .Concat(member.Node.Balancers.SelectMany(each => each.Keyspace.Map?.Groups.Select(shard => shard.Group) ?? [])))
             .Concat(HasReleased ? [] : [ReservedGroups.Root]).Distinct().Order(),
     ];

@@ -7,7 +7,7 @@ namespace Actors.TestKit;
 
 /// <summary>Maintains a cluster at random, and often does the wrong thing. Each method runs the simulation while it waits.</summary>
 /// <remarks>A disk is destroyed only while all groups are whole, because no replication survives the loss of most copies.</remarks>
-internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, SeededRandom random)
+internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, ClusterCreations creations, SeededRandom random)
 {
     private const int MostNodes = 6;
     private const string Retired = "a node was decommissioned";
@@ -47,7 +47,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         Action[] all =
         [
             Add, Decommission, Wipe, Lose, DeclareDeadWrongly, UseImage, MoveAll, MoveOne, LoseRoot, RemoveCopy, Split, StopInOrder,
-            StartRemoved, StartTwice,
+            StartRemoved, StartTwice, CreateOrDelete, CreateOrDelete,
         ];
         return [.. all.Where(_ => random.Chance(0.5)).DefaultIfEmpty(Decommission)];
     }
@@ -68,7 +68,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         var root = cluster.Root;
         var awaited = root.Groups.Values.Where(group => group.Placing is Placing.Members).SelectMany(group => group.Nodes)
             .Concat(root.Cluster.IsSettled ? [] : root.Awaited);
-        _leaving.AddRange([.. _lost.Where(member => awaited.Contains(member.Name)).Except(_leaving)]);
+        _leaving.AddRange([.. _lost.Where(member => awaited.Contains(member.Name) || cluster.Settings.HasAgreedViews).Except(_leaving)]);
         _leaving.AddRange([.. On.Where(member => root.Node(member.Name)?.State is NodeState.Draining).Except(_leaving)]);    // a late order
         _leaving.ToList().ForEach(Pursue);
         while (Staying.Count < GroupSettings.DefaultCopies)
@@ -99,7 +99,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
 
     private void Pursue(SimMember member)
     {
-        var record = cluster.Root.Node(member.Name);
+        var (record, isGone) = (cluster.Root.Node(member.Name), !member.IsOn || member.Refusal is not null);
         if (record is { State: NodeState.Removed })
         {
             Simulation.Reached(record.IsDead ? RetiredDead : Retired);
@@ -112,9 +112,11 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         {
             _leaving.Remove(member);
         }
-        else if (record is not { IsLeaving: true } || (!member.IsOn && !record.IsDead))
+        else if (record is not { IsLeaving: true } || (isGone && !record.IsDead))
         {
-            OrderOut(member, isDead: !member.IsOn);
+            if (isGone)
+                member.Stop();
+            OrderOut(member, isGone);
         }
     }
 
@@ -229,11 +231,11 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
             return;
         var survivor = Any(holders);
         Simulation.Network.Drops = (to, message) => to == survivor.Machine.Id && IsBetweenRootReplicas(message);
-        Any<Action>([Add, Split, RemoveCopy])();
+        Any<Action>([Add, Split, RemoveCopy, CreateOrDelete])();
         Simulation.RunFor(Seconds(5));
         Simulation.Network.Drops = (_, message) => IsBetweenRootReplicas(message);
         Simulation.RunFor(TimeSpan.FromSeconds(4));
-        if (Order($"accept the loss of the root at {survivor}", AcceptAsync))
+        if (Order($"accept the loss of the root at {survivor}", at => AcceptAsync(at.Admin)))
             Simulation.Reached(RootLost);
         Simulation.Network.Drops = null;
 
@@ -248,14 +250,16 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
     {
         var groups = cluster.Root.Groups.Values.Where(group => group is { Placing: Placing.Copies or Placing.Shard, Nodes.Count: > 0 }).ToList();
         if (groups.Count > 0 && Any(groups) is var group && Any(group.Nodes) is var node)
-            Order($"remove {node} from {group.Group}", admin => admin.RemoveAsync(group.Group, node));
+            Order($"remove {node} from {group.Group}", at => at.Admin.RemoveAsync(group.Group, node));
     }
 
     private void Split()
     {
         if (cluster.Root.Groups.Values.Where(group => group.Placing is Placing.Shard).ToList() is { Count: 1 or 2 } shards)
-            Order("split a shard", admin => admin.SplitAsync(Any(shards).Group));
+            Order("split a shard", at => at.Admin.SplitAsync(Any(shards).Group));
     }
+
+    private void CreateOrDelete() => Order("create or delete", at => creations.ToggleAsync(at, isForced: random.Chance(0.3)));
 
     private void StopInOrder()
     {
@@ -290,11 +294,11 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
     private void OrderOut(SimMember member, bool isDead)
     {
         rules.Ordered.Add(member.Name);
-        Order($"decommission {member}{(isDead ? " --dead" : "")}", admin => admin.DecommissionAsync([member.Name], isDead));
+        Order($"decommission {member}{(isDead ? " --dead" : "")}", at => at.Admin.DecommissionAsync([member.Name], isDead));
     }
 
     /// <summary>Gives an order at any node. True when it has ended well. Otherwise it may still take effect.</summary>
-    private bool Order(string what, Func<IClusterAdmin, Task> order)
+    private bool Order(string what, Func<SimMember, Task> order)
     {
         if (cluster.Running.ToList() is not [_, ..] running)
             return false;
@@ -302,7 +306,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Se
         {
             var at = Any(running);
             Simulation.Note($"operator at {at}: {what}");
-            if (order(at.Admin) is var task && cluster.Ends(task, TimeSpan.FromSeconds(4)))
+            if (order(at) is var task && cluster.Ends(task, TimeSpan.FromSeconds(4)))
                 task.GetAwaiter().GetResult();
             return task.IsCompleted;
         }

@@ -99,7 +99,7 @@ internal sealed class ClusterRules
         foreach (var node in copy.Nodes.Values.Where(node => node.IsLeaving && before.Node(node.Name)?.State != node.State))
         {
             World.Require(Ordered.Contains(node.Name), "A Stop Removes No Node", $"{node.Name} is {node.State} without an order");
-            foreach (var (group, holders) in node.State is NodeState.Removed ? _holders : [])
+            foreach (var (group, holders) in _holders.Where(each => node.State is NodeState.Removed && !copy.IsDeleted(each.Key)))
                 World.Require(!holders.Needs(node.Name), "Done Means Done", $"{node.Name} is removed, and {group} needs it");
         }
     }
@@ -114,8 +114,11 @@ internal sealed class ClusterRules
     {
         if (standing.Role is not (ReplicaRole.Primary or ReplicaRole.Head) || Acting?.Node.Root is not { } root)
             return;
-        _holders.TryAdd(standing.Group, new Holders());
-        _holders[standing.Group].OnView(standing.Epoch, standing.Members, root.Local.Replicas[standing.Group].Nodes);
+        var group = root.Local.PresentOf(standing.Group);
+        if (root.Local.Replicas.GetValueOrDefault(group) is not { Leads: true } note)
+            return;     // of a deleted generation
+        _holders.TryAdd(group, new Holders());
+        _holders[group].OnView(standing.Epoch, standing.Members, note.Nodes);
     }
 
     private void OnTold(Life life, object message)
@@ -124,7 +127,7 @@ internal sealed class ClusterRules
             return;
 
         // An order for a node that was taken in again is ignored.
-        if (member.Local.Replicas[order.Group].Role is not ReplicaRole.Outside)
+        if (member.Local.Replicas.GetValueOrDefault(order.Group)?.Role is not ReplicaRole.Outside)
             return;
         _cluster.Simulation.Reached(CopyDeleted);
         World.Require(!holders.Needs(member.Name), "A Copy Is Deleted Last", $"{member} deletes its copy, and {order.Group} needs it");

@@ -18,6 +18,8 @@ internal sealed class ClusterSwarm
     private readonly Simulation _simulation;
     private readonly SeededRandom _random;
     private readonly ClusterLoad _load;
+    private readonly ClusterCreations _creations;
+    private readonly ClusterBroadcast? _broadcast;
     private readonly ClusterOperator _operator;
     private IReadOnlyList<string> _seeds = [];
     private bool _isStranded;
@@ -27,8 +29,15 @@ internal sealed class ClusterSwarm
         (_cluster, _simulation, _random) = (cluster, cluster.Simulation, cluster.Simulation.RandomFor("swarm"));
         cluster.Settings = DrawSettings();
         _load = new ClusterLoad(cluster, TimeSpan.FromSeconds(4 + _random.Next(16)));
-        _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _simulation.RandomFor("operator"));
-        foreach (var name in ClusterOperator.Events.Concat([Upgraded, WithoutRoot, ClusterRules.CopyDeleted, ClusterRules.StrangerMet]))
+        _creations = new ClusterCreations(cluster, _simulation.RandomFor("creations"));
+        _broadcast = _random.Chance(0.2) ? new ClusterBroadcast(cluster) : null;
+        _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _creations, _simulation.RandomFor("operator"));
+        string[] events =
+        [
+            .. ClusterOperator.Events, Upgraded, WithoutRoot, ClusterRules.CopyDeleted, ClusterRules.StrangerMet,
+            ClusterCreations.CreatedAgain, ClusterBroadcast.Moved,
+        ];
+        foreach (var name in events)
             _simulation.Sometimes(name);
     }
 
@@ -179,12 +188,16 @@ internal sealed class ClusterSwarm
     private void End()
     {
         _simulation.Heal();
-        var (health, late) = (new ClusterHealth(_cluster), _simulation.Now + Duration);
+        var (health, late, restarts) = (new ClusterHealth(_cluster), _simulation.Now + Duration, 0);
         _cluster.Require("The Cluster Becomes Whole", () =>
         {
-            var flaw = _operator.Tend() ?? health.Flaw();
+            var flaw = _operator.Tend() ?? _creations.Flaw() ?? health.Flaw() ?? _broadcast?.Flaw();
             if (flaw is null || _simulation.Now < late)
                 return flaw;
+
+            // A broadcast group that has lost its majority in restarts begins again when all its members restart.
+            if (_broadcast is not null && restarts++ == 0)
+                _cluster.Running.ToList().ForEach(member => member.Start());
             _isStranded = health.Survey().Exists(group => IsStranded(group.Replicas));
             return _isStranded ? null : string.Join("; ", new[] { flaw, health.Weakness() ?? health.Flaw() }.Distinct());
         });
@@ -195,8 +208,10 @@ internal sealed class ClusterSwarm
         else
             _cluster.Require("All Groups Serve", () => _load.UseAll(_cluster.Running.Last()));
         _load.RequireLinearizable();
-        if (_simulation.Failures.FirstOrDefault(each => each.Exception.GetBaseException() is not Storage.StoreFailedException) is { } thrown)
+        if (_simulation.Failures.FirstOrDefault(each => !IsExpected(each.Exception.GetBaseException())) is { } thrown)
             _simulation.Fail("No Actor Throws", $"{thrown}");
+
+        static bool IsExpected(Exception e) => e is Storage.StoreFailedException or Broadcast.EarlierLifeException;
     }
 
     // A second fault has shrunk a view to two, and one of them has no disk. Only an accepted loss helps then.

@@ -14,7 +14,7 @@ internal sealed class SimCluster : IDisposable
     /// <summary>Creates a cluster without nodes.</summary>
     public SimCluster(long seed, SimSettings settings, SimulationOptions? options = null)
     {
-        var shipped = new SimGroupOptions().Apply(options);
+        var shipped = new SimBroadcastOptions().Apply(options);
         Simulation = new Simulation(seed, shipped with { Codec = message => shipped.Codec!(AsSent(message)) });
         Settings = settings;
     }
@@ -73,9 +73,9 @@ internal sealed class SimCluster : IDisposable
     public void Settle() => Require("The Cluster Becomes Whole", new ClusterHealth(this).Flaw);
 
     /// <summary>Runs until <paramref name="flaw"/> returns null. After some minutes, the run fails with its text.</summary>
-    public void Require(string property, Func<string?> flaw)
+    public void Require(string property, Func<string?> flaw, TimeSpan? limit = null)
     {
-        for (var end = Simulation.Now + Patience; flaw() is { } why; Simulation.RunFor(TimeSpan.FromSeconds(1)))
+        for (var end = Simulation.Now + (limit ?? Patience); flaw() is { } why; Simulation.RunFor(TimeSpan.FromSeconds(1)))
         {
             if (Simulation.Now > end)
                 Simulation.Fail(property, why);

@@ -35,6 +35,9 @@ internal sealed record SimSettings
 
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
 
+    /// <summary>True when the nodes need the register for the views of broadcast groups.</summary>
+    public bool HasAgreedViews { get; init; }
+
     /// <summary>Changes the parts before each start.</summary>
     public Func<NodeParts, NodeParts> Parts { get; init; } = same => same;
 
@@ -81,6 +84,8 @@ internal sealed record SimSettings
             system.Add(DirectoryMachine.Group(few));
         if (Keyspaces.Count > 0)
             system.Add(ReplicatedRegister.GroupOn(ShardMaps.Group, few));
+        if (HasAgreedViews)
+            system.Add(ReplicatedRegister.GroupOn(ReplicatedRegister.Views, few));
         return [.. Groups, .. system.Select(group => Patient(group) with { HasDefaultMembers = true })];
     }
 

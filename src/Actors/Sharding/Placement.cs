@@ -44,7 +44,7 @@ internal readonly record struct PlacementStep(GroupId Group, PlacementAction Act
 /// <param name="zoneOf">The zone of a node. The copies of a shard should be in different zones, because the nodes of one zone may fail together.</param>
 internal sealed class Placement(int copies, IReadOnlySet<NodeId> up, IReadOnlySet<NodeId> gone, Func<NodeId, string> zoneOf)
 {
-    /// <summary>As many nodes may join groups at a time. The rest of the disks and processors is for requests.</summary>
+    /// <summary>As many nodes may join groups at a time, or half of all nodes. The rest of the disks is for requests.</summary>
     public const int MaxJoins = 4;
 
     private const double BusyEntries = 100;     // per second; the loads of shards with fewer are much the same
@@ -60,7 +60,7 @@ internal sealed class Placement(int copies, IReadOnlySet<NodeId> up, IReadOnlySe
 
         var joining = shards.Count(shard => shard.IsChanging);
         var steps = Surplus(settled, held).ToList();
-        steps.AddRange(Repairs(settled, held).Take(MaxJoins - joining));
+        steps.AddRange(Repairs(settled, held).Take(Math.Max(MaxJoins, up.Count / 2) - joining));
         steps = [.. steps.Concat(Absent(shards)).DistinctBy(step => step.Group)];       // a group takes one request at a time
         if (steps.Count > 0 || joining > 0)
             return steps;

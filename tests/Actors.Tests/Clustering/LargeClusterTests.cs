@@ -35,8 +35,10 @@ public sealed class LargeClusterTests
         cluster.Wait(5);
         cluster.ShouldRead("kept");
         var up = cluster.Running.Select(node => node.Name).ToHashSet();
-        cluster.Require("The zone is replaced", () =>
-            cluster.Root.Groups.Values.Count(group => !up.IsSupersetOf(group.Nodes)) is > 0 and var left ? $"{left} groups wait" : null);
+        cluster.Require(
+            "The zone is replaced",
+            () => cluster.Root.Groups.Values.Count(group => !up.IsSupersetOf(group.Nodes)) is > 0 and var left ? $"{left} wait" : null,
+            TimeSpan.FromMinutes(5));
 
         Assert.Equal(shards, cluster.Root.Groups.Values.Count(group => group is { Placing: Placing.Shard, Nodes.Count: >= 3 }));
         cluster.Require("All copies serve", new ClusterHealth(cluster).Weakness);

@@ -6,7 +6,7 @@ using Actors.Sharding;
 
 namespace Actors.TestKit;
 
-/// <summary>Creates and deletes one name again and again, while every node counts up a key of it. Create it before the first node.</summary>
+/// <summary>Creates and deletes one name again and again, while all nodes increment a key of it. Create it before the first node.</summary>
 internal sealed class ClusterCreations : IDefinitionReader
 {
     public const string CreatedAgain = "a deleted name served again";

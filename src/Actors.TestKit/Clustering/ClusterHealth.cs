@@ -91,8 +91,8 @@ internal sealed class ClusterHealth(SimCluster cluster)
         var mayStay = record.LostAt > Epoch.Zero || record.Placing is Placing.Members;
         return First(
             from member in cluster.Running
-            where !mayStay && !record.Nodes.Contains(member.Name) && (record.Origin is GroupOrigin.Begun || record.Left.Contains(member.Name))
-            where member.Holds(record.Group)
+            where !mayStay && !record.Nodes.Contains(member.Name) && member.Holds(record.Group)
+            where record.Origin is GroupOrigin.Begun || record.Left.Contains(member.Name)
             select $"{member} keeps its copy of {record.Group} as {member.Local.Replicas.GetValueOrDefault(record.Group)?.Role}");
     }
 }

@@ -71,6 +71,8 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
         _leaving.AddRange([.. _lost.Where(member => awaited.Contains(member.Name) || cluster.Settings.HasAgreedViews).Except(_leaving)]);
         _leaving.AddRange([.. On.Where(member => root.Node(member.Name)?.State is NodeState.Draining).Except(_leaving)]);    // a late order
         _leaving.ToList().ForEach(Pursue);
+        foreach (var group in root.Groups.Values.Where(group => group.Origin is GroupOrigin.Lost))
+            AcceptLoss(group.Group);        // it is new, but a census with a dead node cannot know that
         while (Staying.Count < GroupSettings.DefaultCopies)
             AddNode();
         return _leaving is [var next, ..] ? $"{next} is {root.Node(next.Name)?.State}" : null;
@@ -146,8 +148,13 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
 
     private void Lose()
     {
-        if (Victim(Any([.. Staying, .. On.Intersect(_leaving)])) is not { } member)
-            return;
+        if (Victim(Any([.. Staying, .. On.Intersect(_leaving)])) is { } member)
+            Lose(member);
+    }
+
+    private void Lose(SimMember member)
+    {
+        Damaged.Add(member.Name);
         member.Stop();
         (random.Chance(0.5) || _leaving.Contains(member) ? _lost : _leaving).Add(member);
         Simulation.Reached(Lost);
@@ -227,28 +234,32 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
     private void LoseRoot()
     {
         var root = ReservedGroups.Root;
-        if (!BecomesWhole() || Staying.FindAll(member => cluster.Root.Group(root)?.Nodes.Contains(member.Name) is true) is not [_, ..] holders)
+        if (!BecomesWhole() || Staying.FindAll(each => cluster.Root.Group(root)?.Nodes.Contains(each.Name) is true) is not [_, ..] holders)
             return;
         var survivor = Any(holders);
         Simulation.Network.Drops = (to, message) => to == survivor.Machine.Id && IsBetweenRootReplicas(message);
-        Any<Action>([Add, Split, RemoveCopy, CreateOrDelete])();
+        if (random.Chance(0.3) && Any(Staying) is var gone && gone != survivor)
+            Lose(gone);
+        else
+            Any<Action>([Add, Split, RemoveCopy, CreateOrDelete])();
         Simulation.RunFor(Seconds(5));
         Simulation.Network.Drops = (_, message) => IsBetweenRootReplicas(message);
         Simulation.RunFor(TimeSpan.FromSeconds(4));
-        if (Order($"accept the loss of the root at {survivor}", at => AcceptAsync(at.Admin)))
+        if (AcceptLoss(root, survivor.Name))
             Simulation.Reached(RootLost);
         Simulation.Network.Drops = null;
-
-        async Task AcceptAsync(IClusterAdmin admin) =>
-            await admin.AcceptLossAsync(await admin.PlanLossAsync(root, survivor.Name).ConfigureAwait(false)).ConfigureAwait(false);
 
         // Idle groups wake when they miss the beats of a node.
         bool IsBetweenRootReplicas(object message) => message is NodeBeat || (message is ReplicaMessage m && m.Group == root);
     }
 
+    private bool AcceptLoss(GroupId group, NodeId? from = null) => Order($"accept the loss of {group} {from}", async at =>
+        await at.Admin.AcceptLossAsync(await at.Admin.PlanLossAsync(group.Name, from).ConfigureAwait(false)).ConfigureAwait(false));
+
     private void RemoveCopy()
     {
-        var groups = cluster.Root.Groups.Values.Where(group => group is { Placing: Placing.Copies or Placing.Shard, Nodes.Count: > 0 }).ToList();
+        var groups = cluster.Root.Groups.Values.Where(group => group is { Placing: Placing.Copies or Placing.Shard, Nodes.Count: > 0 })
+            .ToList();
         if (groups.Count > 0 && Any(groups) is var group && Any(group.Nodes) is var node)
             Order($"remove {node} from {group.Group}", at => at.Admin.RemoveAsync(group.Group, node));
     }

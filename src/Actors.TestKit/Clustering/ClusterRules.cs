@@ -60,7 +60,7 @@ internal sealed class ClusterRules
         if (Acting is { } member && new LogOnDisk(member.Machine, new GroupKeys(group)).Genesis is { } first)
         {
             _firstEntries.TryAdd(group, first);
-            World.Require(_firstEntries[group].AsSpan().SequenceEqual(first), "One History", $"{member} serves a second history of {group}");
+            World.Require(_firstEntries[group].AsSpan().SequenceEqual(first), "One History", $"{member} serves a second {group}");
         }
     }
 

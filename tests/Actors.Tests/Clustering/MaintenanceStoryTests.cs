@@ -168,6 +168,54 @@ public sealed class MaintenanceStoryTests
         Assert.Equal(4, cluster.Root.Usable.Count());
     }
 
+    [Fact]
+    public void An_old_image_is_refused_even_if_it_counts_its_starts_as_the_original_did()
+    {
+        using var cluster = Written(Shop(3));
+        var added = cluster.Add("n4");
+        cluster.Simulation.RunUntil(() => added.Local.IsRegistered, TimeSpan.FromSeconds(1));
+        var image = added.TakeImage();
+        added.Start();
+        cluster.Wait(2);
+
+        added.StartFrom(image);
+        cluster.Wait(2);
+
+        Assert.Contains("is an old image", added.Refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_learner_of_a_second_process_does_not_keep_groups_from_moving()
+    {
+        using var cluster = Written(Shop(4));
+        cluster["n3"].Stop();
+        cluster.Simulation.Network.Drops = (to, message) => to.Value == "elsewhere" && message is Append;
+        var second = cluster.Add("n3", address: "elsewhere");
+        cluster.Wait(10);
+        Assert.Contains(cluster.Await(second.Admin.StatusAsync(ReservedGroups.Root)), replica => replica.Learners.Contains(second.Name));
+
+        second.Stop();
+        cluster["n3"].Start();
+        cluster.Wait(10);
+        cluster.Retire("n2");
+
+        Assert.Equal("n1 n3 n4", cluster.NodesOf(ReservedGroups.Root.Value));
+    }
+
+    [Fact]
+    public void A_group_with_members_keeps_its_size_when_the_leaving_node_is_only_a_learner()
+    {
+        using var cluster = Written(Shop(4));
+        cluster.Simulation.Network.Drops = (to, message) => to.Value == "n2" && message is Append { Group.Value: "ledger" };
+        cluster["n2"].StartEmpty();
+        cluster.Wait(10);
+        Assert.Contains(cluster.Await(cluster["n1"].Admin.StatusAsync(new GroupId("ledger"))), replica => replica.Learners.Count == 1);
+
+        cluster.Retire("n2");
+
+        Assert.Equal("n1 n3 n4", cluster.NodesOf("ledger"));
+    }
+
     private static SimCluster Written(SimSettings settings)
     {
         var cluster = new SimCluster(1, settings).Begin();

@@ -36,7 +36,8 @@ public sealed class MigrationStoryTests
     [InlineData(Accident.CrashOfAll)]
     [InlineData(Accident.Wipe)]
     [InlineData(Accident.RollBack)]
-    public void A_grown_cluster_whose_lists_differ_survives_an_accident_after_each_step(Accident accident) => AfterEachStep(accident, Grown);
+    public void A_grown_cluster_whose_lists_differ_survives_an_accident_after_each_step(Accident accident) =>
+        AfterEachStep(accident, Grown);
 
     [Fact]
     public void The_upgrade_waits_for_a_node_that_only_some_lists_name()

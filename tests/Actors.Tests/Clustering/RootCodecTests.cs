@@ -26,13 +26,14 @@ public sealed class RootCodecTests
     [Fact]
     public void Rows_are_read_as_they_were_written_also_with_later_fields_after_them() => ForAll(any =>
     {
-        var (node, group, cluster) = (any.Node(), any.Group(), any.Cluster());
-        RootRow[] rows = [node.ToRow(), group.ToRow(), cluster.ToRow(), new("of a later version", any.Bytes())];
+        var (node, group, cluster, created) = (any.Node(), any.Group(), any.Cluster(), any.Created());
+        RootRow[] rows = [node.ToRow(), group.ToRow(), cluster.ToRow(), created.ToRow(), new("of a later version", any.Bytes())];
 
         var copy = CopyOf([.. rows.Select(row => row with { Value = [.. row.Value, .. any.Bytes()] })]);
 
         Assert.Equal(MessageText.Of(node), MessageText.Of(copy.Node(node.Name)));
         Assert.Equal(MessageText.Of(group), MessageText.Of(copy.Group(group.Group)));
+        Assert.Equal(MessageText.Of(created), MessageText.Of(copy.Created[created.Key]));
         Assert.Equal(group.First?.Hash, copy.Groups[group.Group].First?.Hash);
         Assert.Equal((cluster, rows.Length), (copy.Cluster, copy.Rows.Count));
     });
@@ -104,7 +105,17 @@ public sealed class RootCodecTests
         };
 
         public RootRow Row() =>
-            (Flag() ? Node().ToRow() : Flag() ? Group().ToRow() : Cluster().ToRow()) with { Version = Number(), Sequence = Number() };
+            (Flag() ? Node().ToRow() : Flag() ? Group().ToRow() : Flag() ? Created().ToRow() : Cluster().ToRow())
+            with { Version = Number(), Sequence = Number() };
+
+        public Definition Created() => new(Id().Value, Flag(), Names().ToDictionary(key => key.Value, _ => Text()))
+        {
+            Generation = 1 + Below(GroupId.MaxGeneration),
+            State = Word<DefinitionState>(),
+            FirstRevision = Number(),
+            Founders = Names(),
+            Late = Names(),
+        };
 
         public ClusterRecord Cluster() => new(Number(), Number(), Flag());
 

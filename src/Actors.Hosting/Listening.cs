@@ -82,7 +82,8 @@ internal static class Listening
         RequireHostName(config, isAllowed);
         var actual = new NodeAddress(address.Host, port);
         if (settings.Address != NodeAddress.FromCluster && actual != settings.Address)
-            throw new ConfigurationException($"{settings.AddressSetting} = {settings.Address}, but this system listens on {actual}: give Akka.Remote the same address");
+            throw new ConfigurationException(
+                $"{settings.AddressSetting} = {settings.Address}, but this system listens on {actual}: give Akka.Remote the same address");
         RequireAllowed($"{Tcp}.public-hostname", actual.Host, actual.Host, isAllowed);
         var open = !HasTls(config) && !actual.IsLoopback ? actual : settings is { Tls: null, Http.IsLoopback: false } ? settings.Http : null;
         if (open is not null)

@@ -8,7 +8,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Hosting;
 
 /// <summary>The health of groups and keyspaces that have never begun.</summary>
-/// <remarks>A starting node waits a moment for them. After that they only degrade it, so a roll-out that adds one gets to its end.</remarks>
+/// <remarks>
+/// A starting node waits a moment for them. After that they only degrade it, so a roll-out that adds one gets to its end.
+/// </remarks>
 internal sealed class NewGroups
 {
     /// <summary>The key in the data of a degraded result whose only cause are such groups. The node serves all others.</summary>

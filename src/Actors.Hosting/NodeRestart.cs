@@ -17,7 +17,9 @@ public sealed class NodeRestart
     /// <summary>True when the host stopped because the node must be started again.</summary>
     public bool IsNeeded { get; private set; }
 
-    /// <summary>One line when the host stopped because the cluster refuses this process, such as a second one with a name; else null.</summary>
+    /// <summary>
+    /// One line when the host stopped because the cluster refuses this process, such as a second one with a name; else null.
+    /// </summary>
     public string? Refusal { get; private set; }
 
     internal void Refuse(string why)

@@ -156,7 +156,9 @@ internal sealed class RemotePeers : IPeers, INodeNetwork
         if (known.TryGetValue(node, out var target))
             return Ref(target);
         lock (_moving)
-            return _nodes.TryGetValue(node, out var at) ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / Receiver())) : _provider.DeadLetters;
+            return _nodes.TryGetValue(node, out var at)
+                ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / Receiver()))
+                : _provider.DeadLetters;
 
         string Receiver() => _doorOf(node) ?? actor;
     }

@@ -38,6 +38,8 @@ internal sealed class ReplicationExtension : IExtension
         IsNew = !store.Scan(Table.Meta, [], null).Any();
 
         Settings = setup.Value.Settings;
+        if (Settings.Nodes.Count > RootRules.MaxNodes && new RootStore(store).Get(RootStore.Identity, ClusterIdentity.Read) is not null)
+            throw new ConfigurationException($"actors.nodes: a cluster that has its root cannot grow beyond {RootRules.MaxNodes} nodes");
         Prepare(system);
         PrepareHttp(system);
         Peers = new RemotePeers(system, Settings.Nodes, Settings.DelayTo) { Faults = Settings.Faults };
@@ -48,7 +50,8 @@ internal sealed class ReplicationExtension : IExtension
         Peers.OnDetours(text => _labels["detours"] = text);
 
         Node = new ClusterNode(PartsOf(system, store), Settings.Groups);
-        new ClusterMeter(Node).Start();
+        if (Node.Root is not null)
+            new ClusterMeter(Node).Start();
         Node.Jobs.Repeat("describe the store", LogSizeInterval, _ =>
         {
             Describe(store, _labels);

@@ -75,6 +75,7 @@ public sealed partial class ReplicationOptions
                 InitialNodes = InitialNodes.Count > 0 ? NamedInitialNodes : placed.Count > 0 ? placed : Listed,
                 NamesInitialNodes = InitialNodes.Count > 0,
                 Listed = Listed,
+                Witnesses = InitialNodes.Count > 0 ? [] : [.. Listed.Where(node => !Edges.Contains(node.Value))],
                 IsOpen = IsOpen,
                 Id = ClusterId.Length == 0 ? null : ParsedId(),
                 Zone = Zones.TryGetValue(Node, out var zone) ? zone : "",

@@ -11,7 +11,8 @@ internal sealed class SeedLookup(ExtendedActorSystem system, NodeSettings settin
     /// <summary>See <see cref="Clustering.ClusterSettings.Seeds"/>.</summary>
     public async Task<(IReadOnlyList<string> Addresses, bool IsComplete)> FindAsync(CancellationToken stop)
     {
-        List<List<NodeAddress>> found = [.. await Task.WhenAll(settings.Seeds.Select(seed => AddressesAsync(seed, stop))).ConfigureAwait(false)];
+        List<List<NodeAddress>> found =
+            [.. await Task.WhenAll(settings.Seeds.Select(seed => AddressesAsync(seed, stop))).ConfigureAwait(false)];
         if (settings.Joining.IsOpen && system.Provider is IClusterActorRefProvider)
         {
             var cluster = Cluster.Get(system);

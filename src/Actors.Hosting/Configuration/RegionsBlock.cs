@@ -53,6 +53,7 @@ internal static class RegionsBlock
         if (zone.Length > 128 || zone.Split('/') is not ([[_, ..]] or [[_, ..], [_, ..]]))
             throw actors.Fault("zone", $"= {zone} is not a place: write REGION or REGION/ZONE, such as eu/a");
         if (!options.Zones.TryAdd(options.Node, zone) && options.Zones[options.Node] != zone)
-            throw actors.Fault("zone", $"= {zone}, but actors.regions has {options.Node} in {options.Zones[options.Node]}: write one of them");
+            throw actors.Fault(
+                "zone", $"= {zone}, but actors.regions has {options.Node} in {options.Zones[options.Node]}: write one of them");
     }
 }

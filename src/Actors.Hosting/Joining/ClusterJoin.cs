@@ -75,7 +75,8 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         if (!voters.SequenceEqual(_voters))
         {
             var isNew = _replication.IsNew && !settings.Joining.IsOpen;
-            _founding = new ClusterFounding(_self, _voters = voters, isNew, SystemClock.Instance.Elapsed, _cluster.Settings.SeedNodeTimeout);
+            _founding =
+                new ClusterFounding(_self, _voters = voters, isNew, SystemClock.Instance.Elapsed, _cluster.Settings.SeedNodeTimeout);
         }
 
         var before = _others.Values.Select(other => other.Path.Address).ToList();

@@ -17,6 +17,9 @@ internal sealed record ClusterSettings
     /// <summary>The nodes of <c>actors.nodes</c>. The network knows their addresses.</summary>
     public IReadOnlyList<NodeId> Listed { get; init; } = [];
 
+    /// <summary>A majority of these must answer at the first start too, so that two defaults of initial nodes always meet.</summary>
+    public IReadOnlyList<NodeId> Witnesses { get; init; } = [];
+
     /// <summary>True when any node may join. False when only listed names may.</summary>
     public bool IsOpen { get; init; } = true;
 
@@ -56,6 +59,8 @@ internal interface INodeNetwork
     /// <summary>The <see cref="Replication.ReplicationNode"/> of any process at this address. The text may come from the network.</summary>
     IActorRef At(string address);
 
-    /// <summary>Sends further messages for a node to its top-level actor of this name. With null, they go as in released versions.</summary>
+    /// <summary>
+    /// Sends further messages for a node to its top-level actor of this name. With null, they go as in released versions.
+    /// </summary>
     void UseDoors(Func<NodeId, string?> doorOf);
 }

@@ -24,7 +24,8 @@ internal sealed record Departure(string? Obstacle, ReplicaStatus? Leader = null,
         if (replicas.Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(each => each.Epoch) is not { } leader)
             return new Departure("it has no leader: see 'actors status'");
         if (leader.Nodes.Contains(node))
-            return new Departure(leader.Learners is [var next, ..] ? $"{next} fetches a copy" : $"it is on {string.Join(", ", leader.Nodes)}");
+            return new Departure(
+                leader.Learners is [var next, ..] ? $"{next} fetches a copy" : $"it is on {string.Join(", ", leader.Nodes)}");
         if (leader.Members.Count < record.LeastCopies)
             return new Departure($"it has {leader.Members.Count} of {record.LeastCopies} copies");
         if (Unaware(replicas).Count > 0)

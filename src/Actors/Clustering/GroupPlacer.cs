@@ -9,12 +9,18 @@ namespace Actors.Clustering;
 /// <summary>Moves and repairs the groups that are no shards, by the <see cref="Placement"/> of shards. The root's leader runs it.</summary>
 internal sealed class GroupPlacer(ClusterNode self, LocalRoot local, RootKeeper keeper, TimeSpan replaceAfter, ILoggingAdapter log)
 {
+    /// <summary>The pause after a look that found no step, for example because a node does not know a group.</summary>
+    private static readonly TimeSpan FruitlessPause = TimeSpan.FromSeconds(10);
+
     private readonly CopyPlacer _placer = new(self.ClientOf, self.Time, replaceAfter);
     private readonly Dictionary<GroupId, string> _refusals = [];
+    private (long Cursor, long At) _fruitless;
 
     public async Task PlaceAsync()
     {
         var copy = local.Copy;
+        if (_fruitless.Cursor == copy.Cursor && self.Time.GetElapsedTime(_fruitless.At) < FruitlessPause)
+            return;
         var groups = copy.Groups.Values
             .Where(group => group is { Copies: > 0, Nodes.Count: > 0, Placing: not Placing.Shard })
             .Where(group => group.Placing is not Placing.Members || copy.IsReplacing(group)).ToList();
@@ -25,7 +31,10 @@ internal sealed class GroupPlacer(ClusterNode self, LocalRoot local, RootKeeper 
         if (!Plan(copy, recorded.Select(group => new ShardLook(group, up, false, 0))).Any())
             return;
         var looks = await Task.WhenAll(groups.Select(group => _placer.LookAtAsync(group.Group, asksAll: true))).ConfigureAwait(false);
-        await Task.WhenAll(Plan(copy, looks).Select(TakeAsync)).ConfigureAwait(false);
+        var steps = Plan(copy, looks).ToList();
+        if (steps.Count == 0 && looks.All(look => look.Shard is { IsChanging: false, Primary.IsNone: false }))
+            _fruitless = (copy.Cursor, self.Time.GetTimestamp());
+        await Task.WhenAll(steps.Select(TakeAsync)).ConfigureAwait(false);
     }
 
     // Groups with copies share their nodes evenly. Each other group is placed alone, so the system groups stay together.

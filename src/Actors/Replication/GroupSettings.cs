@@ -84,7 +84,9 @@ public sealed record GroupSettings
     /// <summary>For the cluster's own groups: no setting names the members. So <see cref="InitialMembers"/> changes when the cluster grows, and may not be the founders.</summary>
     internal bool HasDefaultMembers { get; init; }
 
-    /// <summary>The number of nodes that hold the group, from 1 to 32. The cluster chooses them, and replaces those that are lost.</summary>
+    /// <summary>
+    /// The number of nodes that hold the group, from 1 to 32. The cluster chooses them, and replaces those that are lost.
+    /// </summary>
     /// <remarks>
     /// With null, the default, the group stays on <see cref="InitialMembers"/>. But in a cluster with <c>initial-nodes</c>, a new durable
     /// group has three copies, unless its settings name members.

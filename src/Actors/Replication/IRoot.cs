@@ -27,6 +27,9 @@ internal interface IRoot
     /// <summary>The first entry of a group, if this data folder may serve from its first view.</summary>
     LogEntry? FirstEntryOf(GroupId group);
 
+    /// <summary>True when the root has begun a group, and the directory has never lost a record.</summary>
+    bool VouchesForFounders(GroupId group);
+
     /// <summary>The reason why this node must not run a replica of a group; usually null.</summary>
     string? WhyBarred(GroupId group);
 

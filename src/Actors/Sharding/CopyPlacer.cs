@@ -96,7 +96,8 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
     {
         var replicas = await group(id).StatusAsync(Patience, asksAll).ConfigureAwait(false);
         var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(replica => replica.Epoch);
-        var able = replicas.Where(each => each is not { Role: ReplicaRole.Outside, Purge: not null } || !(each.MachineLevel < primary?.MachineLevel));
+        var able = replicas.Where(
+            each => each is not { Role: ReplicaRole.Outside, Purge: not null } || !(each.MachineLevel < primary?.MachineLevel));
         IReadOnlyList<NodeId> members = primary?.Members ?? [];
         lock (_lock)
         {
@@ -106,7 +107,8 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
                 _joining.Remove(id);
             var placed = new PlacedShard(id, primary?.Node ?? default, members, primary?.Nodes is { Count: > 0 } nodes ? nodes : members, primary?.Learners.Count > 0 || _joining.ContainsKey(id)) { EntriesPerSecond = primary?.EntriesPerSecond ?? 0 };
             placed = placed with { Learners = primary?.Learners ?? [] };
-            return new ShardLook(placed, [.. able.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
+            return new ShardLook(
+                placed, [.. able.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
         }
     }
 }

@@ -55,7 +55,8 @@ internal sealed class GrowingEtcd(Site site) : IGrowingSystem
     {
         var peers = Enumerable.Range(0, Math.Max(Site.Servers, server + 1)).Select(PeerUrl).ToList();
         var command = EtcdCluster.CommandLine(server, _folder, ClientUrl(server), peers);
-        _servers[server] = new ServerProcess($"etcd-{server}", [.. command, "--initial-cluster-state", server < Site.Servers ? "new" : "existing"]);
+        _servers[server] =
+            new ServerProcess($"etcd-{server}", [.. command, "--initial-cluster-state", server < Site.Servers ? "new" : "existing"]);
         return RestartAsync(server, cancellation);
     }
 

@@ -54,7 +54,8 @@ internal static class NodesRun
         var (writes, failed, longest) = await WriteAsync(client, outstanding, ChangeAsync());
         var restart = system.RestartAsync(4, cancellation);
         await WriteAsync(client, outstanding, restart);
-        return [system.Version, $"{writes:n0}", $"{failed}", $"{longest:f0}", $"{added.TotalSeconds:f1}", $"{(await restart).TotalSeconds:f1}"];
+        return [system.Version, $"{writes:n0}", $"{failed}", $"{longest:f0}", $"{added.TotalSeconds:f1}",
+            $"{(await restart).TotalSeconds:f1}"];
 
         async Task ChangeAsync()
         {

@@ -86,7 +86,8 @@ public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposabl
     {
         var (number, name) = (_machines.Count, $"n{_machines.Count + 1}");
         var ports = seeds.Prepend(number).Select(machine => $"{_port + (2 * machine)}");
-        _machines.Add(new LoggedProcess([.. Program.CommandLine, "growing-shop", name, .. ports], _folder.File($"{name}.log"), _folder.Path));
+        _machines.Add(
+            new LoggedProcess([.. Program.CommandLine, "growing-shop", name, .. ports], _folder.File($"{name}.log"), _folder.Path));
         _machines[number].Start();
         using var http = new HttpNode(UrlOf(number), null);
         await http.ReadyAsync();

@@ -29,7 +29,8 @@ internal sealed class SeededCluster(string settings) : IDisposable
     /// <summary>The groups of each node, as the root has them.</summary>
     public static async Task<Dictionary<string, string[]>> GroupsAsync(RealNode asked) =>
         JsonSerializer.Deserialize<JsonElement>((await asked.Http.SendAsync(HttpMethod.Get, "/v1/nodes")).Body).GetProperty("nodes")
-            .EnumerateArray().ToDictionary(node => $"{node.GetProperty("name")}", node => node.GetProperty("groups").Deserialize<string[]>()!);
+            .EnumerateArray()
+                .ToDictionary(node => $"{node.GetProperty("name")}", node => node.GetProperty("groups").Deserialize<string[]>()!);
 
     public string AddressOf(RealNode node) => $"127.0.0.1:{_port + (2 * _nodes.IndexOf(node))}";
 

@@ -42,7 +42,8 @@ public sealed class SeedsTests(ITestOutputHelper output)
             Assert.Equal(204, (await nodes[0].Http.PutAsync("owner", "alice")).Status);
 
             nodes[0].Kill();
-            await RealCluster.UntilAsync("n1 holds nothing", async () => (await SeededCluster.GroupsAsync(nodes[3]))["n1"] is [] ? "" : null);
+            await RealCluster.UntilAsync(
+                "n1 holds nothing", async () => (await SeededCluster.GroupsAsync(nodes[3]))["n1"] is [] ? "" : null);
             await nodes[3].CommandAsync("nodes", "decommission", "--dead", "n1").SucceedsAsync();
             nodes[1].Kill();
 
@@ -97,7 +98,8 @@ public sealed class SeedsTests(ITestOutputHelper output)
             await moved;
             using var limit = new CancellationTokenSource(Limit);
             var written = await clients[0].PutAsync("watched", "x");
-            Assert.Equal("x", (await clients[0].WatchAsync("watched"u8.ToArray(), written.Revision - 1, limit.Token).FirstAsync()).Value.ToText());
+            Assert.Equal(
+                "x", (await clients[0].WatchAsync("watched"u8.ToArray(), written.Revision - 1, limit.Token).FirstAsync()).Value.ToText());
         });
 
     private static async Task RequireOwnerAsync(RealNode node)

@@ -2,7 +2,9 @@ using Actors.Membership;
 
 namespace Actors.Clustering;
 
-/// <summary>The addresses of the other nodes, from the root and from greetings. So all addresses may change while the root is down.</summary>
+/// <summary>
+/// The addresses of the other nodes, from the root and from greetings. So all addresses may change while the root is down.
+/// </summary>
 internal sealed class AddressBook(LocalRoot local, ClusterSettings settings)
 {
     private readonly SortedDictionary<NodeId, NodeCard> _heard = [];

@@ -35,7 +35,8 @@ internal sealed class Admission(LocalRoot local, RootStore store)
 
     /// <summary>The refusal when this answer is from a living process that has the name.</summary>
     public string? WhySecond(Greeting answer) =>
-        answer.Id != 0 && _rival?.Card.Incarnation == answer.From.Incarnation && (local.Identity is null || answer.Cursor <= local.Copy.Cursor)
+        answer.Id != 0 && _rival?.Card.Incarnation == answer.From.Incarnation
+            && (local.Identity is null || answer.Cursor <= local.Copy.Cursor)
             ? $"actors.node = {Self.Name}: a node with this name runs at {answer.From.Address}: stop it, or choose another name"
             : null;
 
@@ -54,7 +55,7 @@ internal sealed class Admission(LocalRoot local, RootStore store)
         $"{Self.Name} was decommissioned: turn the machine off, or give it an empty actors.data-directory to add it again";
 
     public string LeftBehind =>
-        $"the data folder of {Self.Name} is from before the cluster got its id, and no node listed it then: set it aside with 'actors repair'";
+        $"the data folder of {Self.Name} is from before an upgrade that did not include it: set it aside with 'actors repair'";
 
     public string OldImage =>
         $"the data folder of {Self.Name} is an old image, because the cluster knows a later start: set it aside with 'actors repair'";

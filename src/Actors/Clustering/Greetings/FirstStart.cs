@@ -28,13 +28,15 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
         get
         {
             var members = local.Replicas.Values.Where(replica => replica.Leads).SelectMany(replica => replica.Nodes);
-            var nodes = settings.InitialNodes.Union(_stored.Nodes)
+            var nodes = settings.InitialNodes.Union(AddsNames ? _stored.Nodes : [])
                 .Union(local.IsReleased ? [local.Card.Name, .. settings.Listed, .. members] : []);
             return new Awaited([.. nodes.Except(_stored.Dead).Order()], _stored.Dead, local.IsReleased);
         }
     }
 
     public bool IsFirst => Awaited.Nodes is [var first, ..] && first == local.Card.Name;
+
+    private bool AddsNames => !settings.NamesInitialNodes || local.IsReleased;
 
     public bool HasHeard(NodeId node, TimeSpan now) =>
         node == local.Card.Name || (_answers.TryGetValue(node, out var heard) && now - heard.At < RootKeeper.DownAfter);
@@ -45,7 +47,7 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
         if (!theirs.IsReleased && !settings.Listed.Contains(from) && !Awaited.Nodes.Contains(from))
             return;
         local.IsReleased |= theirs.IsReleased;
-        Add(settings.NamesInitialNodes && !local.IsReleased ? [] : theirs.Nodes, theirs.Dead);
+        Add(AddsNames ? theirs.Nodes : [], theirs.Dead);
     }
 
     public void Add(IEnumerable<NodeId> nodes, IEnumerable<NodeId> dead)
@@ -76,6 +78,8 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
         var round = _answers.Values.Where(heard => heard.Number >= _round.First).Select(heard => heard.Answer).ToList();
         List<NodeCard> founders = [local.Card, .. round.Where(answer => Agrees(answer, awaited)).Select(answer => answer.From)];
         var silent = seeds?.Except(round.Select(answer => answer.From.Address).Append(local.Card.Address));
+        if (MissingWitnesses(node => node == local.Card.Name || round.Exists(answer => answer.From.Name == node)).Count > 0)
+            return null;
         if (founders.Count < awaited.Nodes.Count || (silent?.Any() is not false && now - start < SeedPatience))
             return null;
 
@@ -100,6 +104,8 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
                 : $"the first start of the cluster waits for {string.Join(", ", missing)}";
         }
 
+        if (MissingWitnesses(node => HasHeard(node, now)) is [_, ..] absent)
+            return $"the first start of the cluster waits for a majority of actors.nodes: start some of {string.Join(", ", absent)}";
         var answers = awaited.Nodes.Where(_answers.ContainsKey).Select(node => _answers[node].Answer);
         return answers.FirstOrDefault(answer => answer.From.Name != local.Card.Name && !Agrees(answer, awaited)) is { } other
             ? $"actors.initial-nodes must be the same on all nodes: {local.Card.Name} has [{string.Join(", ", awaited.Nodes)}], "
@@ -107,6 +113,13 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
             : $"the first start of the cluster asks all seeds for up to {SeedPatience.TotalSeconds} s";
     }
 
+    // An upgrade waits for all listed nodes anyway, except those that are declared dead.
+    private List<NodeId> MissingWitnesses(Func<NodeId, bool> hasAnswered) =>
+        local.IsReleased || settings.Witnesses.Count(hasAnswered) >= Quorum.Majority(settings.Witnesses.Count)
+            ? []
+            : [.. settings.Witnesses.Where(node => !hasAnswered(node))];
+
     private bool Agrees(Greeting answer, Awaited own) =>
-        answer.From.Name != local.Card.Name && own.Nodes.Contains(answer.From.Name) && answer.Awaited?.Nodes.SequenceEqual(own.Nodes) is true;
+        answer.From.Name != local.Card.Name && own.Nodes.Contains(answer.From.Name)
+            && answer.Awaited?.Nodes.SequenceEqual(own.Nodes) is true;
 }

@@ -28,7 +28,8 @@ internal sealed partial class Greeter
     {
         var identity = _local.Identity!;
         _local.Held[ReservedGroups.Root] = identity.First;
-        _admission.NoteStart();
+        if (_local.Refusal is null)
+            _admission.NoteStart();     // an old image must not look newer with each try
         _parts.ActorOf(Door.Props(_node.Receive), Door.NameOf(identity, _node.Id));
         _node.AddGroup(RootMachine.GroupOn(identity.First.FirstView().Nodes, () =>
         {
@@ -44,7 +45,8 @@ internal sealed partial class Greeter
         List<NodeId> plain =
         [
             _node.Id,
-            .. identity.Founders.Intersect(_settings.Listed).Where(node => _local.Copy.Node(node) is null or { Card.Address: "", IsDead: false }),
+            .. identity.Founders.Intersect(_settings.Listed)
+                .Where(node => _local.Copy.Node(node) is null or { Card.Address: "", IsDead: false }),
         ];
         if (_withoutDoor?.SequenceEqual(plain) is not true)
             Network.UseDoors(node => plain.Contains(node) ? null : Door.NameOf(identity, node));
@@ -68,7 +70,8 @@ internal sealed partial class Greeter
         }
         else if (Searches)
         {
-            var places = cards.Select(card => (card.Address, card.Name)).Concat(Seeds.Select(seed => (Address: seed, Name: default(NodeId))))
+            var places = cards.Select(card => (card.Address, card.Name))
+                .Concat(Seeds.Select(seed => (Address: seed, Name: default(NodeId))))
                 .DistinctBy(place => place.Address).ToList();
             _searched ??= _random.Next(places.Count);
             for (var i = isFirst ? places.Count : Math.Min(SearchedAtOnce, places.Count); i > 0; i--)

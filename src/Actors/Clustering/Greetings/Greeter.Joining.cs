@@ -92,7 +92,8 @@ internal sealed partial class Greeter
 
         _local.EndFounding();
         if (answer.Identity is not { } identity)
-            _whyKeptOut = $"{answer.From.Name} does not know {_node.Id}: add it to actors.nodes on the other nodes, or give them actors.seeds";
+            _whyKeptOut =
+                $"{answer.From.Name} does not know {_node.Id}: add it to actors.nodes on the other nodes, or give them actors.seeds";
         else if (_hadData && !identity.Founders.Contains(_node.Id))
             Refuse(identity.Dead.Contains(_node.Id) ? _admission.Decommissioned : _admission.LeftBehind);
         else if (answer.KnowsFolder)

@@ -82,7 +82,8 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name).Union(offering.Select(node => node.Name))];
         var copies = offer.Placing is Placing.System ? Math.Max(offer.MinInView, SystemCopies(usable.Count)) : offer.Copies;
         var wanted = Math.Min(copies, usable.Count);
-        var isBest = usable.Where(isUp).All(Offers) || (offering.Count >= wanted && preferred.Count > 0 && preferred.Where(isUp).All(Offers));
+        var isBest = usable.Where(isUp).All(Offers)
+            || (offering.Count >= wanted && preferred.Count > 0 && preferred.Where(isUp).All(Offers));
         var isEnough = offering.Count >= Math.Max(Quorum.Majority(wanted), Math.Min(wanted, offer.MinInView));
         return isEnough && (isBest || time.GetElapsedTime(_offeredAt[offer.Group]) >= Patience)
             ? Choose(offering, wanted, preferred, load.GetValueOrDefault)

@@ -54,7 +54,9 @@ internal sealed class LocalRoot : IRoot
     /// <summary>See <see cref="Offer.Ticket"/>.</summary>
     public ConcurrentDictionary<GroupId, long> Tickets { get; }
 
-    /// <summary>The groups that a replica wants to found without the root. True when all initial nodes have said that they lack it.</summary>
+    /// <summary>
+    /// The groups that a replica wants to found without the root. True when all initial nodes have said that they lack it.
+    /// </summary>
     public ConcurrentDictionary<GroupId, bool> Absent { get; } = [];
 
     /// <summary>The last word of each replica.</summary>
@@ -74,7 +76,8 @@ internal sealed class LocalRoot : IRoot
 
         // Without seeds, a node that was taken from the list counts only while a group has it.
         var recorded = copy.Nodes.Keys.Where(node => !IsRemoved(node))
-            .Where(node => _settings.IsOpen || _settings.Listed.Contains(node) || copy.Groups.Values.Any(group => group.Nodes.Contains(node)));
+            .Where(
+                node => _settings.IsOpen || _settings.Listed.Contains(node) || copy.Groups.Values.Any(group => group.Nodes.Contains(node)));
         var named = _settings.Listed.Concat(copy.Cursor == 0 ? Identity?.Founders ?? _settings.InitialNodes : []);
         List<NodeId> nodes = [.. recorded.Union(named.Where(node => !IsRemoved(node))).Union([Card.Name]).Order()];
         var isNews = !nodes.SequenceEqual(Nodes);
@@ -127,8 +130,13 @@ internal sealed class LocalRoot : IRoot
             { Origin: GroupOrigin.Adopted } adopted => adopted.First,
             _ => null,
         };
-        return first?.FirstView().Of(Card.Name, Card.Incarnation) is { IsNone: false } && HoldersOf(group)!.Contains(Card.Name) ? first : null;
+        return first?.FirstView().Of(Card.Name, Card.Incarnation) is { IsNone: false } && HoldersOf(group)!.Contains(Card.Name)
+            ? first
+            : null;
     }
+
+    public bool VouchesForFounders(GroupId group) =>
+        Copy.Group(group) is { Origin: GroupOrigin.Begun } && Copy.Group(GroupSettings.Directory) is { LostAt.Value: 0 };
 
     public string? WhyBarred(GroupId group) => Refusal ?? Copy.Group(group) switch
     {

@@ -85,7 +85,8 @@ internal sealed record Offer(
 /// <summary>What the leader of a group knows of it.</summary>
 /// <param name="Nodes">In the order of their names.</param>
 /// <param name="Copies">0 unless the leader's settings name a number.</param>
-internal sealed record Lead(GroupId Group, Epoch Epoch, IReadOnlyList<NodeId> Nodes, Epoch LostAt, Placing Placing, int Copies, bool IsLossy)
+internal sealed record Lead(
+    GroupId Group, Epoch Epoch, IReadOnlyList<NodeId> Nodes, Epoch LostAt, Placing Placing, int Copies, bool IsLossy)
 {
     public static Lead Of(ReplicaNote note) => new(
         note.Settings.Id, note.Epoch, [.. note.Nodes.Order()], note.Settings.IsLossy ? default : note.LostAt, note.Settings.Placing,

@@ -94,7 +94,7 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
 
         bool MayOffer(GroupSettings group) => group.Placing switch
         {
-            Placing.Members => IsNamed(group),
+            Placing.Members => IsNamed(group) || !local.Copy.Cluster.IsSettled,     // a census must hear of a group on dead nodes
             Placing.Shard => IsNamed(group)
                 || (group.MayBeHere && (!local.Copy.Cluster.IsSettled || now - _groups[group.Id].WaitsSince >= SubstituteAfter)),
             _ => !local.Card.IsEdge,

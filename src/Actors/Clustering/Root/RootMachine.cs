@@ -8,7 +8,9 @@ using Actors.Wire;
 namespace Actors.Clustering;
 
 /// <summary>The state machine of the root: numbered rows, which change by compare-and-swap on the last number.</summary>
-/// <remarks>So each change was computed from all earlier ones. The rules are outside of the machine, and can change without a level.</remarks>
+/// <remarks>
+/// So each change was computed from all earlier ones. The rules are outside of the machine, and can change without a level.
+/// </remarks>
 /// <param name="changed">Called after each change. It is only a hint to read the rows.</param>
 internal sealed class RootMachine(Action changed) : IStateMachine, ILossAware
 {
@@ -33,7 +35,9 @@ internal sealed class RootMachine(Action changed) : IStateMachine, ILossAware
         StateMachine = () => new RootMachine(changed),
     };
 
-    /// <summary>The command that writes rows, if <paramref name="cursor"/> is still the last number. The reply is 1 then, or else 0.</summary>
+    /// <summary>
+    /// The command that writes rows, if <paramref name="cursor"/> is still the last number. The reply is 1 then, or else 0.
+    /// </summary>
     public static byte[] Write(long cursor, IReadOnlyList<RootRow> rows) => RootFields.Encode(w =>
     {
         w.Int64(cursor);

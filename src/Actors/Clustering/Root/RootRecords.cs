@@ -84,7 +84,9 @@ internal sealed record NodeRecord(NodeCard Card, NodeState State)
     /// <summary>The last census that the node has answered.</summary>
     public long Told { get; init; }
 
-    /// <summary>The latest data folders that another one has replaced under this name. The present one is among them if it came back.</summary>
+    /// <summary>
+    /// The latest data folders that another one has replaced under this name. The present one is among them if it came back.
+    /// </summary>
     public IReadOnlyList<Incarnation> Former { get; init; } = [];
 
     public NodeId Name => Card.Name;
@@ -152,7 +154,9 @@ internal sealed record PlaceRecord(GroupId Group, GroupOrigin Origin, LogEntry? 
 
     public Placing Placing { get; init; }
 
-    /// <summary>The wanted copies. For <see cref="Placing.Members"/> and system groups, the number of nodes before a decommission.</summary>
+    /// <summary>
+    /// The wanted copies. For <see cref="Placing.Members"/> and system groups, the number of nodes before a decommission.
+    /// </summary>
     public int Copies { get; init; }
 
     /// <summary>For a disputed group: the node with the history that an operator has chosen.</summary>
@@ -161,7 +165,8 @@ internal sealed record PlaceRecord(GroupId Group, GroupOrigin Origin, LogEntry? 
     /// <summary>A decommission leaves the group no fewer nodes. Without a number of copies, a group may shrink to three.</summary>
     public int LeastCopies => Placing is Placing.Copies or Placing.Shard ? Copies : Math.Min(3, Copies);
 
-    public static PlaceRecord Read(ref ByteReader r) => new(Fields.ReadGroup(ref r), r.Word<GroupOrigin>(), r.Bool() ? r.FirstEntry() : null)
+    public static PlaceRecord Read(ref ByteReader r) =>
+        new(Fields.ReadGroup(ref r), r.Word<GroupOrigin>(), r.Bool() ? r.FirstEntry() : null)
     {
         Tickets = r.List((ref each) => each.Int64()),
         Nodes = r.Nodes(),

@@ -21,7 +21,8 @@ internal sealed class RootStore(IStore store)
 
     public bool HasWrites => _writes.Count > 0;
 
-    public T? Get<T>(string key, ReadItem<T> read) => store.Get(Table.Meta, KeyOf(key)) is { } bytes ? RootFields.Decode(bytes, read) : default;
+    public T? Get<T>(string key, ReadItem<T> read) =>
+        store.Get(Table.Meta, KeyOf(key)) is { } bytes ? RootFields.Decode(bytes, read) : default;
 
     public List<T> All<T>(string prefix, ReadItem<T> read) =>
         [.. store.Scan(Table.Meta, KeyOf(prefix), [.. KeyOf(prefix), byte.MaxValue]).Select(pair => RootFields.Decode(pair.Value, read))];

@@ -186,7 +186,9 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     }
 
     private NodeId ChooseNear() =>
-        !_home.IsNone ? _home : _asked.Where(node => !_outside.Contains(node)).ToList() is { Count: > 0 } inside ? _near.Choose(inside, Now) : _target;
+        !_home.IsNone ? _home : _asked.Where(node => !_outside.Contains(node)).ToList() is { Count: > 0 } inside
+            ? _near.Choose(inside, Now)
+            : _target;
 
     private TimeSpan Deadline(TimeSpan? timeout) => Now + (timeout ?? _settings.RequestTimeout);
 

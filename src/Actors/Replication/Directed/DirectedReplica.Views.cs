@@ -171,7 +171,8 @@ internal abstract partial class DirectedReplica
         var isEmpty = _log.Last.Index == 0 && _records.Genesis.IsEmpty && _record is null;
         if (isEmpty && _environment.Root?.FirstEntryOf(_settings.Id) is { } first)
             return FoundAsRecorded(ViewRecord.Decode(first.Payload));
-        var founds = isEmpty && _settings.InitialMembers.Contains(_environment.Node) && _environment.Root?.MayFound(_settings, null) != false;
+        var founds = isEmpty && _settings.InitialMembers.Contains(_environment.Node)
+            && _environment.Root?.MayFound(_settings, null) != false;
         return founds
             ? new FoundGroup(_settings.Id, _environment.Node, _environment.Incarnation, _settings.InitialMembers, _settings.MinInView, GroupLimits.Of(_settings))
             : new TakeIn(_settings.Id, _environment.Node, _environment.Incarnation);
@@ -182,7 +183,7 @@ internal abstract partial class DirectedReplica
     {
         var members = first.View.Members;
         var own = members.Index().First(member => member.Item.Node == _environment.Node).Index;
-        var next = members[(own + _foundings++) % members.Count];
+        var next = members[_environment.Root!.VouchesForFounders(_settings.Id) ? (own + _foundings++) % members.Count : own];
         return new FoundGroup(_settings.Id, next.Node, next.Incarnation, first.View.Nodes, _settings.MinInView, first.Limits);
     }
 

@@ -28,7 +28,10 @@ internal sealed record StartGroup(GroupSettings Settings) : INoSerializationVeri
 /// <summary>Local → node: pass the requests of other nodes for <paramref name="Name"/>, which is not a group, to <paramref name="Server"/>.</summary>
 internal sealed record ServeRequests(GroupId Name, IActorRef Server) : INoSerializationVerificationNeeded;
 
-/// <summary>Asks a node's replicas to leave their views and hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/> when they have done so, or when that has taken too long.</summary>
+/// <summary>
+/// Asks a node's replicas to leave their views and hand over the groups that they lead. The node answers with <see cref="ReadyToStop"/>
+/// when they have done so, or when that has taken too long.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PrepareToStop : INoSerializationVerificationNeeded
 {

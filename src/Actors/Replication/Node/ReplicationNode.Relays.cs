@@ -12,7 +12,9 @@ public sealed partial class ReplicationNode
 
     private readonly Dictionary<(GroupId Group, string Client), (IActorRef Actor, TimeSpan UsedAt)> _relays = [];
 
-    /// <summary>True when a relay has taken the request. The clients and relays of nodes are children of this actor, and need none.</summary>
+    /// <summary>
+    /// True when a relay has taken the request. The clients and relays of nodes are children of this actor, and need none.
+    /// </summary>
     private bool Relay(ReplicationMessage request, string client)
     {
         if (_environment.Root is not { } root || IsOfNode(client)

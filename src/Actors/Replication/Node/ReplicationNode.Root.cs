@@ -93,7 +93,21 @@ public sealed partial class ReplicationNode
     private int MachineLevelOf(GroupId group) =>
         _environment.Root is null ? byte.MaxValue
         : _machineLevels.TryGetValue(group, out var level) ? level
-        : _machineLevels[group] = _groups[group].StateMachine().HighestLevel;
+        : _machineLevels[group] = HighestLevelOf(_groups[group]);
+
+    // The factory is the application's code. A node on which it fails gets no copy.
+    private int HighestLevelOf(GroupSettings group)
+    {
+        try
+        {
+            return group.StateMachine().HighestLevel;
+        }
+        catch (Exception e)
+        {
+            _logger.Error(e, "[{0}] the state machine cannot be made, so {1} gets no copy", group.Id, _environment.Node);
+            return 0;
+        }
+    }
 
     // The promise stays, and so do entries that were put aside.
     private void OnDeleteCopy(DeleteCopy m)

@@ -37,7 +37,10 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
             .Where(status => status.Labels.GetValueOrDefault(QuarantinesLabel) is { Length: > 0 })
             .DistinctBy(status => status.Node)
             .Select(status => $"{status.Node} has {status.Labels[QuarantinesLabel]} in its data folder");
-        List<string> remains = [.. quarantines, .. Lines(reports, RemainsOf)];
+        var idle =
+            nodes.Where(node => reports.All(report => !report.Members.Contains(node) && report.Of(node)?.Purge is { HasData: false }))
+            .Select(node => $"{node} is in no group, so its files are not purged of copies that it has deleted");
+        List<string> remains = [.. quarantines, .. Lines(reports, RemainsOf), .. idle];
         if (Lines(reports, report => report.Failures) is [_, ..] open)
             throw new OperationFailedException(Outcome.Unknown, $"the purge is not complete: {string.Join("; ", [.. open, .. remains])}");
         return new PurgeResult([.. reports.Select(r => r.Group)], [.. reports.SelectMany(r => r.Members).Distinct().Order()], remains);
@@ -49,7 +52,7 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
         var (index, refusal) = await BeginAsync(group).ConfigureAwait(false);
         for (var heardAt = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
         {
-            report.Add(await group.StatusAsync(StatusLimit).ConfigureAwait(false), index);
+            report.Add(await group.StatusAsync(StatusLimit, asksAll: true).ConfigureAwait(false), index);
             var open = report.Members.Except(report.Done).ToList();
             var working = open.Where(node => report.Of(node) is { Role: not ReplicaRole.OutOfService, Purge.Failure: "" }).ToList();
             if (working.Count > 0)

@@ -1,7 +1,6 @@
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
 

@@ -52,7 +52,7 @@ public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposabl
     }
 
     // The journal keeps every item, the lease has ever higher tokens, and a member of the broadcast group delivers.
-    private static async Task ShopAsync(IReadOnlyList<HttpNode> nodes, Task until)
+    private static async Task ShopAsync(List<HttpNode> nodes, Task until)
     {
         for (var (item, token) = (1, 0L); !until.IsCompleted; item++)
         {

@@ -11,7 +11,7 @@ using Actors.Tests.SimulationTests;
 namespace Actors.Tests.ClusteringTests;
 
 /// <summary>Groups and keyspaces are created and deleted while nodes come and go.</summary>
-public sealed class CatalogStoryTests
+public sealed class CatalogStoryTests : IDisposable
 {
     private static readonly GroupId Carts = new("carts");
     private static readonly NodeId[] Three = SimSettings.Names(3);
@@ -28,7 +28,7 @@ public sealed class CatalogStoryTests
     [InlineData("keyspace")]
     public void A_deletion_frees_every_disk_and_the_name_begins_again_empty_with_higher_revisions(string kind)
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         Assert.Equal("", Create(kind));
         var old = Keys("n1");
         var revision = Put(old, "old").Revision;
@@ -59,7 +59,7 @@ public sealed class CatalogStoryTests
     [InlineData("chain")]
     public void A_group_begins_without_a_node_that_is_down_and_takes_it_in_once(string kind)
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         cluster["n3"].Stop();
         cluster.Wait(5);
 
@@ -77,7 +77,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_node_starts_its_created_groups_without_any_quorum()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         Create("members", members: "n1");
         Put(Keys("n1"), "kept");
 
@@ -94,7 +94,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_group_that_has_never_begun_is_deleted_without_force()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         cluster["n3"].Stop();
         cluster.Wait(5);
         Assert.Equal("group 'carts' begins when all of its members are up: n1, n3", Create("members", members: "n1 n3"));
@@ -109,7 +109,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_group_without_a_quorum_needs_force_and_then_holds_up_no_decommission()
     {
-        using var cluster = Begin(Shop with { InitialNodes = SimSettings.Names(4) });
+        var cluster = Begin(Shop with { InitialNodes = SimSettings.Names(4) });
         Create("members", members: "n3 n4");
         cluster["n4"].Stop();
         cluster.Wait(5);
@@ -126,7 +126,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_group_that_has_committed_its_deletion_serves_nothing_even_after_a_restart()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         Create("members");
         Put(Keys("n1"), "old");
 
@@ -143,7 +143,7 @@ public sealed class CatalogStoryTests
     [InlineData("keyspace")]
     public void A_deletion_happens_entirely_or_not_at_all_whenever_all_nodes_crash(string kind)
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         HashSet<DefinitionState> met = [];
         for (var delay = 1.0; !met.Contains(DefinitionState.Deleted); delay *= 1.4)
         {
@@ -171,7 +171,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_client_outside_the_cluster_reaches_the_next_generation_and_shares_no_session_there()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         var (first, second) = (Outsider("c1"), Outsider("c2"));
         Create("members");
         Put(new KeyValueClient(first.Connect(Carts)), "old");
@@ -194,7 +194,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_keyspace_is_deleted_during_a_split_and_its_next_generation_splits_and_refuses_old_positions()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         Create("keyspace");
         var position = cluster.Await(Keyspace().PositionAsync(default));
         var watch = Keyspace().WatchAsync(default, position).FirstAsync(change => !change.Change.IsPosition).AsTask();
@@ -219,7 +219,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void One_of_two_equal_creations_wins()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
 
         List<Task<string>> both = [.. Three[..2].Select(node => _catalogs[node.Value].Creations.CreateAsync(Wanted("copies")))];
         cluster.Wait(6);
@@ -230,7 +230,7 @@ public sealed class CatalogStoryTests
     [Fact]
     public void A_census_does_not_bring_a_deleted_group_back()
     {
-        using var cluster = Begin(Shop);
+        var cluster = Begin(Shop);
         Create("members");
         cluster["n3"].Stop();
         cluster.Wait(10);
@@ -254,7 +254,7 @@ public sealed class CatalogStoryTests
     public void An_entry_of_the_released_catalog_reaches_the_root_and_stays_deleted()
     {
         var listed = new SimSettings { Listed = Three };
-        using var cluster = Begin(listed.WithMembers(ReleasedCatalog.Group.Value, Three) with { IsReleased = true });
+        var cluster = Begin(listed.WithMembers(ReleasedCatalog.Group.Value, Three) with { IsReleased = true });
         Upgrade("n1");
         Upgrade("n2");
         cluster["n3"].Node.AddGroup(new Reader().GroupOf(Wanted("members")));       // as the released program does
@@ -282,7 +282,7 @@ public sealed class CatalogStoryTests
     [Theory, Seeds(3)]
     public void Generations_never_mix_while_all_nodes_create_delete_crash_and_lose_messages(int seed)
     {
-        using var cluster = Begin(Shop, seed);
+        var cluster = Begin(Shop, seed);
         var (random, network) = (new Random(seed), cluster.Simulation.Network);
         string[] kinds = seed % 3 == 0 ? ["keyspace"] : ["members", "copies", "chain", "lossy"];
         var plan = new DeletionPlan("carts", IsKeyspace: kinds is ["keyspace"]);
@@ -331,8 +331,11 @@ public sealed class CatalogStoryTests
     private static bool HasRows(SimMember node) => Enum.GetValues<Table>()
         .Any(table => node.Machine.Disk.Scan(table, [1], null).Any(row => row.Key.AsSpan(1).StartsWith("carts"u8)));
 
+    public void Dispose() => _cluster?.Dispose();
+
     private SimCluster Begin(SimSettings settings, long seed = 1)
     {
+        Dispose();
         _cluster = new SimCluster(seed, settings);
         _cluster.Started += (member, _) =>
         {

@@ -11,7 +11,6 @@ using Actors.Tests.StorageTests;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;

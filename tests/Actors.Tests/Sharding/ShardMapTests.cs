@@ -85,10 +85,11 @@ public sealed class ShardMapTests
     });
 
     [Fact]
-    public void A_keyspace_is_refused_on_more_nodes_than_its_map_can_name()
+    public void A_map_can_name_more_nodes_than_a_group_can_have()
     {
-        Assert.Equal(64, ShardMap.Decode("orders", ShardMap.Found(Settings(32, 3, 64).Validated()).Encode()).Shards.Count);
-        Assert.Contains("at most 32 nodes may hold shards, not 33", Assert.Throws<ArgumentException>(() => Settings(33, 3, 64).Validated()).Message, StringComparison.Ordinal);
+        var map = ShardMap.Decode("orders", ShardMap.Found(Settings(100, 3, 1_000).Validated()).Encode());
+
+        Assert.Equal(100, map.Shards.SelectMany(shard => shard.Nodes).Distinct().Count());
     }
 
     [Theory]

@@ -136,7 +136,10 @@ internal sealed partial class Greeter
 
     private void Hear(Greeting other)
     {
-        if (other.Others.Count(card => _book.Hear(card, isOwnWord: false)) > 0 | _book.Hear(other.From, isOwnWord: true))
+        var hasNews = false;
+        foreach (var card in other.Others)
+            hasNews |= _book.Hear(card, isOwnWord: false);
+        if (_book.Hear(other.From, isOwnWord: true) || hasNews)
             _book.Publish();
         if (other.Page is { } page)
             Learn(page);

@@ -28,13 +28,13 @@ internal sealed class ClusterBroadcast
         };
     }
 
-    /// <summary>Null when the group has at least its first size, and all its members deliver a new message.</summary>
+    /// <summary>Null when the group is whole, and all its members deliver a new message.</summary>
     public string? Flaw()
     {
         var views = _cluster.Running.ToList().ConvertAll(member => (member, View: _cluster.Await(GroupAt(member).MembersAsync())));
         var (sender, view) = views.MaxBy(each => (each.View.Number, each.View.Members.Any(id => id.Node == each.member.Name)));
         List<NodeId> nodes = [.. view.Members.Select(member => member.Node)];
-        if (!view.IsWhole || view.Members.Count < _settings.Members.Count)
+        if (!view.IsWhole)
             return $"the broadcast group is not whole at {sender}: {string.Join(", ", view.Members)}";
         var (result, id) = _cluster.Await(GroupAt(sender).BroadcastAsync(new byte[1]));
         _cluster.Simulation.RunFor(TimeSpan.FromSeconds(0.5));

@@ -146,6 +146,7 @@ internal sealed class ClusterSwarm
     {
         var open = _cluster.Settings;
         var released = open with { Listed = open.InitialNodes, InitialNodes = [], Seeds = null, IsReleased = true };
+        released = released with { Groups = [.. open.Groups.Select(group => group with { Copies = null })] };
         foreach (var name in released.Listed)
             _cluster.Add(name.Value, released);
         Wait(8);
@@ -158,6 +159,8 @@ internal sealed class ClusterSwarm
         }
 
         AwaitRoot();
+        _cluster.Require("The Cluster Begins", () =>
+            _operator.Tend() ?? open.Groups.FirstOrDefault(group => _cluster.Root.MayBegin(group.Id))?.Id.Value);
         _simulation.Reached(Upgraded);
         foreach (var member in _cluster.Members)
         {
@@ -214,10 +217,10 @@ internal sealed class ClusterSwarm
         static bool IsExpected(Exception e) => e is Storage.StoreFailedException or Broadcast.EarlierLifeException;
     }
 
-    // A second fault has shrunk a view to two, and one of them has no disk. Only an accepted loss helps then.
+    // A second fault has shrunk a view to one or two, and a member has no disk. Only an accepted loss helps then.
     private bool IsStranded(IReadOnlyList<ReplicaStatus> replicas) =>
         !replicas.Any(each => each.Role is ReplicaRole.Primary or ReplicaRole.Head && each.CommitIndex == each.LastIndex)
-        && replicas.Any(each => each.Members.Count == 2 && each.Members.Any(_operator.Damaged.Contains));
+        && replicas.Any(each => each.Members.Count <= 2 && each.Members.Any(_operator.Damaged.Contains));
 
     private void ServeWithoutRoot()
     {

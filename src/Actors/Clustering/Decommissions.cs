@@ -83,8 +83,10 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 await root.Table.ChangeAsync(copy => Removed(copy, node)).ConfigureAwait(false);
         }
 
+        // A leader that had not heard of the decommission may have taken the node in since it was asked.
         IEnumerable<RootRow> Removed(RootCopy copy, NodeRecord node) =>
             copy.Cluster == before.Cluster && copy.VersionOf(node.Name) == before.VersionOf(node.Name)
+            && copy.Groups.Values.All(group => !group.Nodes.Contains(node.Name) || group == before.Group(group.Group))
                 ? RowsOf(node with { State = NodeState.Removed })
                 : [];
     }

@@ -21,6 +21,9 @@ internal interface IRoot
     /// <summary>True for a node that is decommissioned.</summary>
     bool IsRemoved(NodeId node);
 
+    /// <summary>The reason why no group may take a node in; usually null.</summary>
+    string? WhyNotJoin(NodeId node);
+
     /// <summary>Asks whether a replica may found its group without the root. If so, the root will hear of the first entry.</summary>
     bool MayFound(GroupSettings group, LogEntry? first);
 

@@ -216,6 +216,22 @@ public sealed class MaintenanceStoryTests
         Assert.Equal("n1 n3 n4", cluster.NodesOf("ledger"));
     }
 
+    [Theory]
+    [InlineData("ledger")]
+    [InlineData("chain")]
+    public void No_group_takes_a_node_in_during_its_decommission(string group)
+    {
+        using var cluster = Written(Shop(3));
+        var (admin, added) = (cluster["n1"].Admin, cluster.Add("n4"));
+        cluster.Wait(0.1);
+        cluster.Await(admin.DecommissionAsync([added.Name]));
+        cluster.Wait(0.01);
+
+        var refusal = Assert.Throws<OperationFailedException>(() => cluster.Await(admin.JoinAsync(new GroupId(group), added.Name)));
+
+        Assert.Equal("n4 leaves the cluster: choose another node", refusal.Message);
+    }
+
     private static SimCluster Written(SimSettings settings)
     {
         var cluster = new SimCluster(1, settings).Begin();

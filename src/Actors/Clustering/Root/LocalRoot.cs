@@ -111,6 +111,9 @@ internal sealed class LocalRoot : IRoot
 
     public bool IsRemoved(NodeId node) => Copy.Node(node) is { State: NodeState.Removed };
 
+    // A placer may have chosen the node before its decommission began.
+    public string? WhyNotJoin(NodeId node) => Copy.IsLeaving(node) ? $"{node} leaves the cluster: choose another node" : null;
+
     public bool IsDeleted(GroupId group) => Copy.IsDeleted(group);
 
     public GroupId PresentOf(GroupId name) => Copy.DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;

@@ -198,6 +198,12 @@ internal abstract partial class DirectedReplica
             return;
         }
 
+        if (m.Join && _environment.Root?.WhyNotJoin(m.Node) is { } refusal)
+        {
+            Answer(m, refusal);
+            return;
+        }
+
         AskDirectory(new ChangeNodes(_settings.Id, m.Node, m.Join), reply => new ChangeAnswered(m, reply));
     }
 

@@ -83,7 +83,7 @@ internal sealed partial class PrimaryBackupReplica
         => view.Members.Any(member => member.Node == node) ? $"{node} is a member of group '{_settings.Id}' already"
         : !_environment.Nodes.Contains(node) ? $"{node} is not one of actors.nodes: {string.Join(", ", _environment.Nodes)}"
         : !view.Nodes.Contains(node) && view.Nodes.Count == ViewRecord.MaxMembers ? $"{ViewRecord.MaxMembers} nodes belong to group '{_settings.Id}', which is the limit"
-        : null;
+        : _environment.Root?.WhyNotJoin(node);
 
     private string? WhyNotRemove(NodeId node, View view)
     {

@@ -232,6 +232,20 @@ public sealed class MaintenanceStoryTests
         Assert.Equal("n4 leaves the cluster: choose another node", refusal.Message);
     }
 
+    [Fact]
+    public void A_new_primary_does_not_count_on_a_dead_member_when_another_one_is_removed()
+    {
+        using var cluster = Written(SimSettings.Of(3).WithCopies("stock", group => group with { Commit = CommitRule.Majority }));
+        var (stock, admin) = (new GroupId("stock"), cluster["n2"].Admin);
+        cluster.Await(admin.HandOverAsync(stock, cluster["n1"].Name));
+        cluster["n1"].Stop();
+
+        var refusal = Assert.Throws<OperationFailedException>(() => cluster.Await(admin.RemoveAsync(stock, cluster["n3"].Name)));
+
+        Assert.Contains("which is no majority", refusal.Message, StringComparison.Ordinal);
+        cluster.Write("more");
+    }
+
     private static SimCluster Written(SimSettings settings)
     {
         var cluster = new SimCluster(1, settings).Begin();

@@ -33,7 +33,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         foreach (var change in _changes.ToList())
         {
-            if (change.Index == 0 && MayChangeMembers)
+            if (change.Index == 0 && MayChangeMembers && !AwaitsFirstAnswers(change.Request))
                 Begin(change);
             else if (change.Index > 0 && change.Index <= _commit)
                 Complete(change);

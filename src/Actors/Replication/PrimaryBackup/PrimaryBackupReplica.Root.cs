@@ -32,6 +32,10 @@ internal sealed partial class PrimaryBackupReplica
         }
     }
 
+    // A new primary counts each member as alive for one time-out. A removal must not leave the group to one that is dead.
+    private bool AwaitsFirstAnswers(MembersRequest request) => _environment.Root is not null && !request.Join
+        && _views.Newest.Members.Any(member => member.Node != request.Node && FollowerOf(member) is { Match: 0 } && Answers(member));
+
     // All members that this replica knows may have been replaced. The present primary then tells it where it stands.
     private void LookForMovedGroup()
     {

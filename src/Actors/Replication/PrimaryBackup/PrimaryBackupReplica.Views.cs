@@ -17,6 +17,8 @@ internal sealed partial class PrimaryBackupReplica
     {
         ObserveLag();
         DropSecondFolder();
+        if (_environment.Root is not null)
+            PursueChanges();        // see AwaitsFirstAnswers
         if (!MayShrink())
             return;
         foreach (var follower in _followers.All)

@@ -7,8 +7,17 @@ public class ReleasedDataTests(ITestOutputHelper output)
 {
     private const int Messages = 10;
 
-    public static TheoryData<string> Archives =>
-        [.. Directory.EnumerateFiles(ReleasedArchive.Folder, "format-*.tar.gz").Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal)];
+    private static readonly string[] Released = ["format-3.tar.gz", "format-4.tar.gz", "format-5.tar.gz"];
+
+    public static TheoryData<string> Archives => [.. Released];
+
+    public static TheoryData<string> LaterArchives =>
+        [.. Directory.EnumerateFiles(ReleasedArchive.Folder, "format-*.tar.gz").Select(file => Path.GetFileName(file)).Except(Released)];
+
+    [LongTheory]
+    [MemberData(nameof(LaterArchives))]
+    public Task Data_of_a_format_without_a_release_is_read_completely(string archive) =>
+        Data_and_backups_of_an_earlier_version_are_read_completely(archive);
 
     [Theory]
     [MemberData(nameof(Archives))]

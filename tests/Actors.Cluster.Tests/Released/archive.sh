@@ -30,6 +30,6 @@ done
 for group in default ledger; do $actors backup expected-$group.backup --group $group --at "$at"; done
 stop; start; stop       # so that there are table files beside the log
 
-rm -f old/*.log old/n*/{lock,pid} old/n*/store/db/LOG*
+rm -f old/*.log old/n?.conf old/n*/{lock,pid,recording} old/n*/store/db/LOG*
 tar czf "$here/format-$number.tar.gz" -C "$work" "format-$number"
 ls -l "$here/format-$number.tar.gz"

@@ -19,7 +19,7 @@ public sealed class LargeClusterTests
         Assert.InRange(many.Bytes, few.Bytes, 4 * few.Bytes);
     }
 
-    [Fact]
+    [LongFact]
     public void Thirty_five_nodes_begin_lose_a_zone_and_recover() => LoseZone(nodes: 35, shards: 20);
 
     [LongFact]

@@ -104,9 +104,11 @@ public sealed class RootCodecTests
             Report = Flag() ? Report() : null,
         };
 
-        public RootRow Row() =>
-            (Flag() ? Node().ToRow() : Flag() ? Group().ToRow() : Flag() ? Created().ToRow() : Cluster().ToRow())
-            with { Version = Number(), Sequence = Number() };
+        public RootRow Row()
+        {
+            var row = Flag() ? Node().ToRow() : Flag() ? Group().ToRow() : Flag() ? Created().ToRow() : Cluster().ToRow();
+            return row with { Version = Number(), Sequence = Number() };
+        }
 
         public Definition Created() => new(Id().Value, Flag(), Names().ToDictionary(key => key.Value, _ => Text()))
         {

@@ -167,16 +167,16 @@ internal sealed record PlaceRecord(GroupId Group, GroupOrigin Origin, LogEntry? 
 
     public static PlaceRecord Read(ref ByteReader r) =>
         new(Fields.ReadGroup(ref r), r.Word<GroupOrigin>(), r.Bool() ? r.FirstEntry() : null)
-    {
-        Tickets = r.List((ref each) => each.Int64()),
-        Nodes = r.Nodes(),
-        Epoch = new Epoch(r.Int64()),
-        Left = r.Nodes(),
-        LostAt = new Epoch(r.Int64()),
-        Placing = r.Word<Placing>(),
-        Copies = r.Int32(),
-        Chosen = Fields.ReadNode(ref r),
-    };
+        {
+            Tickets = r.List((ref each) => each.Int64()),
+            Nodes = r.Nodes(),
+            Epoch = new Epoch(r.Int64()),
+            Left = r.Nodes(),
+            LostAt = new Epoch(r.Int64()),
+            Placing = r.Word<Placing>(),
+            Copies = r.Int32(),
+            Chosen = Fields.ReadNode(ref r),
+        };
 
     public RootRow ToRow() => new(Prefix + Group, RootFields.Encode(w =>
     {

@@ -89,7 +89,7 @@ internal sealed class NodeClient : IDisposable
                 refusal?.Dispose();
                 refusal = response;
             }
-            catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+            catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException)
             {
                 var isTls = e is HttpRequestException && !WasNotSent(e) && _nodes[node].Scheme == Uri.UriSchemeHttp && await TlsProbe.SpeaksTlsAsync(_nodes[node]);
                 reason = isTls ? $"the node uses TLS: write https://{_nodes[node].Authority}{_nodes[node].AbsolutePath.TrimEnd('/')}"

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net.Sockets;
 using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
@@ -32,7 +33,7 @@ internal static class StartCommand
             using var answer = await http.GetAsync(new Uri(node.Http + "/healthz/live"));
             return answer.IsSuccessStatusCode;
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+        catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException)
         {
             return false;
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Actors.Edge.Peers;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
@@ -101,7 +102,7 @@ internal sealed class Cluster : IAsyncDisposable
                 using var answer = (await _http.SendAsync(request)).EnsureSuccessStatusCode();
                 return (await Answer.OfAsync(answer)).As<T>();
             }
-            catch (Exception e) when (e is HttpRequestException or OperationCanceledException or CommandException)
+            catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException or CommandException)
             {
                 // This node has not started yet, or is stopped or paused. Ask the next one.
             }

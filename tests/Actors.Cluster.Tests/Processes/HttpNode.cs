@@ -156,7 +156,7 @@ internal sealed class HttpNode : IDisposable
                 Age = response.Headers.TryGetValues("Actors-Age-Ms", out var age) ? TimeSpan.FromMilliseconds(long.Parse(age.Single(), CultureInfo.InvariantCulture)) : default,
             };
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
+        catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException or IOException)
         {
             var status = e is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } ? Answer.NotSent : Answer.Broken;
             return new Answer(status, e.Message, "", null, Stopwatch.GetElapsedTime(sent));

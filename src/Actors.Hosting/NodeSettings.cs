@@ -36,7 +36,7 @@ internal sealed record NodeSettings(
     /// <summary>All but the parts that need the running process.</summary>
     public ClusterSettings Joining { get; init; } = null!;
 
-    /// <summary>The members of a group whose settings name none.</summary>
+    /// <summary>The default of the setting <c>members</c>.</summary>
     public IReadOnlyList<NodeId> DefaultMembers { get; init; } = [];
 
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];

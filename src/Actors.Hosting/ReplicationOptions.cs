@@ -276,7 +276,14 @@ public sealed partial class ReplicationOptions
         if (keyspaces.Count > 0)
             groups.Add(Registers(ShardMaps.Group));
         var logs = broadcastGroups.Where(g => g.Spec.OrderedBy is Orderer.Log).Select(g => ReplicatedOrderer.GroupFor(g.Id, g.Members, g.HeartbeatInterval, g.ElectionTimeout).Validated());
-        var settings = new NodeSettings(Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure) { Keyspaces = keyspaces, ReplaceAfter = ReplaceAfter, DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null, Note = Notes.Count > 0 ? string.Join("; ", Notes) : null };
+        var settings = new NodeSettings(
+            Cluster, new NodeId(Node), DataDirectory, nodes, [.. groups, .. logs], broadcastGroups, Client.Validated(), Http, tls, Insecure)
+        {
+            Keyspaces = keyspaces,
+            ReplaceAfter = ReplaceAfter,
+            DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null,
+            Note = Notes.Count > 0 ? string.Join("; ", Notes) : null,
+        };
         return WithCluster(settings with { Address = own });
     }
 
@@ -360,7 +367,8 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException($"{setting} = {text} {error}");
         Listening.RequireAllowed(setting, text, address.Host, Insecure || HasOwnTls || TlsFolder.Length > 0);
         if (address.IsWildcard)
-            throw new ConfigurationException($"{setting} = {text} is not an address that other nodes can connect to: write the address of the machine, such as \"10.0.0.1:{address.Port}\"");
+            throw new ConfigurationException($"{setting} = {text} is not an address that other nodes can connect to: "
+                + $"write the address of the machine, such as \"10.0.0.1:{address.Port}\"");
         return address;
     }
 

@@ -88,6 +88,23 @@ public sealed class MigrationStoryTests
     }
 
     [Fact]
+    public void A_group_of_a_dead_node_is_also_lost_when_it_starts_after_the_census()
+    {
+        using var cluster = Written((Plain with { Listed = SimSettings.Names(4) }).WithMembers("solo", [new("n4")], Alone));
+        cluster["n4"].Stop();
+        foreach (var node in cluster.Running)
+            node.Settings = node.Settings with { Groups = Plain.Groups };
+        Upgrade(cluster, "n1", "n2", "n3");
+        cluster.Retire("n4");
+
+        var late = cluster["n1"].Node.AddGroup(Plain.WithMembers("solo", [new("n1")], Alone).Groups[^1]);
+        cluster.Simulation.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(GroupOrigin.Lost, cluster.Root.Groups[late.Id].Origin);
+        Assert.False(cluster["n1"].Holds(late.Id));
+    }
+
+    [Fact]
     public void A_dead_member_is_replaced_after_the_upgrade()
     {
         using var cluster = Written(Full with { Listed = SimSettings.Names(4) });

@@ -52,6 +52,9 @@ internal sealed record Offer(
     GroupId Group, long Ticket, Placing Placing, int Copies, IReadOnlyList<NodeId> Members, int MinInView, CommitRule Commit,
     GroupLimits Limits)
 {
+    /// <summary>True when a dead node may have held the group: see <see cref="RootCopy.HasGap"/>.</summary>
+    public bool IsInDoubt { get; init; }
+
     public static Offer Of(GroupSettings group, long ticket)
     {
         IReadOnlyList<NodeId> members = group.Placing switch
@@ -67,7 +70,10 @@ internal sealed record Offer(
 
     public static Offer Read(ref ByteReader r) => new(
         Fields.ReadGroup(ref r), r.Int64(), r.Word<Placing>(), Math.Clamp(r.Int32(), 1, ViewRecord.MaxMembers), Fields.ReadNodes(ref r),
-        r.Int32(), r.Word<CommitRule>(), GroupLimits.Read(ref r));
+        r.Int32(), r.Word<CommitRule>(), GroupLimits.Read(ref r))
+    {
+        IsInDoubt = r.Bool(),
+    };
 
     public void Write(ByteWriter w)
     {
@@ -79,6 +85,7 @@ internal sealed record Offer(
         w.Int32(MinInView);
         w.Byte((byte)Commit);
         Limits.Write(w);
+        w.Bool(IsInDoubt);
     }
 }
 

@@ -14,6 +14,8 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
     private static readonly TimeSpan SubstituteAfter = Beginnings.Patience / 2;
 
     private readonly SortedDictionary<GroupId, (GroupSettings Settings, TimeSpan? WaitsSince)> _groups = [];
+    private bool _isInCensus;
+    private bool _hasSeenGap;
 
     /// <summary>Notes a group that this node has started.</summary>
     public void Add(GroupSettings group)
@@ -56,6 +58,8 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
     public NodeReport Make(TimeSpan now)
     {
         var (copy, name) = (local.Copy, local.Card.Name);
+        _hasSeenGap |= _isInCensus && copy.Cluster.IsSettled && copy.HasGap;
+        _isInCensus = local.IsRegistered && !copy.Cluster.IsSettled;
         var report = new NodeReport(copy.VersionOf(name))
         {
             Recalled = copy.Cluster.Census == ClusterRecord.First.Census ? [] : RootRow.Batch(copy.Rows.Values.Where(copy.Cluster.HasLost)),
@@ -68,7 +72,7 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
         {
             Held = Fitting(held.Select(group => (group.Key, group.Value)), (group, w) => w.Raw(group.Value.Frame.Span)),
             Leads = Fitting(leads, (lead, w) => lead.Write(w)),
-            Offers = Fitting(Unbegun(now).Select(group => Offer.Of(group, TicketOf(group.Id))), (offer, w) => offer.Write(w)),
+            Offers = Fitting(Unbegun(now).Select(OfferOf), (offer, w) => offer.Write(w)),
         };
         return report.Held.Count > 0 ? report : report with { Told = copy.Cluster.Census };
     }
@@ -83,12 +87,19 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
         })];
     }
 
+    private Offer OfferOf(GroupSettings group) => Offer.Of(group, TicketOf(group.Id)) with { IsInDoubt = IsInDoubt(group) };
+
+    // The census has not heard of a group that starts late, such as a journal, or that did not fit into the report.
+    private bool IsInDoubt(GroupSettings group) => _hasSeenGap && group is { IsNew: false, Placing: not Placing.System }
+        && local.Copy.Group(group.Id) is null && !local.Copy.IsCreatedLater(group.Id);
+
     // Groups that wait for a named member come last, so that they cannot keep the others out of the report.
     private IEnumerable<GroupSettings> Unbegun(TimeSpan now)
     {
         var waiting = _groups.Values.Where(group => local.Copy.MayBegin(group.Settings.Id)).Select(group => group.Settings).ToList();
         waiting.ForEach(group => _groups[group.Id] = (group, _groups[group.Id].WaitsSince ?? now));
-        return waiting.Where(MayOffer).OrderBy(group => (group.Placing is Placing.Members, !IsNamed(group)));
+        return waiting.Where(group => MayOffer(group) || IsInDoubt(group))
+            .OrderBy(group => (group.Placing is Placing.Members, !IsNamed(group)));
 
         bool IsNamed(GroupSettings group) => group.InitialMembers.Contains(local.Card.Name);
 

@@ -35,6 +35,10 @@ internal sealed record RootCopy
     public IEnumerable<NodeId> Awaited => Nodes.Values
         .Where(node => node is { IsDead: false, State: not NodeState.Removed } && node.Told != Cluster.Census).Select(node => node.Name);
 
+    /// <summary>True when a node was declared dead instead of answering the census. Only that node may have known of some group.</summary>
+    public bool HasGap => Nodes.Values.Any(node =>
+        node.IsDead && node.Told != Cluster.Census && (node.State is NodeState.Draining || VersionOf(node.Name) > Cluster.Census));
+
     public NodeRecord? Node(NodeId name) => Nodes.TryGetValue(name, out var node) ? node : null;
 
     public PlaceRecord? Group(GroupId id) => Groups.TryGetValue(id, out var group) ? group : null;
@@ -51,6 +55,11 @@ internal sealed record RootCopy
     public bool MayBegin(GroupId group) => Group(group) is null or { Origin: GroupOrigin.None } && !IsDeleted(group);
 
     public Definition? DefinitionOf(string name, bool isKeyspace) => Created.GetValueOrDefault(Definition.KeyOf(name, isKeyspace));
+
+    /// <summary>True for a group, or the shard of a keyspace, that was created after the end of the census.</summary>
+    public bool IsCreatedLater(GroupId group) =>
+        Cluster.IsSettled
+        && Created.Values.Any(created => created.Has(group) && Rows[created.Key].Version > Rows[ClusterRecord.Key].Version);
 
     /// <inheritdoc cref="Replication.IRoot.IsDeleted"/>
     public bool IsDeleted(GroupId group) => !Created.IsEmpty

@@ -31,6 +31,7 @@ internal static class RootRules
             yield return present.SelectMany(node => node.Report.Held.Select(held => Adopted(copy, node.Card.Name, held.Group, held.First)))
                 .Concat(leads.DistinctBy(lead => lead.Group).Select(lead => lead.NewsFor(copy)))
                 .OfType<PlaceRecord>().Select(group => group.ToRow());
+            yield return Lost(copy, present, offer => offer.IsInDoubt);
             yield return copy.Cluster.IsSettled ? begin(present).Select(group => group.ToRow()) : Settled(copy, present);
         }
     }
@@ -85,13 +86,15 @@ internal static class RootRules
         if (copy.Awaited.Any())
             return [];
 
-        // A node that was declared dead has not said what it held. So a group that no other node holds must not begin empty.
-        var hasGap = copy.Nodes.Values.Any(node => node is { IsDead: true, State: NodeState.Draining } && node.Told != copy.Cluster.Census);
-        if (hasGap && present.Count < copy.Usable.Count())
-            return [];
-        return present.SelectMany(node => node.Report.Offers).Where(offer => hasGap && copy.Group(offer.Group) is null)
-            .Where(offer => !copy.IsDeleted(offer.Group))
-            .Select(offer => new PlaceRecord(offer.Group, GroupOrigin.Lost).ToRow())
-            .Append((copy.Cluster with { IsSettled = true }).ToRow());
+        var hasGap = copy.HasGap;
+        return hasGap && present.Count < copy.Usable.Count()
+            ? []
+            : Lost(copy, present, _ => hasGap).Append((copy.Cluster with { IsSettled = true }).ToRow());
     }
+
+    // A node that was declared dead has not said what it held. So a group that no other node holds must not begin empty.
+    private static IEnumerable<RootRow> Lost(RootCopy copy, List<Reporter> present, Func<Offer, bool> isInDoubt) =>
+        present.SelectMany(node => node.Report.Offers)
+            .Where(offer => isInDoubt(offer) && copy.Group(offer.Group) is null && !copy.IsDeleted(offer.Group))
+            .Select(offer => new PlaceRecord(offer.Group, GroupOrigin.Lost).ToRow());
 }

@@ -15,7 +15,7 @@ public interface IRequiredGroup<TKey>
 
 internal sealed class RequiredGroup<TKey>(ActorSystem system) : IRequiredGroup<TKey>
 {
-    public IReplicatedGroup Group { get; } = ReplicationExtension.Of(system).Settings.GroupKeys.TryGetValue(typeof(TKey), out var name)
+    public IReplicatedGroup Group { get; } = IHostedNode.Of(system).GroupKeys.TryGetValue(typeof(TKey), out var name)
         ? system.GetReplication().Group(new GroupId(name))
         : throw new ConfigurationException($"no group has the key {typeof(TKey).Name}: call options.AddGroup<{typeof(TKey).Name}>(...) in WithReplication(...)");
 }

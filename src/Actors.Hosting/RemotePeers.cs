@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Actors.Broadcast;
 using Actors.Clustering;
+using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Replication;
@@ -19,6 +20,7 @@ internal sealed class RemotePeers : IPeers, INodeNetwork
 
     private readonly IActorRefProvider _provider;
     private readonly DirectConnections _connections;
+    private readonly ClientConnections _clientNodes;
     private readonly ConcurrentDictionary<NodeId, NodeAddress> _nodes;
     private readonly Lock _moving = new();      // keeps a ref to the old address of a node out of the caches
     private readonly ConcurrentDictionary<NodeId, Target> _replicas = new();
@@ -36,6 +38,7 @@ internal sealed class RemotePeers : IPeers, INodeNetwork
         _delayTo = delayTo;
         _provider = system.Provider;
         _connections = DirectConnections.Of(system);
+        _clientNodes = ClientConnections.Of(system);
         _nodes = new(nodes.Where(node => node.Value != NodeAddress.FromCluster));
     }
 
@@ -48,6 +51,8 @@ internal sealed class RemotePeers : IPeers, INodeNetwork
     {
         if (_clients.TryGetValue(address, out var known))
             return Ref(known);
+        if (_clientNodes.Find(address) is { } client)
+            return Faults?.Around(client) ?? client;
         if (SystemPeers.Parse(address) is not { } path)
             return _provider.DeadLetters;
         if (Interlocked.Increment(ref _clientCount) > MaxClients)

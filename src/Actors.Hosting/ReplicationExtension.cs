@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Actors.Broadcast;
 using Actors.Clustering;
+using Actors.Hosting.Clients;
+using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -16,7 +18,7 @@ using Akka.Event;
 namespace Actors.Hosting;
 
 /// <summary>Gives a <see cref="ClusterNode"/> the sockets, store and clock of a process. It starts on first use.</summary>
-internal sealed class ReplicationExtension : IExtension
+internal sealed class ReplicationExtension : IExtension, IHostedNode
 {
     /// <summary>How long the host waits for the hand-over when it stops. The replicas give up a little earlier.</summary>
     private static readonly TimeSpan HandOverLimit = TimeSpan.FromSeconds(4);
@@ -29,6 +31,8 @@ internal sealed class ReplicationExtension : IExtension
     /// <exception cref="ConfigurationException">The system was started without replication, or listens on another address than its node's.</exception>
     public ReplicationExtension(ExtendedActorSystem system)
     {
+        if (system.Settings.Setup.Get<ClientSetup>().HasValue)
+            throw new ConfigurationException("a client node has no broadcast, operations or HTTP API: use them on a node with a disk");
         var setup = system.Settings.Setup.Get<ReplicationSetup>();
         if (!setup.HasValue)
             throw new ConfigurationException($"actor system '{system.Name}' has no replication: call WithReplication(...) in AddAkka(...)");
@@ -61,6 +65,7 @@ internal sealed class ReplicationExtension : IExtension
             Node.AddKeyspace(keyspace);
         var participants = Node.StartBroadcast(Settings.BroadcastGroups);
         Catalog = new GroupCatalog(Node, Settings, Logging.GetLogger(system, typeof(GroupCatalog)));
+        ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, Node.Jobs);
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
         if (Settings.Tls is { } tls)
@@ -86,6 +91,8 @@ internal sealed class ReplicationExtension : IExtension
 
     public IReplication Replication => Node.Replication;
 
+    public IReadOnlyDictionary<Type, string> GroupKeys => Settings.GroupKeys;
+
     public IBroadcast Broadcast => Node.Broadcast!;
 
     public IGroupCatalog Catalog { get; }
@@ -107,17 +114,18 @@ internal sealed class ReplicationExtension : IExtension
 
     /// <summary>Starts a group that a feature needs, on all nodes unless <paramref name="with"/> names others.</summary>
     /// <exception cref="ConfigurationException">The application has a group with that name, or the group needs a directory and the node has none.</exception>
-    public IReplicatedGroup AddGroup(GroupId id, Func<IStateMachine> stateMachine, Func<GroupSettings, GroupSettings> with)
+    public IReplicatedGroup AddGroup(GroupId id, string machine, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
     {
         if (Settings.Groups.Any(group => group.Id == id))
             throw new ConfigurationException($"actors.groups.{id}: the name is taken by a group of the application itself: choose another name for yours");
-        return Node.AddGroup(Settings.LaterGroup(id, stateMachine, with));
+        return Node.AddGroup(Settings.LaterGroup(id, make, with));
     }
 
     private void Prepare(ExtendedActorSystem system)
     {
         ClusterAddresses.RequireMember(system, Settings);
         Listening.RequireListening(system, Settings);
+        NodeRole.RequireIfCounted(system);
         DowningAdvice.Log(system, Settings);
         RefusedPeers.Survive(system);
         OutOfMemory.Watch();

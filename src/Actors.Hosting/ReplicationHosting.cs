@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Actors.Broadcast;
 using Actors.Clustering;
+using Actors.Hosting.Clients;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Joining;
 using Actors.Replication;
@@ -13,6 +14,7 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -56,17 +58,34 @@ public static class ReplicationHosting
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
         options.HasOwnTls = Listening.HasTls(builder.Configuration.GetOrElse(Config.Empty));
-        return builder.WithReplication(options.Validated());
+        return options.IsClientNode ? builder.WithClientNode(options.ValidatedClient()) : builder.WithReplication(options.Validated());
+    }
+
+    // The Akka cluster may be that of the nodes, so Akka.Remote gets the same TLS.
+    private static AkkaConfigurationBuilder WithClientNode(this AkkaConfigurationBuilder builder, ClientSetup setup) => builder
+        .WithTransport(setup.Tls)
+        .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
+        .AddSetup(setup)
+        .WithActors((system, registry) => _ = ClientExtension.Of(system))
+        .WithHealthCheck("replication", (system, _, _) => ClientHealth.Ready(system), tags: ReadyTags)
+        .WithHealthCheck("replication-live", (_, _, _) => Task.FromResult(HealthCheckResult.Healthy()), tags: LiveTags);
+
+    private static AkkaConfigurationBuilder WithTransport(this AkkaConfigurationBuilder builder, NodeIdentity? tls)
+    {
+        if (tls is not null)
+            builder.AddHocon(tls.ToConfig(), HoconAddMode.Prepend).AddSetup(tls.ToSetup());
+        return builder.AddHocon(SharedTransport.Around(builder.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend);
     }
 
     private static AkkaConfigurationBuilder WithReplication(this AkkaConfigurationBuilder builder, NodeSettings settings)
     {
         var config = builder.Configuration.GetOrElse(Config.Empty);
         Listening.RequireHostName(config, settings.MayBeReached);
-        if (settings.Tls is { } tls)
-            builder.AddHocon(tls.ToConfig(), HoconAddMode.Prepend).AddSetup(tls.ToSetup());
+        builder.WithTransport(settings.Tls);
         if (settings.NodesFromCluster.Contains(settings.Node))
             builder.AddHocon(ClusterAddresses.Roles(config, settings.Node), HoconAddMode.Prepend);
+        if (settings is { Joining.IsOpen: true, IsWholeNode: false })
+            NodeRole.AddTo(builder);
         var setup = ReplicationSetup.Take(settings, config);
         if (setup.Port is not null)
         {
@@ -118,7 +137,7 @@ public static class ReplicationHosting
 
     /// <summary>The replicated groups of an actor system that was started with <c>WithReplication</c>.</summary>
     /// <exception cref="ConfigurationException">It was not.</exception>
-    public static IReplication GetReplication(this ActorSystem system) => ReplicationExtension.Of(system).Replication;
+    public static IReplication GetReplication(this ActorSystem system) => IHostedNode.Of(system).Node.Replication;
 
     /// <summary>The broadcast groups of an actor system that was started with <c>WithReplication</c>.</summary>
     /// <exception cref="ConfigurationException">It was not.</exception>
@@ -153,6 +172,7 @@ public static class ReplicationHosting
             throw new ConfigurationException("actors.address is missing: the host and port of this node, such as \"127.0.0.1:4051\"");
         if (node.Nodes.Count > RootRules.MaxNodes)
             throw new ConfigurationException($"actors.nodes names {node.Nodes.Count} nodes: at most {RootRules.MaxNodes} are allowed");
+        var roles = node.Joining.IsOpen ? [.. node.Roles, NodeRole.Name] : node.Roles;
         var mapped = Listening.MappedDefaults(config, node.Address);
         services.AddAkka(node.Cluster, (akka, provider) => akka
             .AddHocon(config, HoconAddMode.Append)
@@ -160,7 +180,7 @@ public static class ReplicationHosting
             .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
             .WithReplication(node with { IsWholeNode = true })
             .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
-            .WithClustering(node.Roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(node.Roles)] })
+            .WithClustering(roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(roles)] })
             .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
         services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
         return services.AddReplication();

@@ -68,7 +68,7 @@ public sealed partial class ReplicationOptions
             .Union(settings.Keyspaces.SelectMany(keyspace => keyspace.Nodes)).Intersect(Listed).Order().ToList();
         return settings with
         {
-            Seeds = [.. Seeds.Select(Seed)],
+            Seeds = [.. Seeds.Select(SeedOf)],
             DefaultMembers = DefaultMembers,
             Joining = new ClusterSettings
             {
@@ -83,11 +83,11 @@ public sealed partial class ReplicationOptions
                 IsEdge = Edges.Contains(Node) && DefaultMembers.Any(node => !Edges.Contains(node.Value)),
             },
         };
-
-        NodeAddress Seed(string text) => text != FromCluster
-            ? AddressOf("actors.seeds", text)
-            : throw new ConfigurationException($"actors.seeds = {text} is not needed: the members of the Akka cluster are always seeds");
     }
+
+    private NodeAddress SeedOf(string text) => text != FromCluster
+        ? AddressOf("actors.seeds", text)
+        : throw new ConfigurationException($"actors.seeds = {text} is not needed: the members of the Akka cluster are always seeds");
 
     private UInt128 ParsedId() =>
         ClusterId.Length == 32 && UInt128.TryParse(ClusterId, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var id)

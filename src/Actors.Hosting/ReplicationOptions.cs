@@ -137,7 +137,7 @@ public sealed partial class ReplicationOptions
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? stateMachines = null)
     {
         var options = ReadUnchecked(config, stateMachines);
-        options.Validated();
+        _ = options.Warning;        // checks them
         return options;
     }
 
@@ -169,11 +169,21 @@ public sealed partial class ReplicationOptions
 
     /// <summary>Loads the identity in <see cref="TlsFolder"/>. Null when that is empty.</summary>
     /// <exception cref="ConfigurationException">As of <see cref="NodeIdentity.Load"/>.</exception>
-    public NodeIdentity? LoadIdentity() => TlsFolder.Length > 0 ? NodeIdentity.Load(TlsFolder, Node) : null;
+    public NodeIdentity? LoadIdentity() =>
+        TlsFolder.Length > 0 ? NodeIdentity.Load(TlsFolder, IsClientNode ? NodeIdentity.Client : Node) : null;
 
     /// <summary>One line about a setting that is allowed but probably a mistake: a directory with one or an even number of members, an address that is valid only on this machine, or a folder with an odd name. Otherwise null.</summary>
     /// <exception cref="ConfigurationException">A setting is refused. The message is one line that names it.</exception>
-    public string? Warning => Validated().Warning;
+    public string? Warning
+    {
+        get
+        {
+            if (!IsClientNode)
+                return Validated().Warning;
+            ValidatedClient();
+            return Notes is [var note, ..] ? note : null;
+        }
+    }
 
     /// <summary>The region, zone and tags of this node, as roles in the Akka cluster.</summary>
     internal IReadOnlyList<string> Roles { get; set; } = [];
@@ -225,10 +235,17 @@ public sealed partial class ReplicationOptions
         }
     }
 
-    private NodeSettings Settings()
+    private void RequireClusterName()
     {
         if (Cluster.Length is 0 or > 64 || !char.IsAsciiLetterOrDigit(Cluster[0]) || !Cluster.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-'))
             throw new ConfigurationException($"actors.cluster = '{Cluster}' is not a cluster name: 1 to 64 of a-z, 0-9 and '-', beginning with a letter or digit");
+    }
+
+    private NodeSettings Settings()
+    {
+        RequireClusterName();
+        if (IsClientNode)
+            throw new ConfigurationException("actors.node is missing: the name of this node, such as n1");
         if (Nodes.Count == 0 && !IsOpen)
             throw new ConfigurationException("actors.nodes is missing: it names every node and its address, such as n1 = \"127.0.0.1:4051\"");
         var tls = LoadIdentity();
@@ -266,7 +283,7 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
         if (MemoryBudget.Available is var most && Memory > Math.Max(MemoryBudget.Least, most))
             throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
-        if (_isFromHocon && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
+        if (_isFromHocon && !IsOpen && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
         var groups = Groups(DefaultMembers);
         var keyspaces = Keyspaces(groups);

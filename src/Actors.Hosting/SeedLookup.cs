@@ -24,14 +24,36 @@ internal sealed class SeedLookup(ExtendedActorSystem system, NodeSettings settin
         return ([.. found.SelectMany(each => each).Select(address => address.ToString()).Distinct()], !found.Exists(each => each is []));
     }
 
-    // Akka.Remote accepts only the spelling of its own address. So a name stays a name where the nodes have names.
-    private async Task<List<NodeAddress>> AddressesAsync(NodeAddress seed, CancellationToken stop)
+    /// <summary>The addresses for a client node: those of its seeds, or else the members that may be nodes with disks.</summary>
+    public static async Task<IReadOnlyList<string>> OfClientAsync(ActorSystem system, IReadOnlyList<NodeAddress> seeds, CancellationToken stop)
     {
-        if (IPAddress.TryParse(seed.Host, out _) || !IPAddress.TryParse(system.Provider.DefaultAddress.Host, out var own))
+        if (seeds.Count > 0)
+        {
+            var found = await Task.WhenAll(seeds.Select(seed => ResolveAsync(seed, AddressFamily.Unspecified, stop))).ConfigureAwait(false);
+            return [.. found.SelectMany(each => each).Select(address => address.ToString())];
+        }
+
+        var cluster = Cluster.Get(system);
+        var members = cluster.State.Members;
+        var nodes = members.Where(member => member.HasRole(NodeRole.Name)).ToList() is [_, ..] known
+            ? known.Select(member => member.Address)
+            : members.Select(member => member.Address).Union(cluster.Settings.SeedNodes).Except([cluster.SelfAddress]);
+        return [.. nodes.Select(node => new NodeAddress(node.Host, node.Port ?? 0).ToString())];
+    }
+
+    // Akka.Remote accepts only the spelling of its own address. So a name stays a name where the nodes have names.
+    private Task<List<NodeAddress>> AddressesAsync(NodeAddress seed, CancellationToken stop) =>
+        IPAddress.TryParse(system.Provider.DefaultAddress.Host, out var own)
+            ? ResolveAsync(seed, own.AddressFamily, stop)
+            : Task.FromResult<List<NodeAddress>>([seed]);
+
+    private static async Task<List<NodeAddress>> ResolveAsync(NodeAddress seed, AddressFamily family, CancellationToken stop)
+    {
+        if (IPAddress.TryParse(seed.Host, out _))
             return [seed];
         try
         {
-            var addresses = await Dns.GetHostAddressesAsync(seed.Host, own.AddressFamily, stop).ConfigureAwait(false);
+            var addresses = await Dns.GetHostAddressesAsync(seed.Host, family, stop).ConfigureAwait(false);
             return [.. addresses.Select(address => seed with { Host = address.ToString() })];
         }
         catch (SocketException)

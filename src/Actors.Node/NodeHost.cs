@@ -7,6 +7,7 @@ using Actors.Hosting.Http.Page;
 using Actors.Hosting.Http.Recording;
 using Actors.Node.Network;
 using Actors.Node.Trials;
+using Actors.Persistence;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,8 +32,8 @@ internal static class NodeHost
     public static (NodeSettings Node, NetworkSettings? Network) Read(Config config)
     {
         if (!config.HasPath(NetworkSettings.Path))
-            return (ReplicationOptions.ReadUnchecked(config, null).Validated(), null);
-        var options = ReplicationOptions.ReadUnchecked(config, NetworkService.StateMachines);
+            return (ReplicationOptions.ReadUnchecked(config, PersistenceMachines.All).Validated(), null);
+        var options = ReplicationOptions.ReadUnchecked(config, NetworkService.StateMachines.Union(PersistenceMachines.All).ToDictionary());
         NetworkService.AddGroups(options, config);
         return (options.Validated(), NetworkSettings.Read(config, options));
     }

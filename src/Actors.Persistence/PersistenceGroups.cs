@@ -48,7 +48,7 @@ internal sealed class PersistenceGroups : IExtension
         }
     }
 
-    public Jobs Jobs => ReplicationExtension.Of(_system).Node.Jobs;
+    public Jobs Jobs => IHostedNode.Of(_system).Node.Jobs;
 
     private PluginSettings Settings => _settings.Value;
 
@@ -132,7 +132,8 @@ internal sealed class PersistenceGroups : IExtension
     {
         if (_system.Settings.Setup.Get<GroupSetup<TMachine>>() is not { HasValue: true } setup)
             throw new ConfigurationException($"actor system '{_system.Name}' has no group '{name}': call {call}() in AddAkka(...)");
-        return ReplicationExtension.Of(_system).AddGroup(new GroupId(name), () => new TMachine(), setup.Value.With);
+        var machine = typeof(TMachine) == typeof(LeaseMachine) ? PersistenceMachines.Leases : PersistenceMachines.Journal;
+        return IHostedNode.Of(_system).AddGroup(new GroupId(name), machine, () => new TMachine(), setup.Value.With);
     }
 
     private sealed class Id : ExtensionIdProvider<PersistenceGroups>

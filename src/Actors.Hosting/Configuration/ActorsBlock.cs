@@ -20,12 +20,14 @@ internal static class ActorsBlock
             "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
             "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
         var notes = new List<string>();
+        var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions
         {
             Notes = notes,
             Cluster = actors.Text("cluster", "the name of the cluster, such as demo"),
-            Node = actors.Text("node", "the name of this node, such as n1"),
-            DataDirectory = FolderName.Read(actors, "data-directory", "the folder of this node's log and state, such as data/n1", DataFolder.IsUsed, notes),
+            Node = isClient ? "" : actors.Text("node", "the name of this node, such as n1"),
+            DataDirectory = isClient ? "" : FolderName.Read(
+                actors, "data-directory", "the folder of this node's log and state, such as data/n1", DataFolder.IsUsed, notes),
             TlsFolder = actors.Has("tls") ? FolderName.Read(actors.Block("tls", "folder"), "folder", "what 'actors certs new' makes, such as certs", Directory.Exists, notes) : "",
             Edges = actors.Block("edges").Block("nodes").Names,
             Insecure = actors.Switch("insecure", false),
@@ -61,7 +63,7 @@ internal static class ActorsBlock
         RegionsBlock.ReadTo(options, actors);
         KeyspaceBlock.AddAll(options, actors, stateMachines);
         var broadcast = actors.Block("broadcast");
-        foreach (var name in broadcast.Names)
+        foreach (var name in isClient ? [] : broadcast.Names)
             BroadcastBlock.Add(options, name, broadcast, notes);
         return options;
     }

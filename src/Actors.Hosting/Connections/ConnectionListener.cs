@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Text;
 using Actors.Wire;
 using Akka.Event;
 
@@ -218,9 +217,6 @@ internal sealed class ConnectionListener : IDisposable
     private bool Deliver(ReadOnlySpan<byte> bytes, Sender sender, long path)
     {
         var message = PeerMessage.Read(bytes.ToArray(), out var actor);
-        Span<char> name = stackalloc char[Math.Min(actor.Length, 1024)];
-        return !Encoding.UTF8.TryGetChars(actor, name, out var count)
-            ? throw new MalformedException("the path of an actor is too long")
-            : sender.Deliver(path, _senders.Actor(name[..count]), message);
+        return sender.Deliver(path, _senders.Actor(actor), message);
     }
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Actors.Membership;
+using Actors.Wire;
 using Akka.Actor;
 
 namespace Actors.Hosting.Connections;
@@ -18,6 +20,16 @@ internal sealed class Senders(ExtendedActorSystem system, IFaults? faults)
         if (_senders.Count > MaxKnown)
             _senders.Clear();
         return _senders.GetOrAdd(route, _ => new Sender());
+    }
+
+    /// <summary>The actor with a path in UTF-8, or dead letters.</summary>
+    /// <exception cref="MalformedException">The path is too long.</exception>
+    public IActorRef Actor(ReadOnlySpan<byte> actor)
+    {
+        Span<char> name = stackalloc char[Math.Min(actor.Length, 1024)];
+        return Encoding.UTF8.TryGetChars(actor, name, out var count)
+            ? Actor(name[..count])
+            : throw new MalformedException("the path of an actor is too long");
     }
 
     /// <summary>The actor with the path <paramref name="actor"/> in this process, or dead letters.</summary>

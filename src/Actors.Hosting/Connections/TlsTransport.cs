@@ -22,7 +22,7 @@ internal sealed class TlsTransport : Transport
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly TaskCompletionSource<IAssociationEventListener> _akka = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly HashSet<TlsAssociation> _open = [];    // also the lock
+    private readonly HashSet<StreamAssociation> _open = [];    // also the lock
     private readonly List<Socket> _handshakes = [];         // oldest first
     private readonly ConnectionTls _tls;
     private readonly TimeSpan _openingLimit;
@@ -81,7 +81,7 @@ internal sealed class TlsTransport : Transport
 
     public override async Task<bool> Shutdown()
     {
-        List<TlsAssociation> open;
+        List<StreamAssociation> open;
         lock (_open)
         {
             _isShutDown = true;
@@ -149,14 +149,14 @@ internal sealed class TlsTransport : Transport
         }
     }
 
-    private TlsAssociation Open(Stream stream, Address remote)
+    private StreamAssociation Open(Stream stream, Address remote)
     {
-        var association = new TlsAssociation(_address, remote, stream, (int)MaximumPayloadBytes);
+        var association = new StreamAssociation(_address, remote, stream, (int)MaximumPayloadBytes);
         _ = KeepAsync(association);
         return association;
     }
 
-    private async Task KeepAsync(TlsAssociation association)
+    private async Task KeepAsync(StreamAssociation association)
     {
         lock (_open)
             _open.Add(association);

@@ -24,6 +24,9 @@ public sealed class NodeIdentity
     /// <summary>The name of the file with the token.</summary>
     public const string TokenFile = "token";
 
+    /// <summary>The name of a client node's files. Its certificate from an authority may have any names.</summary>
+    internal const string Client = "client";
+
     private const string IssuedFile = "tls.crt";
     private const string IssuedKeyFile = "tls.key";
     private const int MinTokenLength = 16;
@@ -212,7 +215,7 @@ public sealed class NodeIdentity
         var own = CertificateFile.Read(file, Existing(folder, key, name));
         if (trust.Refusal(own.Certificate, own.Context.IntermediateCertificates) is { } refusal)
             throw new ConfigurationException($"{file}: {refusal}: no other node would accept it");
-        if (trust.NeedsAuthority(own.Certificate) && !Covers(own.Certificate, name))
+        if (trust.NeedsAuthority(own.Certificate) && name != Client && !Covers(own.Certificate, name))
         {
             throw new ConfigurationException(
                 $"{file} is not for {name}, but for [{Names(own.Certificate)}]: it needs the DNS name {name}, {name}.DOMAIN or *.DOMAIN");

@@ -33,7 +33,8 @@ internal sealed class ClusterNode
         Jobs = new Jobs(parts.Time, parts.Log);
         Replication = new ReplicationHandle(parts.Node, () => Nodes);
         Admin = new ClusterAdmin(this);
-        _send = parts.Between(parts.Disk is null ? new GroupClients(parts).Tell : message => Replicas.Tell(message, ActorRefs.NoSender));
+        Clients = parts.Disk is null ? new GroupClients(parts) : null;
+        _send = parts.Between(Clients is not null ? Clients.Tell : message => Replicas.Tell(message, ActorRefs.NoSender));
         if (parts.Disk is { } disk)
         {
             Root = parts.Cluster is { } cluster ? new ClusterRoot(this, parts, cluster, disk) : null;
@@ -48,7 +49,10 @@ internal sealed class ClusterNode
     public NodeId Id => _parts.Node;
 
     /// <summary>The present nodes.</summary>
-    public IReadOnlyList<NodeId> Nodes => Root?.Local.Nodes ?? _parts.Nodes;
+    public IReadOnlyList<NodeId> Nodes => Root?.Local.Nodes ?? Clients?.Nodes ?? _parts.Nodes;
+
+    /// <summary>Null on a node with a disk.</summary>
+    public GroupClients? Clients { get; }
 
     /// <summary>Null without <see cref="NodeParts.Cluster"/>.</summary>
     public ClusterRoot? Root { get; }
@@ -146,9 +150,9 @@ internal sealed class ClusterNode
 
     /// <summary>Opens a keyspace that a node without replicas knows only by its name.</summary>
     /// <exception cref="Replication.Operations.OperationFailedException">The nodes do not answer, or know no such keyspace.</exception>
-    public async Task<Keyspace> ConnectToKeyspaceAsync(string name)
+    public async Task<Keyspace> ConnectToKeyspaceAsync(string name, ReadMode mode = ReadMode.Linearizable)
     {
-        var map = await new ShardMapTable(Connect(ShardMaps.Group), name).ReadAsync().ConfigureAwait(false);
+        var map = await new ShardMapTable(Connect(ShardMaps.Group), name).ReadAsync(mode).ConfigureAwait(false);
         var keyspace = KeyspaceOf(name, map.Order, map.Generation, null);
         keyspace.Open(map);
         new ShardMaps(keyspace, null, _ => { }, _parts.Log).Start(Jobs);

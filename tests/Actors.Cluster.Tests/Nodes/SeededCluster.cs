@@ -11,6 +11,9 @@ internal sealed class SeededCluster(string settings) : IDisposable
     private readonly int _port = Ports.FreeInARow(2 * MostStarts);
     private readonly List<RealNode> _nodes = [];
 
+    /// <summary>All that a client node needs: the name, and the first address.</summary>
+    public string ClientSettings => $"cluster = demo, seeds = [\"localhost:{_port}\"]";
+
     /// <summary>Runs a test, and prints the logs when it fails.</summary>
     public static async Task WithAsync(ITestOutputHelper output, string settings, Func<SeededCluster, Task> test)
     {

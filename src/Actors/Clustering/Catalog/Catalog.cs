@@ -27,6 +27,7 @@ internal sealed class Catalog
         Creations = new Creations(self, reader, Released);
         Deletions = new Deletions(self, this);
         self.Root!.Greeter.Followed += _ => Follow();
+        self.Root.Greeter.Reception.Create = Creations.CreateAsync;
         Follow();
         self.RepeatAsLeader(ReservedGroups.Root, "end deletions", Pause, Deletions.EndAsync);
         self.RepeatAsLeader(ReservedGroups.Root, "take late nodes into created groups", Pause, Creations.TakeInLateAsync);

@@ -7,7 +7,7 @@ namespace Actors.Clustering;
 /// <remarks>So a message finds no receiver when another cluster or another node has taken the address, on every transport.</remarks>
 internal sealed class Door(Action<object> pass) : UntypedActor
 {
-    public static string NameOf(ClusterIdentity cluster, NodeId node) => $"{ClusterIdentity.TextOf(cluster.Id)}-{node}";
+    public static string NameOf(UInt128 cluster, NodeId node) => $"{ClusterIdentity.TextOf(cluster)}-{node}";
 
     public static Props Props(Action<object> pass) =>
         Akka.Actor.Props.Create(() => new Door(pass)).WithDispatcher(ActorsConfig.RelayDispatcher);

@@ -30,7 +30,7 @@ internal sealed partial class Greeter
         _local.Held[ReservedGroups.Root] = identity.First;
         if (_local.Refusal is null)
             _admission.NoteStart();     // an old image must not look newer with each try
-        _parts.ActorOf(Door.Props(_node.Receive), Door.NameOf(identity, _node.Id));
+        _parts.ActorOf(Door.Props(_node.Receive), Door.NameOf(identity.Id, _node.Id));
         _node.AddGroup(RootMachine.GroupOn(identity.First.FirstView().Nodes, () =>
         {
             Keeper.OnApplied();
@@ -49,7 +49,7 @@ internal sealed partial class Greeter
                 .Where(node => _local.Copy.Node(node) is null or { Card.Address: "", IsDead: false }),
         ];
         if (_withoutDoor?.SequenceEqual(plain) is not true)
-            Network.UseDoors(node => plain.Contains(node) ? null : Door.NameOf(identity, node));
+            Network.UseDoors(node => plain.Contains(node) ? null : Door.NameOf(identity.Id, node));
         _withoutDoor = plain;
         _book.Publish();
     }

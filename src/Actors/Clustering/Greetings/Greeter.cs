@@ -53,6 +53,7 @@ internal sealed partial class Greeter
         _hadData = local.IsReleased;
         Table = new RootTable(node.ClientOf(ReservedGroups.Root), local, page => RunAsync(() => Learn(page)));
         Keeper = new RootKeeper(local, Table, parts.Time, node.Jobs);
+        Reception = new Reception(parts.Disk!.Cluster, local, _book, node.Jobs);
         local.Refusal = _admission.WhyRefused() ?? WhyOtherId();
         local.ReplicaChanged = Stir;
         if (local.Identity is not null)
@@ -63,6 +64,8 @@ internal sealed partial class Greeter
     public RootTable Table { get; }
 
     public RootKeeper Keeper { get; }
+
+    public Reception Reception { get; }
 
     /// <summary>True while the node needs the addresses of its seeds.</summary>
     public bool Searches => !_local.IsCurrent;
@@ -214,8 +217,15 @@ internal sealed partial class Greeter
         if (m.Items is not [var item] || Read(item.Payload) is not { } greeting || _local.Refusal is not null || _isAgreeing)
             return;
         var answer = IsStranger(greeting) ? Bare : _local.Identity is null ? AnswerWithoutId(greeting) : AnswerWithId(greeting, m.Number);
-        var reply = new Reply(item.Kind, item.Sequence, default, 0, new Applied(Outcome.Ok, RootFields.Encode(answer.Write), 0, ""));
-        AfterSave(() => _parts.Peers.Client(m.ReplyTo).Tell(new Replies(m.Group, _node.Id, m.Number, [reply]), ActorRefs.NoSender));
+        AfterSave(() => Answer(m, answer.Write));
+    }
+
+    private void OnVisit(Requests m) => Answer(m, Reception.Answer(RootFields.Decode(m.Items[0].Payload, Visit.Read)).Write);
+
+    private void Answer(Requests m, Action<ByteWriter> write)
+    {
+        var reply = new Reply(m.Items[0].Kind, m.Items[0].Sequence, default, 0, new Applied(Outcome.Ok, RootFields.Encode(write), 0, ""));
+        _parts.Peers.Client(m.ReplyTo).Tell(new Replies(m.Group, _node.Id, m.Number, [reply]), ActorRefs.NoSender);
     }
 
     private void OnReply(Replies m)
@@ -295,6 +305,7 @@ internal sealed partial class Greeter
                 switch (message)
                 {
                     case Run m: m.Action(); break;
+                    case Requests { Items: [{ Kind: Visit.Kind }] } m: greeter.OnVisit(m); break;
                     case Requests m: greeter.OnRequest(m); break;
                     case Replies m: greeter.OnReply(m); break;
                     case StoreFailed: break;        // the replicas report it

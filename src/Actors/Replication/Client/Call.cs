@@ -23,7 +23,11 @@ internal sealed record CollectStatus(TimeSpan Timeout, Action<IReadOnlyList<Repl
 }
 
 /// <summary>Node → client: the present nodes, with those of the group first, and the nodes that a status asks first.</summary>
-internal sealed record NodesChanged(IReadOnlyList<NodeId> Nodes, IReadOnlyList<NodeId> Asked) : INoSerializationVerificationNeeded;
+internal sealed record NodesChanged(IReadOnlyList<NodeId> Nodes, IReadOnlyList<NodeId> Asked) : INoSerializationVerificationNeeded
+{
+    /// <summary>Why a client node cannot reach the group; usually empty. Calls wait meanwhile, and fail with this text.</summary>
+    public string WhyWaits { get; init; } = "";
+}
 
 /// <summary>Local → client: ask <paramref name="Primary"/> to hand over. Completes with an empty text when the hand-over has begun, or with the refusal.</summary>
 internal sealed record Transfer(NodeId Primary, NodeId Target, Action<string> Complete) : INoSerializationVerificationNeeded;

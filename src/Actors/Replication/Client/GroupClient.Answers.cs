@@ -185,8 +185,9 @@ internal sealed partial class GroupClient
         if (expired.Exists(HasFoundSilence))
             LookElsewhere();        // when every call expires before it is sent again, this is the only way to leave a dead node
         foreach (var call in expired)
-            Finish(call, Undecided(call, call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : "no answer in time"));
-        Resend();
+            Finish(call, Undecided(call, WhyLate(call)));
+        if (_whyWaits.Length == 0)
+            Resend();
         if (_commands.Count == 0 && _reads.Count == 0 && _queue.Count == 0 && _statusCalls.Count == 0)
         {
             DropRegistration();
@@ -199,6 +200,9 @@ internal sealed partial class GroupClient
         if (_queue.Count > 0)
             PumpSoon();
     }
+
+    private string WhyLate(Call call) =>
+        _whyWaits.Length > 0 ? _whyWaits : call.Number == 0 && _whyNoSession.Length > 0 ? _whyNoSession : "no answer in time";
 
     /// <summary>True when the target has been silent since it got <paramref name="call"/>, or the registration for which the call waits.</summary>
     private bool HasFoundSilence(Call call)

@@ -55,6 +55,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private LogPosition _session;
     private Call? _registration;
     private string _whyNoSession = "";          // the last refusal to open a session
+    private string _whyWaits = "";              // see NodesChanged
     private long _nextSequence = 1;
     private long _nextRead = 1;
     private long _number;                       // of the last message
@@ -112,11 +113,18 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private void OnNodesChanged(NodesChanged m)
     {
-        (_nodes, _asked) = m;
-        if (!_nodes.Contains(_target) || (_home.IsNone && _runs.Count == 0))
+        var resumes = _whyWaits.Length > 0 && m.WhyWaits.Length == 0;
+        (_nodes, _asked, _whyWaits) = (m.Nodes, m.Asked, m.WhyWaits);
+        if (resumes || !_nodes.Contains(_target) || (_home.IsNone && _runs.Count == 0))
             _target = _nodes[0];
         _outside.Clear();
         Forward(m);
+        if (!resumes)
+            return;
+        foreach (var call in Outstanding())
+            call.RetryAt = Now;
+        _heardUpTo = _number;
+        PumpSoon();
     }
 
     private void OnHomeChanged(HomeChanged m)
@@ -220,7 +228,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void OnPump()
     {
         _pumping = false;
-        if (IsGathering)
+        if (IsGathering || _whyWaits.Length > 0)
             return;
         if (_queue.Count > 0 && _session == LogPosition.Zero)
             Register();

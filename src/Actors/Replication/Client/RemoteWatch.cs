@@ -42,11 +42,19 @@ internal sealed class RemoteWatch : UntypedActor, IWithTimers
             case Changes m when m.Number == _number: OnChanges(m); break;
             case Changes: break;        // late
             case AskNext: AskNextNode(); break;
-            case NodesChanged m: (_nodes, _node) = (m.Asked, Math.Max(0, m.Asked.ToList().IndexOf(_nodes[_node]))); break;
+            case NodesChanged m: OnNodesChanged(m.Asked); break;
             case Unsubscribe m when m.Writer == _watch.Writer: Context.Stop(Self); break;
             case Unsubscribe: break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnNodesChanged(IReadOnlyList<NodeId> nodes)
+    {
+        var asked = _nodes[_node];
+        (_nodes, _node) = (nodes, Math.Max(0, nodes.ToList().IndexOf(asked)));
+        if (asked.IsNone)
+            Ask();      // a client node has found its cluster
     }
 
     private void Ask()

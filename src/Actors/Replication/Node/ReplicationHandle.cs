@@ -16,6 +16,12 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     public NodeId Node => node;
 
+    /// <summary>On a client node, makes the client of a group that is asked for. The cluster may not be reachable yet.</summary>
+    public Func<GroupId, GroupHandle>? OpenGroup { get; set; }
+
+    /// <summary>As <see cref="OpenGroup"/>, for a keyspace.</summary>
+    public Func<string, IKeyspace>? OpenKeyspace { get; set; }
+
     public IReadOnlyCollection<GroupId> Groups => [.. _groups.Keys.Where(id => !ReservedGroups.Contains(id)).Order()];
 
     /// <summary>The groups with the shards and the reserved ones.</summary>
@@ -39,6 +45,7 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     public IReplicatedGroup Group(GroupId id) => Find(id);
 
     public IKeyspace Keyspace(string name) => _keyspaces.TryGetValue(name, out var keyspace) ? keyspace
+        : OpenKeyspace is { } open ? _keyspaces.GetOrAdd(Name.Checked(name, "keyspace name"), open)
         : throw new KeyNotFoundException($"no keyspace '{name}' is known on {Node}. {(_keyspaces.IsEmpty ? "Its configuration has none" : $"It knows: {string.Join(", ", Keyspaces)}")}");
 
     public async Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout)
@@ -75,8 +82,9 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     public Task<GroupCheck> CheckAsync(GroupId id, TimeSpan timeout, CancellationToken cancellation) => Find(id).Operations.CheckAsync(timeout, cancellation);
 
-    public Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation) =>
-        new Purge(nodes(), timeout, cancellation)
+    public Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation) => OpenGroup is not null
+        ? Task.FromException<PurgeResult>(GroupOperator.Refused("a client node does not know all groups: purge on a node with a disk"))
+        : new Purge(nodes(), timeout, cancellation)
             .RunAsync(_groups.Values.Concat(_shards.Values).Where(group => ReservedGroups.HasUserData(group.Id)));
 
     public Task<string> AcceptLossAsync(GroupId id, LogPosition last) =>
@@ -85,6 +93,7 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     /// <exception cref="KeyNotFoundException">No such group is known.</exception>
     public GroupHandle Find(GroupId id) => _groups.TryGetValue(id.Name, out var group) || _shards.TryGetValue(id, out group)
         ? group
+        : OpenGroup is { } open ? _groups.GetOrAdd(id.Name, open)
         : throw new KeyNotFoundException($"no group '{id}' is known on {Node}. It knows: {string.Join(", ", Groups)}");
 
     /// <summary>An empty text when the operation succeeds, or else the reason.</summary>

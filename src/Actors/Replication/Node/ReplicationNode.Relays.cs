@@ -6,6 +6,9 @@ namespace Actors.Replication;
 // An outside client knows only the nodes in its list. This node passes its requests on when the group has nodes that came later.
 public sealed partial class ReplicationNode
 {
+    /// <summary>The actors of a client node have names that begin like this. They know all nodes, and need no relay.</summary>
+    internal const string ClientNodePrefix = "replication-client-";
+
     private const int MaxRelays = 10_000;
 
     private static readonly TimeSpan RelayLife = TimeSpan.FromMinutes(1);
@@ -17,7 +20,7 @@ public sealed partial class ReplicationNode
     /// </summary>
     private bool Relay(ReplicationMessage request, string client)
     {
-        if (_environment.Root is not { } root || IsOfNode(client)
+        if (_environment.Root is not { } root || IsOfNode(client) || client.Contains(ClientNodePrefix, StringComparison.Ordinal)
             || _roles.GetValueOrDefault(request.Group) is ReplicaRole.Primary || !root.HasUnlistedNode(request.Group))
         {
             return false;

@@ -7,8 +7,8 @@ using Google.Protobuf;
 
 namespace Actors.Hosting.Connections;
 
-/// <summary>One connection of <see cref="TlsTransport"/>. A frame is its length in four bytes, the lowest first, and its bytes.</summary>
-internal sealed class TlsAssociation : AssociationHandle
+/// <summary>A connection with the frames of Akka.Remote. A frame is its length in four bytes, the lowest first, and its bytes.</summary>
+internal sealed class StreamAssociation : AssociationHandle
 {
     /// <summary>With so many unsent bytes, Akka.Remote keeps further messages and tries again.</summary>
     private const int MaxWaitingBytes = 16 << 20;
@@ -22,7 +22,7 @@ internal sealed class TlsAssociation : AssociationHandle
     private readonly TaskCompletionSource _closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _waitingBytes;
 
-    public TlsAssociation(Address local, Address remote, Stream stream, int maxFrameBytes) : base(local, remote) =>
+    public StreamAssociation(Address local, Address remote, Stream stream, int maxFrameBytes) : base(local, remote) =>
         Closed = RunAsync(stream, maxFrameBytes);
 
     public Task Closed { get; }

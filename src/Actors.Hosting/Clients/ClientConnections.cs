@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using Actors.Hosting.Connections;
+using Actors.Replication;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Event;
+using Akka.Remote.Transport;
+
+namespace Actors.Hosting.Clients;
+
+/// <summary>The connections that client nodes have opened to this node. Answers take them too. They need no threads.</summary>
+internal sealed class ClientConnections(ExtendedActorSystem system) : IExtension
+{
+    /// <summary>A client node sends something each second. Its connection is closed after so many silent seconds.</summary>
+    private const int LongestSilence = 10;
+
+    private readonly ConcurrentDictionary<string, Connection> _open = [];
+    private volatile Senders? _receivers;
+
+    public int Count => _open.Count;
+
+    public static ClientConnections Of(ActorSystem system) => system.WithExtension<ClientConnections, Id>();
+
+    /// <summary>Keeps connections from now on. Until then, and on a client node, each one is closed at once.</summary>
+    public void Serve(Senders receivers, Jobs jobs)
+    {
+        _receivers = receivers;
+        jobs.Repeat("close the connections of silent client nodes", TimeSpan.FromSeconds(1), _ =>
+        {
+            foreach (var connection in _open.Values.Where(connection => ++connection.Silence > LongestSilence))
+                connection.Close();
+            return Task.CompletedTask;
+        });
+    }
+
+    /// <summary>Takes a connection, and returns its reader. It replaces an earlier one of the same client node.</summary>
+    public IHandleEventListener Add(string id, AssociationHandle handle)
+    {
+        var connection = new Connection(this, id, handle, system.Log);
+        while (!_open.TryAdd(id, connection))
+            _open.GetValueOrDefault(id)?.Close();
+        if (_receivers is null)
+            connection.Close();
+        return connection;
+    }
+
+    /// <summary>The actor behind the return address of a client node; null for any other address.</summary>
+    public IActorRef? Find(string address)
+    {
+        var path = ClientFrames.Scheme.Length + ClientFrames.IdLength;
+        if (address.Length <= path || !address.StartsWith(ClientFrames.Scheme, StringComparison.Ordinal))
+            return null;
+        var id = address[ClientFrames.Scheme.Length..path];
+        return ClientFrames.RefTo(address[path..], frame => _open.GetValueOrDefault(id)?.Handle.Write(frame), system.Provider);
+    }
+
+    private sealed class Connection(ClientConnections all, string id, AssociationHandle handle, ILoggingAdapter log) : IHandleEventListener
+    {
+        private volatile bool _isClosed;
+
+        public AssociationHandle Handle => handle;
+
+        public int Silence { get; set; }
+
+        public void Notify(IHandleEvent ev)
+        {
+            try
+            {
+                Silence = 0;
+                if (ev is not InboundPayload frame)
+                    Close();
+                else if (!_isClosed)
+                    ClientFrames.Deliver(frame.Payload, all._receivers!);
+            }
+            catch (MalformedException e)
+            {
+                log.Warning("closed the connection of the client node at {0}: {1}", handle.RemoteAddress.Host, e.Message);
+                Close();
+            }
+        }
+
+        public void Close()
+        {
+            _isClosed = true;
+            if (all._open.TryRemove(KeyValuePair.Create(id, this)))
+                handle.Disassociate("the client node has gone", NoLogger.Instance);
+        }
+    }
+
+    private sealed class Id : ExtensionIdProvider<ClientConnections>
+    {
+        public override ClientConnections CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,88 @@
+using Actors.Clustering;
+using Actors.Hosting.Configuration;
+using Actors.Hosting.Connections;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Timing;
+using Actors.Wire;
+using Akka;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Configuration;
+using Akka.Event;
+using Akka.Remote.Transport.DotNetty;
+
+namespace Actors.Hosting.Clients;
+
+/// <summary>Gives a <see cref="ClientNode"/> the sockets and the clock of a process.</summary>
+internal sealed class ClientExtension : IExtension, IHostedNode
+{
+    private readonly ClientSetup _setup;
+
+    private ClientExtension(ExtendedActorSystem system)
+    {
+        _setup = system.Settings.Setup.Get<ClientSetup>().Value;
+        if (_setup.Seeds.Count == 0 && system.Provider is not IClusterActorRefProvider)
+            throw new ConfigurationException("actors.seeds is missing: a client node without Akka.Cluster needs such as [\"n1:4051\"]");
+        if (_setup.Tls is not null)
+            RefusedPeers.Survive(system);
+        var log = Logging.GetLogger(system, typeof(ClientNode));
+        var connections = new Jobs(TimeProvider.System, log);
+        var peers = new ClientPeers(system, TlsOf(system, log), connections);
+        var parts = new NodeParts
+        {
+            Nodes = [],
+            Peers = peers,
+            Clock = SystemClock.Instance,
+            Random = Random.Shared,
+            ActorOf = system.ActorOf,
+            Log = log,
+            Client = _setup.Client,
+        };
+        var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
+        Client = new ClientNode(parts, new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
+        {
+            Id = _setup.Id,
+            WhySilent = () => peers.Failure ?? $"none was found among {seeds}",
+        });
+        foreach (var group in _setup.Groups)
+            Node.Replication.Find(new GroupId(group));
+        foreach (var keyspace in _setup.Keyspaces)
+            Node.Replication.Keyspace(keyspace);
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopAsync);
+        system.WhenTerminated.ContinueWith(_ => Array.ForEach([Node.Jobs, connections], jobs => jobs.Stop()), TaskScheduler.Default);
+    }
+
+    public ClientNode Client { get; }
+
+    public ClusterNode Node => Client.Node;
+
+    public IReadOnlyDictionary<Type, string> GroupKeys => _setup.GroupKeys;
+
+    public static ClientExtension Of(ActorSystem system) => system.WithExtension<ClientExtension, Id>();
+
+    public IReplicatedGroup AddGroup(GroupId id, string machine, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
+    {
+        var first = new GroupSettings { Id = id, InitialMembers = [], StateMachine = make };
+        return Client.Require(id, GroupText.Changes(first, with(first)).Append(new("state-machine", machine)).ToDictionary());
+    }
+
+    private ConnectionTls? TlsOf(ActorSystem system, ILoggingAdapter log)
+    {
+        if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } validator } ssl })
+            return new ConnectionTls(ssl.Certificate, validator, log);
+        return _setup.Insecure || !Listening.HasTls(system.Settings.Config) ? null : throw new ConfigurationException(
+            "actors.tls.folder is missing: a client node cannot use the TLS of Akka.Remote without a DotNettySslSetup that has a validator");
+    }
+
+    private async Task<Done> StopAsync()
+    {
+        await Node.Jobs.StopAsync().ConfigureAwait(false);
+        return Done.Instance;
+    }
+
+    private sealed class Id : ExtensionIdProvider<ClientExtension>
+    {
+        public override ClientExtension CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

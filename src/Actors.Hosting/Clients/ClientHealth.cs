@@ -1,0 +1,47 @@
+using Actors.Clustering;
+using Actors.Membership;
+using Actors.Replication.Operations;
+using Akka.Actor;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Hosting.Clients;
+
+/// <summary>The health of a client node, from the groups and keyspaces that its application has asked for.</summary>
+internal static class ClientHealth
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Unhealthy when none of them serves, and degraded when some do. So one stuck shard does not stop the application.</summary>
+    public static async Task<HealthCheckResult> Ready(ActorSystem system)
+    {
+        var client = ClientExtension.Of(system).Client;
+        if (client.View is { Up: [] } view)
+            return HealthCheckResult.Unhealthy(view.Trouble);
+        var replication = client.Node.Replication;
+        var checks = replication.Keyspaces.Select(name => OfKeyspaceAsync(client, (LateKeyspace)replication.Keyspace(name)))
+            .Append(OfGroupsAsync(client, replication.Groups));
+        var lines = (await Task.WhenAll(checks).ConfigureAwait(false)).SelectMany(each => each).ToList();
+        var troubles = lines.FindAll(line => line.Length > 0);
+        return troubles.Count == 0
+            ? HealthCheckResult.Healthy()
+            : new(troubles.Count < lines.Count ? HealthStatus.Degraded : HealthStatus.Unhealthy, string.Join("; ", troubles));
+    }
+
+    private static async Task<string[]> OfKeyspaceAsync(ClientNode client, LateKeyspace keyspace)
+    {
+        try
+        {
+            return await OfGroupsAsync(client, (await keyspace.OpenedAsync(Limit, default).ConfigureAwait(false)).Shards)
+                .ConfigureAwait(false);
+        }
+        catch (OperationFailedException e)
+        {
+            return [e.Message];
+        }
+    }
+
+    private static Task<string[]> OfGroupsAsync(ClientNode client, IEnumerable<GroupId> groups) => Task.WhenAll(groups.Select(async group =>
+        client.View.WhyWaits(group) is [_, ..] why ? why
+        : (await client.Node.ClientOf(client.View.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false)).Any(LossPlan.Leads) ? ""
+        : $"{group}: no leader answers"));
+}

@@ -1,0 +1,28 @@
+using Actors.Replication;
+using Akka.Actor.Setup;
+
+namespace Actors.Hosting.Clients;
+
+/// <summary>The checked settings of a client node, for the actor system that is about to start.</summary>
+internal sealed class ClientSetup : Setup
+{
+    public required string Cluster { get; init; }
+
+    public required UInt128? Id { get; init; }
+
+    public required IReadOnlyList<NodeAddress> Seeds { get; init; }
+
+    public required ClientSettings Client { get; init; }
+
+    public required NodeIdentity? Tls { get; init; }
+
+    public required bool Insecure { get; init; }
+
+    /// <summary>The groups of the settings. The nodes with disks decide how they run.</summary>
+    public required IReadOnlyList<string> Groups { get; init; }
+
+    public required IReadOnlyList<string> Keyspaces { get; init; }
+
+    /// <summary>See <see cref="NodeSettings.GroupKeys"/>.</summary>
+    public required IReadOnlyDictionary<Type, string> GroupKeys { get; init; }
+}

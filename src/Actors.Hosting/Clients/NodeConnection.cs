@@ -1,0 +1,98 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Actors.Hosting.Connections;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+
+namespace Actors.Hosting.Clients;
+
+/// <summary>One connection of a client node to a node. Frames wait while it opens, and are lost when it has ended. Thread-safe.</summary>
+internal sealed class NodeConnection(NodeAddress address, ByteString first, Senders receivers) : IHandleEventListener
+{
+    /// <summary>A node answers something each second. The connection is closed after so many silent seconds.</summary>
+    private const int LongestSilence = 4;
+
+    private const int MaxEarlyFrames = 64;
+    private const int MaxFrameBytes = 16 << 20;
+
+    private readonly List<ByteString> _early = [first];     // also the lock
+    private readonly TaskCompletionSource<string> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile StreamAssociation? _open;
+    private bool _hasAnswered;
+    private int _silence;
+
+    /// <summary>Opens the connection, and returns the reason when it has ended.</summary>
+    public async Task<string> RunAsync(ConnectionTls? tls, CancellationToken stop)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var stopping = stop.Register(() => _end.TrySetResult("the client node has stopped"));
+        var opening = OpenAsync(socket, tls);
+        var why = await _end.Task.ConfigureAwait(false);
+        socket.Close();
+        await opening.ConfigureAwait(false);
+        _open?.Close();
+        return why;
+    }
+
+    public void Send(ByteString frame)
+    {
+        lock (_early)
+        {
+            if (_open is null && _early.Count < MaxEarlyFrames)
+                _early.Add(frame);
+            _open?.Write(frame);
+        }
+    }
+
+    /// <summary>Called each second.</summary>
+    public void Tick()
+    {
+        if (++_silence > LongestSilence)
+            _end.TrySetResult($"no answer within {LongestSilence} s");
+    }
+
+    public void Notify(IHandleEvent ev)
+    {
+        if (ev is not InboundPayload frame)
+        {
+            _end.TrySetResult($"it has closed the connection{(_hasAnswered ? "" : "; see its log, and compare actors.tls on both sides")}");
+            return;
+        }
+
+        try
+        {
+            (_silence, _hasAnswered) = (0, true);
+            ClientFrames.Deliver(frame.Payload, receivers);
+        }
+        catch (MalformedException e)
+        {
+            _end.TrySetResult($"it is not a node that serves client nodes: {e.Message}");
+        }
+    }
+
+    private async Task OpenAsync(Socket socket, ConnectionTls? tls)
+    {
+        try
+        {
+            var host = address.Host.Trim('[', ']');
+            await socket.ConnectAsync(host, address.Port).ConfigureAwait(false);
+            Stream stream = new NetworkStream(socket);
+            if (tls is not null)
+                stream = await tls.ConnectAsync(stream, host, default).ConfigureAwait(false);
+            var open = new StreamAssociation(Address.AllSystems, Address.AllSystems, stream, MaxFrameBytes);
+            open.ReadHandlerSource.SetResult(this);
+            lock (_early)
+            {
+                _early.ForEach(frame => open.Write(frame));
+                _early.Clear();
+                _open = open;
+            }
+        }
+        catch (Exception e) when (e is AuthenticationException || OutgoingConnection.IsEnd(e))
+        {
+            _end.TrySetResult(e.Message);
+        }
+    }
+}

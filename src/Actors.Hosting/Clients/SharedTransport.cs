@@ -1,0 +1,112 @@
+using System.Reflection;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+
+namespace Actors.Hosting.Clients;
+
+/// <summary>Stands in front of the transport of Akka.Remote, and takes over the connections that client nodes open to its port.</summary>
+/// <remarks>So a client node needs no second port, and Akka.Remote keeps no record of it. The port's TLS applies to both.</remarks>
+internal sealed class SharedTransport : Transport
+{
+    private const string Tcp = "akka.remote.dot-netty.tcp";
+    private const string Inner = "shared-transport-class";
+    private const string AkkasOwn = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote";
+
+    private readonly Transport _inner;
+    private readonly ClientConnections _clients;
+
+    /// <summary>Akka calls it with the block <c>akka.remote.dot-netty.tcp</c>.</summary>
+    public SharedTransport(ActorSystem system, Config config)
+    {
+        var type = Type.GetType(config.GetString(Inner), throwOnError: true)!;
+        const BindingFlags Flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
+        _inner = (Transport)Activator.CreateInstance(type, Flags, null, [system, config], null)!;
+        (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, _inner.SchemeIdentifier, _inner.MaximumPayloadBytes);
+        _clients = ClientConnections.Of(system);
+    }
+
+    /// <summary>HOCON that puts this class in front of the transport in <paramref name="config"/>.</summary>
+    public static string Around(Config config) => $$"""
+        {{Tcp}} {
+          transport-class = "{{typeof(SharedTransport).FullName}}, Actors.Hosting"
+          {{Inner}} = {{JsonSerializer.Serialize(InnerOf(config) ?? AkkasOwn)}}
+        }
+        """;
+
+    public override bool IsResponsibleFor(Address remote) => _inner.IsResponsibleFor(remote);
+
+    public override Task<AssociationHandle> Associate(Address remoteAddress) => _inner.Associate(remoteAddress);
+
+    public override Task<bool> ManagementCommand(object message) => _inner.ManagementCommand(message);
+
+    public override Task<bool> Shutdown() => _inner.Shutdown();
+
+    public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
+    {
+        var (address, inner) = await _inner.Listen().ConfigureAwait(false);
+        var akka = new TaskCompletionSource<IAssociationEventListener>();
+        _ = PassOnAsync();
+        return (address, akka);
+
+        async Task PassOnAsync() => inner.TrySetResult(new Acceptor(await akka.Task.ConfigureAwait(false), _clients));
+    }
+
+    private static string? InnerOf(Config config) =>
+        config.IsEmpty ? null : config.GetString($"{Tcp}.{Inner}") ?? config.GetString($"{Tcp}.transport-class");
+
+    private sealed class Acceptor(IAssociationEventListener akka, ClientConnections clients) : IAssociationEventListener
+    {
+        public void Notify(IAssociationEvent ev) =>
+            akka.Notify(ev is InboundAssociation inbound ? new InboundAssociation(new Accepted(inbound.Association, clients)) : ev);
+    }
+
+    /// <summary>A connection belongs to Akka.Remote, which also closes a silent one, unless its first frame is a client node's.</summary>
+    private sealed class Accepted : AssociationHandle, IHandleEventListener
+    {
+        private readonly AssociationHandle _inner;
+        private readonly ClientConnections _clients;
+        private IHandleEventListener _reader = null!;
+        private bool _hasFrame;
+        private volatile bool _isTaken;
+
+        public Accepted(AssociationHandle inner, ClientConnections clients) : base(inner.LocalAddress, inner.RemoteAddress)
+        {
+            (_inner, _clients) = (inner, clients);
+            _ = ReadAsync();
+        }
+
+        public override bool Write(ByteString payload) => _isTaken || _inner.Write(payload);
+
+        [Obsolete("Only Akka.Remote calls it.")]
+        public override void Disassociate()
+        {
+            if (!_isTaken)
+                _inner.Disassociate();
+        }
+
+        public void Notify(IHandleEvent ev)
+        {
+            if (!_hasFrame && ev is InboundPayload first && ClientFrames.IdIn(first.Payload) is { } id)
+            {
+                _isTaken = true;
+                _reader.Notify(new Disassociated(DisassociateInfo.Shutdown));
+                _reader = _clients.Add(id, _inner);
+            }
+            else
+            {
+                _reader.Notify(ev);
+            }
+
+            _hasFrame = true;
+        }
+
+        private async Task ReadAsync()
+        {
+            _reader = await ReadHandlerSource.Task.ConfigureAwait(false);
+            _inner.ReadHandlerSource.TrySetResult(this);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using Actors.Clustering;
+using Actors.Hosting.Clients;
+using Actors.Membership;
+using Actors.Replication;
+using Akka.Actor;
+
+namespace Actors.Hosting;
+
+/// <summary>What a feature needs of the node of an actor system, with a disk or without one.</summary>
+internal interface IHostedNode
+{
+    ClusterNode Node { get; }
+
+    /// <summary>See <see cref="NodeSettings.GroupKeys"/>.</summary>
+    IReadOnlyDictionary<Type, string> GroupKeys { get; }
+
+    static IHostedNode Of(ActorSystem system) =>
+        system.Settings.Setup.Get<ClientSetup>().HasValue ? ClientExtension.Of(system) : ReplicationExtension.Of(system);
+
+    /// <summary>Starts a group that the feature needs. A client node asks the cluster to create it.</summary>
+    /// <param name="machine">The name under which <c>actors node</c> knows the state machine.</param>
+    IReplicatedGroup AddGroup(GroupId id, string machine, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with);
+}

@@ -1,0 +1,33 @@
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Configuration;
+using Akka.Hosting;
+
+namespace Actors.Hosting;
+
+/// <summary>The role of the nodes with disks in an Akka cluster. With it, the split brain resolver need not count client nodes.</summary>
+internal static class NodeRole
+{
+    public const string Name = "actors-node";
+
+    private const string Roles = "akka.cluster.roles";
+    private const string Counted = "akka.cluster.split-brain-resolver.keep-majority.role";
+
+    /// <summary>Adds the role, if the builder has its clustering already. Otherwise the list would hide the application's roles.</summary>
+    public static void AddTo(AkkaConfigurationBuilder builder)
+    {
+        if (builder.Configuration.GetOrElse(Config.Empty) is { IsEmpty: false } config && config.HasPath(Roles))
+            builder.AddHocon($"{Roles} = {JsonSerializer.Serialize(config.GetStringList(Roles).Union([Name]))}", HoconAddMode.Prepend);
+    }
+
+    /// <exception cref="ConfigurationException">The resolver counts the role, and this node lacks it.</exception>
+    public static void RequireIfCounted(ExtendedActorSystem system)
+    {
+        if (system.Provider is IClusterActorRefProvider && system.Settings.Config.GetString(Counted) == Name
+            && !Cluster.Get(system).SelfRoles.Contains(Name))
+        {
+            throw new ConfigurationException($"{Counted} = {Name}, but this node lacks that role: add it to {Roles}");
+        }
+    }
+}

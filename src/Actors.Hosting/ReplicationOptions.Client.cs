@@ -1,0 +1,41 @@
+using Actors.Hosting.Clients;
+using Actors.Membership;
+using Akka.Configuration;
+
+namespace Actors.Hosting;
+
+// The settings of a client node.
+public sealed partial class ReplicationOptions
+{
+    /// <summary>True without <see cref="Node"/> and <see cref="DataDirectory"/>, and with seeds or initial nodes.</summary>
+    /// <remarks>A client node has no copies and no vote. It uses the groups of the nodes that have disks.</remarks>
+    public bool IsClientNode => IsOpen && string.IsNullOrEmpty(Node) && string.IsNullOrEmpty(DataDirectory);
+
+    /// <exception cref="ConfigurationException">One line that names the setting.</exception>
+    internal ClientSetup ValidatedClient()
+    {
+        RequireClusterName();
+        var useless = Address.Length > 0 ? "address" : Http is not null ? "http" : Nodes.Count > 0 ? "nodes" : null;
+        if (useless is not null)
+            throw new ConfigurationException($"actors.{useless} needs actors.node and actors.data-directory: remove it for a client node");
+        try
+        {
+            return new ClientSetup
+            {
+                Cluster = Cluster,
+                Id = ClusterId.Length == 0 ? null : ParsedId(),
+                Seeds = [.. Seeds.Select(SeedOf)],
+                Client = Client.Validated(),
+                Tls = LoadIdentity(),
+                Insecure = Insecure,
+                Groups = _groups.ConvertAll(group => Name.Checked(group.Name, "group name")),
+                Keyspaces = _keyspaces.ConvertAll(keyspace => Name.Checked(keyspace.Name, "keyspace name")),
+                GroupKeys = GroupKeys.ToDictionary(),
+            };
+        }
+        catch (ArgumentException e)
+        {
+            throw new ConfigurationException($"actors: {e.Message}", e);
+        }
+    }
+}

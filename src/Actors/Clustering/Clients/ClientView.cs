@@ -1,0 +1,38 @@
+using Actors.Membership;
+using Actors.Replication.Client;
+
+namespace Actors.Clustering;
+
+/// <summary>What a client node knows of its cluster at one moment.</summary>
+/// <param name="Up">The nodes that answer.</param>
+/// <param name="Trouble">Why no node answers, or why a group cannot be created; usually empty.</param>
+internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, string Trouble)
+{
+    /// <summary>The nodes that may have copies.</summary>
+    public IReadOnlyList<NodeId> Nodes { get; } =
+    [
+        .. Copy.Nodes.Values.Where(node => node is { State: not NodeState.Removed, IsDead: false, Card.IsEdge: false })
+            .Select(node => node.Name).Union(Copy.Groups.Values.SelectMany(group => group.Nodes)).Order(),
+    ];
+
+    /// <summary>Why no request can be sent to a group now; usually empty.</summary>
+    public string WhyWaits(GroupId name) =>
+        Up.Count == 0 ? Trouble
+        : HoldersOf(name).Count > 0 || Copy.IsDeleted(PresentOf(name)) ? ""
+        : $"the cluster has no group '{name}', or it has not begun{(Trouble.Length > 0 ? $": {Trouble}" : "")}";
+
+    /// <summary>Where the client of a group should look.</summary>
+    public NodesChanged NodesFor(GroupId name)
+    {
+        if (Nodes.Count == 0)
+            return new NodesChanged([default], [default]) { WhyWaits = WhyWaits(name) };
+        var holders = HoldersOf(name);
+        List<NodeId> nodes = [.. Nodes.OrderBy(node => (!Up.Contains(node), !holders.Contains(node)))];
+        return new NodesChanged(nodes, holders.Count > 0 ? nodes.FindAll(holders.Contains) : nodes) { WhyWaits = WhyWaits(name) };
+    }
+
+    public IReadOnlyList<NodeId> HoldersOf(GroupId name) => Copy.Group(PresentOf(name))?.Nodes ?? [];
+
+    /// <inheritdoc cref="Replication.IRoot.PresentOf"/>
+    public GroupId PresentOf(GroupId name) => Copy.DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;
+}

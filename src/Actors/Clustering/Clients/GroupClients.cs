@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Client;
+using Akka.Actor;
+
+namespace Actors.Clustering;
+
+/// <summary>Takes the place of <see cref="ReplicationNode"/> on a node without replicas. It starts a client for each group.</summary>
+internal sealed class GroupClients(NodeParts parts)
+{
+    private readonly ConcurrentDictionary<GroupId, IActorRef> _clients = [];
+    private readonly Lock _lock = new();
+    private ClientView? _view;      // null with a fixed list of nodes
+
+    /// <summary>The present nodes.</summary>
+    public IReadOnlyList<NodeId> Nodes => _view?.Nodes ?? parts.Nodes;
+
+    /// <summary>The groups that have been used, in order.</summary>
+    public IEnumerable<GroupId> Used => _clients.Keys.Order();
+
+    public void Tell(object message)
+    {
+        if (message is ForClient request)
+            Of(request.Group).Tell(request.Message, ActorRefs.NoSender);
+        else if (message is ForReplica watch)
+            Of(watch.Group).Tell(watch.Message, ActorRefs.NoSender);
+    }
+
+    /// <summary>Tells each client where its group is now.</summary>
+    public void Follow(ClientView view)
+    {
+        lock (_lock)
+        {
+            _view = view;
+            foreach (var group in Used)
+                _clients[group].Tell(view.NodesFor(group), ActorRefs.NoSender);
+        }
+    }
+
+    private IActorRef Of(GroupId group)
+    {
+        if (_clients.TryGetValue(group, out var client))
+            return client;
+        lock (_lock)
+            return _clients.GetOrAdd(group, Start);
+    }
+
+    private IActorRef Start(GroupId group)
+    {
+        var known = _view?.NodesFor(group);
+        var client = parts.ActorOf(
+            GroupClient.Props(group, known?.Nodes ?? parts.Nodes, default, parts.Peers, parts.Clock, parts.Client),
+            known is null ? $"c-{group}" : ReplicationNode.ClientNodePrefix + group);
+        if (known is not null)
+            client.Tell(known, ActorRefs.NoSender);
+        return client;
+    }
+}

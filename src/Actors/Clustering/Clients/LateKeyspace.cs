@@ -1,0 +1,138 @@
+using System.Runtime.CompilerServices;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Sharding;
+
+namespace Actors.Clustering;
+
+/// <summary>A keyspace on a client node. Only its map says where a key belongs, so each request first waits for the map.</summary>
+internal sealed class LateKeyspace : IKeyspace
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(200);
+
+    private readonly ClientNode _owner;
+    private readonly TimeSpan _timeout;
+    private readonly Action _open;
+    private volatile Keyspace? _opened;
+    private volatile string _failure = $"group '{ShardMaps.Group}' does not answer";
+
+    public LateKeyspace(string name, ClientNode owner, TimeSpan timeout)
+    {
+        (Name, _owner, _timeout) = (name, owner, timeout);
+        Keys = new Part(this, keyspace => keyspace.Keys);
+        _open = owner.Node.Jobs.OnDemand($"open keyspace {name}", OpenAsync);
+        _open();
+    }
+
+    public string Name { get; }
+
+    public IReadOnlyList<GroupId> Shards => Present?.Shards ?? [];
+
+    public IReplicatedGroup Keys { get; }
+
+    // The name may have been deleted and used again.
+    private Keyspace? Present =>
+        _opened is { } keyspace && !(_owner.View.Copy.DefinitionOf(Name, isKeyspace: true)?.Generation > keyspace.Map!.Generation)
+            ? keyspace
+            : null;
+
+    private TimeProvider Time => _owner.Node.Time;
+
+    public IReplicatedGroup Of(ReadOnlyMemory<byte> key)
+    {
+        if (Present is { } present)
+            return present.Of(key);
+        var kept = key.ToArray();
+        return new Part(this, keyspace => keyspace.Of(kept));
+    }
+
+    public async Task<string> PositionAsync(ReadOnlyMemory<byte> prefix, CancellationToken cancellation = default) =>
+        await (await OpenedAsync(null, cancellation).ConfigureAwait(false)).PositionAsync(prefix, cancellation).ConfigureAwait(false);
+
+    public IAsyncEnumerable<KeyspaceChange> WatchAsync(
+        ReadOnlyMemory<byte> prefix, string? after = null, CancellationToken cancellation = default) =>
+        WatchAsync((keyspace, stop) => keyspace.WatchAsync(prefix, after, stop), cancellation);
+
+    public async Task SplitAsync(GroupId shard, CancellationToken cancellation = default) =>
+        await (await OpenedAsync(null, cancellation).ConfigureAwait(false)).SplitAsync(shard, cancellation).ConfigureAwait(false);
+
+    public async Task MergeAsync(GroupId shard, CancellationToken cancellation = default) =>
+        await (await OpenedAsync(null, cancellation).ConfigureAwait(false)).MergeAsync(shard, cancellation).ConfigureAwait(false);
+
+    /// <exception cref="OperationFailedException">The map has not come in time.</exception>
+    public async ValueTask<Keyspace> OpenedAsync(TimeSpan? limit, CancellationToken cancellation)
+    {
+        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
+        {
+            if (Present is { } keyspace)
+                return keyspace;
+            _open();
+            if (Time.GetElapsedTime(start) >= (limit ?? _timeout))
+                throw new OperationFailedException(Outcome.Unavailable, WhyClosed(_owner.View));
+        }
+    }
+
+    private string WhyClosed(ClientView view) =>
+        view.Up.Count == 0 ? view.Trouble : view.HoldersOf(ShardMaps.Group) is [] ? $"the cluster has no keyspace '{Name}'" : _failure;
+
+    private async Task OpenAsync(CancellationToken stop)
+    {
+        try
+        {
+            var next = await _owner.Node.ConnectToKeyspaceAsync(Name, ReadMode.Stale).ConfigureAwait(false);
+            (Present is null ? Interlocked.Exchange(ref _opened, next) : next)?.End();
+        }
+        catch (OperationFailedException e)
+        {
+            _failure = e.Message;
+            await Task.Delay(PauseAfterFailure, Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async IAsyncEnumerable<T> WatchAsync<T>(
+        Func<Keyspace, CancellationToken, IAsyncEnumerable<T>> watch, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var change in watch(await OpenedAsync(null, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false))
+            yield return change;
+    }
+
+    /// <summary>All keys of the keyspace, or those of one shard key.</summary>
+    private sealed class Part(LateKeyspace late, Func<Keyspace, IReplicatedGroup> of) : IReplicatedGroup
+    {
+        public GroupId Id => new(late.Name);
+
+        public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
+            SendAsync(timeout, (group, left) => group.SubmitAsync(command, token, left));
+
+        public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+            SendAsync(timeout, (group, left) => group.QueryAsync(query, mode, left));
+
+        public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
+            late.WatchAsync((keyspace, stop) => of(keyspace).WatchAsync(prefix, after, stop), cancellation);
+
+        public IAsyncEnumerable<GroupEvent> WatchWithPositionsAsync(
+            ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
+            late.WatchAsync((keyspace, stop) => of(keyspace).WatchWithPositionsAsync(prefix, after, stop), cancellation);
+
+        private Task<GroupReply> SendAsync(TimeSpan? limit, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send) =>
+            late.Present is { } keyspace ? send(of(keyspace), limit) : SendLaterAsync(limit ?? late._timeout, send);
+
+        private async Task<GroupReply> SendLaterAsync(TimeSpan limit, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
+        {
+            var start = late.Time.GetTimestamp();
+            Keyspace keyspace;
+            try
+            {
+                keyspace = await late.OpenedAsync(limit, default).ConfigureAwait(false);
+            }
+            catch (OperationFailedException e)
+            {
+                return new GroupReply(e.Outcome, default, 0, default, e.Message);
+            }
+
+            return await send(of(keyspace), limit - late.Time.GetElapsedTime(start)).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Wire;
+using Akka.Actor;
+
+namespace Actors.Clustering;
+
+/// <summary>Finds the nodes for a client node, and follows the root. It asks all nodes each second, so each has a way to answer.</summary>
+internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining settings) : UntypedActor, IWithTimers
+{
+    /// <summary>Ticks are counted, and not time. So a pause of this process makes no node look silent.</summary>
+    private const int TicksInRound = 5;
+
+    private const int TicksUntilDown = 3 * TicksInRound;
+
+    /// <summary>For so long after its last answer, a node may be restarting. It is then looked for at each tick.</summary>
+    private const int TicksOfHaste = 60 * TicksInRound;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
+    private readonly SortedDictionary<NodeId, (NodeCard Card, long At)> _heard = [];
+    private readonly SortedDictionary<string, Definition> _wanted = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _asked = [];       // in this tick
+    private IReadOnlyList<string> _seeds = [];
+    private RootCopy _copy = RootCopy.Empty;
+    private (string Line, long At) _trouble = ("", 0);
+    private long _tick;
+    private long _number;
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private IEnumerable<NodeId> Missing => owner.View.Nodes.Where(node => SilenceOf(node) > TicksInRound);
+
+    private bool Searches => owner.View.Up.Count == 0 || Missing.Any();
+
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), Interval);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Tick: OnTick(); break;
+            case SeedsFound m: OnSeeds(m.Addresses); break;
+            case Want m: _wanted[m.Group.Name] = m.Group; break;
+            case Replies { Items: [var item] }: OnAnswer(item.Result.Payload); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    private long SilenceOf(NodeId node) => _heard.TryGetValue(node, out var heard) ? _tick - heard.At : _tick + TicksUntilDown;
+
+    private void OnSeeds(IReadOnlyList<string> addresses)
+    {
+        foreach (var address in addresses.Except(_seeds))
+            AskOnce(address);
+        _seeds = addresses;
+    }
+
+    private void OnTick()
+    {
+        _asked.Clear();
+        _tick++;
+        Publish();
+        var isStarting = _tick < TicksOfHaste && (_copy.Cursor == 0 || _wanted.Count > 0);
+        if (_tick % TicksInRound != 0 && !isStarting && !owner.HasWaitingGroup && !Missing.Any(node => SilenceOf(node) < TicksOfHaste))
+            return;
+        foreach (var address in _heard.Values.Select(heard => heard.Card.Address).Concat(Searches ? _seeds : []))
+            AskOnce(address);
+    }
+
+    private void AskOnce(string address)
+    {
+        if (_asked.Add(address))
+            Ask(address);
+    }
+
+    private void Ask(string address)
+    {
+        // A group that has existed is not asked for again, so a running client node does not undo a deletion.
+        foreach (var name in _wanted.Keys.Where(name => owner.View.HoldersOf(new GroupId(name)).Count > 0).ToList())
+            _wanted.Remove(name);
+        var visit = new Visit(settings.Cluster, owner.ClusterId, _copy.Cursor, Searches, _copy.Cursor > 0 ? [.. _wanted.Values] : []);
+        var request = new Request(Visit.Kind, ++_number, default, RootFields.Encode(visit.Write));
+        settings.Network.At(address)
+            .Tell(new Requests(Greeting.Group, parts.Peers.AddressOf(Self), _number, default, 0, [request]), ActorRefs.NoSender);
+    }
+
+    private void OnAnswer(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            var answer = RootFields.Decode(bytes, Welcome.Read);
+            var refusal = WhyIgnored(answer);
+            if (refusal is null)
+                Hear(answer);
+            if ((refusal is null ? answer.Trouble : owner.View.Up.Count == 0 ? refusal : "") is [_, ..] line)
+                _trouble = (line, _tick);
+        }
+        catch (MalformedException e)
+        {
+            _trouble = ($"the answer of a node cannot be read: {e.Message}", _tick);
+        }
+
+        Publish();
+    }
+
+    private string? WhyIgnored(Welcome answer) =>
+        answer.Cluster != settings.Cluster ? $"the node at {answer.From.Address} has actors.cluster = {answer.Cluster}"
+        : answer.Id == 0 ? $"{answer.From.Name} says: {answer.Trouble}"
+        : owner.ClusterId != 0 && answer.Id != owner.ClusterId
+            ? $"the node at {answer.From.Address} belongs to cluster {ClusterIdentity.TextOf(answer.Id)}, "
+                + $"and this process to cluster {ClusterIdentity.TextOf(owner.ClusterId)}"
+        : null;
+
+    private void Hear(Welcome answer)
+    {
+        var (id, card, before) = (answer.Id, answer.From, _copy);
+        if (_copy.Cursor == 0)
+            settings.Network.UseDoors(node => Door.NameOf(id, node));
+        owner.ClusterId = id;
+        _copy = answer.Page is { } page ? _copy.With(page) : _copy;
+
+        // A second process with the same name must not take the place of a node that answers.
+        if (SilenceOf(card.Name) > TicksInRound || _heard[card.Name].Card.Address == card.Address)
+        {
+            if (settings.Network.AddressOf(card.Name) != card.Address)
+                settings.Network.Place(card.Name, card.Address);
+            _heard[card.Name] = (card, _tick);
+        }
+
+        Publish();
+        if (_copy.Cursor > before.Cursor && (answer.Page is { IsLast: false } || before.Cursor == 0 || Searches))
+            Ask(card.Address);
+        foreach (var other in answer.Others.IntersectBy(Missing, other => other.Name))
+            AskOnce(other.Address);
+    }
+
+    private void Publish()
+    {
+        var view = owner.View;
+        foreach (var gone in _heard.Keys.Where(node => SilenceOf(node) >= TicksUntilDown).Except(view.Nodes).ToList())
+        {
+            _heard.Remove(gone);
+            settings.Network.Place(gone, null);
+        }
+
+        List<NodeId> up = [.. _heard.Keys.Where(node => SilenceOf(node) < TicksUntilDown)];
+        var trouble = _tick - _trouble.At < TicksUntilDown ? _trouble.Line : "";
+        if (up.Count == 0)
+            trouble = settings.Unreachable(trouble);
+        if (!ReferenceEquals(_copy, view.Copy) || trouble != view.Trouble || !up.SequenceEqual(view.Up))
+            owner.Follow(new ClientView(_copy, up, trouble));
+    }
+
+    internal sealed record SeedsFound(IReadOnlyList<string> Addresses) : INoSerializationVerificationNeeded;
+
+    internal sealed record Want(Definition Group) : INoSerializationVerificationNeeded;
+
+    private sealed record Tick : INoSerializationVerificationNeeded;
+}

@@ -180,7 +180,8 @@ public static class ReplicationHosting
             .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
             .WithReplication(node with { IsWholeNode = true })
             .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
-            .WithClustering(roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(roles)] })
+            .WithClustering(
+                roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(roles)] })
             .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
         services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
         return services.AddReplication();

@@ -25,7 +25,8 @@ internal sealed class SeedLookup(ExtendedActorSystem system, NodeSettings settin
     }
 
     /// <summary>The addresses for a client node: those of its seeds, or else the members that may be nodes with disks.</summary>
-    public static async Task<IReadOnlyList<string>> OfClientAsync(ActorSystem system, IReadOnlyList<NodeAddress> seeds, CancellationToken stop)
+    public static async Task<IReadOnlyList<string>> OfClientAsync(
+        ActorSystem system, IReadOnlyList<NodeAddress> seeds, CancellationToken stop)
     {
         if (seeds.Count > 0)
         {

@@ -40,7 +40,8 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             Client = _setup.Client,
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
-        Client = new ClientNode(parts, new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
+        Client =
+            new ClientNode(parts, new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
         {
             Id = _setup.Id,
             WhySilent = () => peers.Failure ?? $"none was found among {seeds}",
@@ -72,12 +73,12 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } validator } ssl })
             return new ConnectionTls(ssl.Certificate, validator, log);
         return _setup.Insecure || !Listening.HasTls(system.Settings.Config) ? null : throw new ConfigurationException(
-            "actors.tls.folder is missing: a client node cannot use the TLS of Akka.Remote without a DotNettySslSetup that has a validator");
+            "actors.tls.folder is missing: a client node cannot use the TLS of Akka.Remote without a DotNettySslSetup with a validator");
     }
 
     private async Task<Done> StopAsync()
     {
-        await Node.Jobs.StopAsync().ConfigureAwait(false);
+        await Client.StopAsync().ConfigureAwait(false);
         return Done.Instance;
     }
 

@@ -65,7 +65,9 @@ internal sealed class ClientPeers : IPeers, INodeNetwork
     }
 
     private IActorRef RefTo(string address, string actor) =>
-        NodeAddress.TryParse(address, out var at) ? ClientFrames.RefTo($"/user/{actor}", frame => Send(at, frame), _provider) : ActorRefs.Nobody;
+        NodeAddress.TryParse(address, out var at)
+            ? ClientFrames.RefTo($"/user/{actor}", frame => Send(at, frame), _provider)
+            : ActorRefs.Nobody;
 
     private void Send(NodeAddress address, ByteString frame)
     {

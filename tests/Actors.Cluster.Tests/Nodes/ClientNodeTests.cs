@@ -21,7 +21,8 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public Task A_client_node_waits_for_its_cluster_and_then_uses_every_kind_of_group() => SeededCluster.WithAsync(output, Groups, async cluster =>
+    public Task A_client_node_waits_for_its_cluster_and_then_uses_every_kind_of_group() =>
+        SeededCluster.WithAsync(output, Groups, async cluster =>
     {
         await using var first = await ClientApplication.StartAsync(cluster.ClientSettings, WithJournal);
         KeyValueClient[] maps = [first.Group("default"), first.Group("ledger"), first.Keyspace("orders")];

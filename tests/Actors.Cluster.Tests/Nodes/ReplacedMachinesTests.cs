@@ -1,9 +1,11 @@
 using System.Globalization;
+using Actors.Persistence;
 using Actors.TestKit;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>An application outlives all its machines. Its clients follow the nodes, as they would follow a name in DNS.</summary>
+/// <summary>An application outlives all its machines. A client node knows only the first one.</summary>
+/// <remarks>The clients of HTTP follow the nodes, as they would follow a name in DNS.</remarks>
 [Collection(nameof(Undisturbed))]
 public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposable
 {
@@ -26,9 +28,12 @@ public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposabl
             var (orders, ledger, shop) = (Clients("keyspaces/orders"), Clients("groups/ledger"), Clients(""));
             using var keys = new Workload(orders, output, Random.Shared.Next(), Pause);
             using var chain = new Workload(ledger, output, Random.Shared.Next(), Pause);
+            await using var client = await ClientApplication.StartAsync(
+                $"cluster = shop, seeds = [\"127.0.0.1:{_port}\"]", akka => akka.WithReplicatedPersistence());
             var replacing = ReplaceAllAsync();
 
-            await await Task.WhenAny(replacing, ShopAsync(shop, replacing));
+            await foreach (var task in Task.WhenEach(replacing, ShopAsync(shop, replacing), CountAsync(client, replacing)))
+                await task;
 
             foreach (var work in new[] { keys, chain })
             {
@@ -49,6 +54,18 @@ public sealed class ReplacedMachinesTests(ITestOutputHelper output) : IDisposabl
         _machines.ForEach(machine => machine.Dispose());
         _clients.ForEach(client => client.Dispose());
         _folder.Dispose();
+    }
+
+    private static async Task CountAsync(ClientApplication client, Task until)
+    {
+        for (var step = 1L; !until.IsCompleted; step++)
+        {
+            var key = "steps"u8.ToArray();
+            var sums = await Task.WhenAll(client.Keyspace("orders").IncrementAsync(key), client.Group("ledger").IncrementAsync(key));
+            Assert.All(sums, sum => Assert.Equal(("", step), (sum.Error, sum.Number)));
+            Assert.Equal(step, (await client.AddAsync("steps", "step")).Split(' ').Length);
+            await Task.Delay(2 * Pause);
+        }
     }
 
     // The journal keeps every item, the lease has ever higher tokens, and a member of the broadcast group delivers.

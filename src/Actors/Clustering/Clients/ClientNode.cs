@@ -67,6 +67,16 @@ internal sealed class ClientNode
 
     public void Follow(ClientView view) => Node.Clients!.Follow(_view = view);
 
+    /// <summary>Stops the jobs, and ends the sessions in all groups that answer soon.</summary>
+    public Task StopAsync() => Task.WhenAll(Node.Clients!.Used.Select(EndSessionAsync).Prepend(Node.Jobs.StopAsync()));
+
+    private Task EndSessionAsync(GroupId group)
+    {
+        var done = new TaskCompletionSource(_parts.Continuations);
+        Node.Clients!.Tell(new ForClient(group, new EndSession(Pause, done.SetResult)));
+        return done.Task;
+    }
+
     // A trouble is logged when it has lasted from one round to the next.
     private Task LogAsync()
     {

@@ -34,8 +34,10 @@ internal sealed class Reception(string cluster, LocalRoot local, AddressBook boo
     {
         if (_refusals.Count >= MaxWanted)
             _refusals.Clear();
-        foreach (var group in wanted.Where(group => Create is not null && _creating.Count < MaxWanted && _creating.TryAdd(group.Name, true)))
-            jobs.Start($"create {group} for a client node", _ => CreateAsync(new Definition(group.Name, IsKeyspace: false, group.Settings)));
+        foreach (var group in wanted.Where(
+            group => Create is not null && _creating.Count < MaxWanted && _creating.TryAdd(group.Name, true)))
+            jobs.Start(
+                $"create {group} for a client node", _ => CreateAsync(new Definition(group.Name, IsKeyspace: false, group.Settings)));
         return wanted.Select(group => _refusals.GetValueOrDefault(group.Name)).FirstOrDefault(why => why is not null) ?? "";
     }
 

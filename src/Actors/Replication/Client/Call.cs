@@ -12,6 +12,9 @@ internal sealed record Submit(ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte>
     public ActivityContext Trace { get; init; }
 }
 
+/// <summary>Local → client: end the session, if there is one. A later command opens another.</summary>
+internal sealed record EndSession(TimeSpan Timeout, Action Complete) : INoSerializationVerificationNeeded;
+
 /// <summary>Local → client: ask a query.</summary>
 internal sealed record Query(ReadOnlyMemory<byte> Content, ReadMode Mode, TimeSpan? Timeout, Action<GroupReply> Complete) : INoSerializationVerificationNeeded;
 

@@ -89,6 +89,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         {
             case Submit m: OnSubmit(m); break;
             case Query m: OnQuery(m); break;
+            case EndSession m: OnEndSession(m); break;
             case Pump: OnPump(); break;
             case Replies m: OnReplies(m); break;
             case Redirect m: OnRedirect(m); break;
@@ -165,6 +166,15 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             _queue.AddLast(new Call(m.IsOperation ? RequestKind.Operation : RequestKind.Command, m.Token, m.Command, Deadline(m.Timeout), m.Complete) { Trace = m.Trace });
             PumpSoon();
         }
+    }
+
+    private void OnEndSession(EndSession m)
+    {
+        var operation = new Operation(OperationKind.EndSession, 0, 0, default);
+        if (_session == LogPosition.Zero || _whyWaits.Length > 0)
+            m.Complete();
+        else
+            OnSubmit(new Submit(operation.Encode(), default, m.Timeout, _ => m.Complete(), IsOperation: true));
     }
 
     private void OnQuery(Query m)

@@ -28,6 +28,9 @@ internal enum OperationKind : byte
 
     /// <summary>The group serves nothing after it. The number is the generation. From <see cref="GroupLevel.Deletions"/> on.</summary>
     Delete = 8,
+
+    /// <summary>Ends the session of the client that sends it. From <see cref="GroupLevel.SessionEnds"/> on.</summary>
+    EndSession = 9,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -55,7 +58,7 @@ internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, lo
     {
         var reader = new ByteReader(payload);
         var kind = (OperationKind)reader.Byte();
-        if (kind is < OperationKind.Point or > OperationKind.Delete)
+        if (kind is < OperationKind.Point or > OperationKind.EndSession)
             throw new MalformedException($"the operation {(byte)kind} is unknown");
         return new Operation(kind, reader.UInt128(), reader.Int64(), payload[^reader.Remaining..]);
     }

@@ -285,6 +285,13 @@ internal sealed class Applier
                 return new Applied(Outcome.Expired, default, 0, "the session has expired");
         }
 
+        if (entry.Kind is EntryKind.Operation && entry.Payload.Span is [(byte)OperationKind.EndSession, ..]
+            && Level >= GroupLevel.SessionEnds)
+        {
+            _sessions.End(entry.Session);
+            return new Applied(Outcome.Ok, default, Revision, "");
+        }
+
         // A client waits for the request that it sends. If its lowest number were above that, the reply would never be forgotten.
         _sessions.Touch(entry.Session, Math.Min(entry.Lowest, entry.Sequence), entry.Index, entry.Timestamp);
         var applied = entry.Kind is not EntryKind.Operation && Restoring is { } restoring ? new Applied(Outcome.Unavailable, default, 0, restoring.Line)
@@ -350,6 +357,8 @@ internal sealed class Applier
 
     private void Operate(in Operation operation)
     {
+        if (operation.Kind is OperationKind.EndSession)
+            throw new MalformedException("no session ends at this level");      // older programs store the same refusal
         if (operation.Kind is OperationKind.Point or OperationKind.Check)
         {
             if (Restoring is { } restoring)

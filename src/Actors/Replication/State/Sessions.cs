@@ -73,6 +73,9 @@ internal sealed class Sessions
         return true;
     }
 
+    /// <summary>Ends a session that its client no longer needs.</summary>
+    public void End(LogPosition id) => Remove(_sessions[id]);
+
     /// <summary>Ends the sessions that were not used since <paramref name="deadline"/> (log time).</summary>
     public void Expire(long deadline)
     {

@@ -54,6 +54,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Peers.OnDetours(text => _labels["detours"] = text);
 
         Node = new ClusterNode(PartsOf(system, store), Settings.Groups);
+        Probes = new NodeProbes(Node);
         if (Node.Root is not null)
             new ClusterMeter(Node).Start();
         Node.Jobs.Repeat("describe the store", LogSizeInterval, _ =>
@@ -82,6 +83,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     public bool IsNew { get; }
 
     public ClusterNode Node { get; }
+
+    public NodeProbes Probes { get; }
 
     /// <summary>Completes when the cluster refuses this process. Its replicas have stopped then.</summary>
     public Task<string> Refusal => _refusal.Task;

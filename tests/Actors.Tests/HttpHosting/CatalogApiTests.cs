@@ -89,6 +89,7 @@ public sealed class CatalogApiTests
         await RunAsync(n1, "group create carts state-machine=only-here", 0, "begins when all of its members are up");
 
         Assert.Equal(HttpStatusCode.OK, (await n1.SendAsync("GET /healthz/ready")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await n1.SendAsync("GET /healthz/serving")).StatusCode);
         await RunAsync(n2, "group delete carts --yes", 0, "is deleted");
     }
 

@@ -62,7 +62,8 @@ public sealed partial class RightsTests : IDisposable
         }
 
         // The rules of the manual, apart from the route table.
-        static bool IsOpen(ApiRoute route) => route.Path is "/" or "/page/{file}" or "/healthz/live" or "/healthz/ready";
+        static bool IsOpen(ApiRoute route) => route.Path is "/" or "/page/{file}" or "/healthz/live" or "/healthz/ready"
+            or "/healthz/serving" or "/healthz/can-stop";
 
         static int NeededFor(ApiRoute route) => route.Method == "GET"
             ? (route.Path.Split('/')[^1] is "backup" or "deletion" or "accept-loss" ? 2 : 0)

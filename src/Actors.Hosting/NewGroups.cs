@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Actors.Clustering;
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -33,8 +34,8 @@ internal sealed class NewGroups
             return null;
         if (group is null || root.IsDeleted(group.Id))
             return HealthCheckResult.Healthy();     // it was deleted during the check
-        var isCreatedNow = root.Copy.DefinitionOf(group.Id.Name.Value, isKeyspace: false) is not null && root.Copy.Group(group.Id) is null;
-        if (group.IsLossy && !isCreatedNow)
+        var needsRoot = group.Placing is Placing.Copies || root.Copy.DefinitionOf(group.Id.Name.Value, isKeyspace: false) is not null;
+        if (group.IsLossy && (!needsRoot || root.Copy.Group(group.Id)?.Epoch > Epoch.Zero))
             return null;
         if (answers.Any(replica => replica.CommitIndex > 0 || replica.Role is ReplicaRole.OutOfService))
             return null;

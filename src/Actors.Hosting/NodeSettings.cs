@@ -123,8 +123,10 @@ internal sealed record NodeSettings(
     {
         var first = new GroupSettings { Id = id, InitialMembers = nodes, MinInView = Math.Min(2, nodes.Count), StateMachine = make };
         var group = with(first);
-        if (hasDefaultCopies && group is { Placing: Placing.Members, IsLossy: false } && ReferenceEquals(group.InitialMembers, nodes))
+        if (hasDefaultCopies && group.Placing is Placing.Members && ReferenceEquals(group.InitialMembers, nodes))
             group = group with { Placing = Placing.Copies };
+        if (hasDefaultCopies && nodes.Count == 1 && group.Authority is ViewAuthority.Directory)
+            group = group with { HasMinInViewOfOneNode = with(first with { MinInView = 0 }).MinInView == 0 };     // no setting names it
         if (group.Copies == 1 && group.MinInView == first.MinInView)
             group = group with { MinInView = 1 };
         if (group.Placing is not Placing.Members)

@@ -26,7 +26,7 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         var payload = await RequestBody.ReadAsync(context.Request, limit, "message");
         var (result, id) = await OutcomeAsync(group, payload, context.RequestAborted);
         if (result is not BroadcastResult.Delivered)
-            throw new ProblemException(ProblemOf(result, limit));
+            throw new ProblemException(ProblemOf(result, group, limit));
         await context.AnswerAsync(new BroadcastAnswer(id.Origin.Node.Value, id.Origin.Incarnation, id.Sequence));
     }
 
@@ -67,11 +67,13 @@ internal sealed class BroadcastEndpoint(IHostApplicationLifetime lifetime)
         }
     }
 
-    private static Problem ProblemOf(BroadcastResult result, int limit) => result switch
+    private static Problem ProblemOf(BroadcastResult result, IBroadcastGroup group, int limit) => result switch
     {
         BroadcastResult.TooLong => Problem.TooLarge($"message is over the limit of {limit} bytes"),
         BroadcastResult.Overloaded => new Problem(429, "overloaded", "too many messages of this node are on their way") { RetryAfter = 1 },
-        BroadcastResult.NotAMember => new Problem(409, "not-a-member", "this node is not a member of the group: send the message to a member, or let this node join"),
+        BroadcastResult.NotAMember => new Problem(409, "not-a-member", (group as OutsideGroup)?.Refusal
+            ?? "this node is not a member of the group: send the message to a member, "
+            + $"or let this node join with 'actors join NODE --broadcast {group.Settings.Id}'"),
         _ => new Problem(504, "no-answer", $"this node has not delivered the message within {Patience.TotalSeconds} s, because too few members answer; it may still be delivered") { Write = WriteFate.Unknown },
     };
 

@@ -9,7 +9,8 @@ internal sealed class OutsideGroup(BroadcastSettings settings, NodeId self) : IB
 
     /// <summary>One line that says where to turn to.</summary>
     public string Refusal =>
-        $"{self} is not a member of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}";
+        $"{self} is not a member of broadcast group '{settings.Id}', which has the fixed members {string.Join(", ", settings.Members)}"
+        + $": turn to one of them, or set actors.broadcast.{settings.Id}.members on all nodes";
 
     public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload) =>
         Task.FromResult((BroadcastResult.NotAMember, default(MessageId)));

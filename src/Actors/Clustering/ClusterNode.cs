@@ -180,6 +180,12 @@ internal sealed class ClusterNode
         (Broadcast, BroadcastMoves) = (handle, new BroadcastMoves(handle, Time));
         if (Root is { } root && groups.Any(group => group.MayJoin is not null))
             Jobs.Repeat("move broadcast groups", TimeSpan.FromSeconds(1), _ => root.Decommissions.MoveBroadcastAsync(_parts.Log));
+        foreach (var group in Root is { Settings.IsOpen: true } ? groups : [])
+        {
+            var founders = new BroadcastFounders(handle, Root!, Time, _parts.Log);
+            Jobs.Start($"begin broadcast group {group.Id}", stop => founders.RunAsync(group, stop));
+        }
+
         return _participants;
     }
 

@@ -22,7 +22,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     public async Task BeginAsync(IReadOnlyCollection<NodeId> nodes, bool isDead)
     {
         var up = await root.UpAsync().ConfigureAwait(false);
-        if (isDead && nodes.FirstOrDefault(node => up.Contains(node) && !IsOver(Copy, node)) is { IsNone: false } alive)
+        if (isDead && nodes.FirstOrDefault(node => up.Contains(node) && !Copy.IsGone(node)) is { IsNone: false } alive)
             throw Refused($"{alive} answers, so it is not dead: leave out --dead");
         if (isDead && root.Local.Identity is null)
         {
@@ -33,7 +33,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
 
         await root.Table.ChangeAsync(copy =>
         {
-            List<NodeRecord> next = [.. nodes.Where(node => isDead ? !IsOver(copy, node) : !copy.IsLeaving(node)).Select(RecordIn)];
+            List<NodeRecord> next = [.. nodes.Where(node => isDead ? !copy.IsGone(node) : !copy.IsLeaving(node)).Select(RecordIn)];
             if (!isDead && next.Find(node => !up.Contains(node.Name)) is { } silent)
                 throw Refused($"{silent.Name} does not answer: start it, or add --dead if the machine is gone");
 
@@ -46,8 +46,6 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 ? new NodeRecord(new NodeCard(name), NodeState.Joining)
                 : throw Unknown(name));
         }).ConfigureAwait(false);
-
-        static bool IsOver(RootCopy copy, NodeId node) => copy.Node(node) is { IsDead: true } or { State: NodeState.Removed };
     }
 
     /// <summary>Lets a draining node hold copies again.</summary>

@@ -88,7 +88,7 @@ public sealed record GroupSettings
     /// The number of nodes that hold the group, from 1 to 32. The cluster chooses them, and replaces those that are lost.
     /// </summary>
     /// <remarks>
-    /// With null, the default, the group stays on <see cref="InitialMembers"/>. But in a cluster with <c>initial-nodes</c>, a new durable
+    /// With null, the default, the group stays on <see cref="InitialMembers"/>. But in a cluster with <c>initial-nodes</c>, a new
     /// group has three copies, unless its settings name members.
     /// </remarks>
     public int? Copies { get; init; }
@@ -152,6 +152,12 @@ public sealed record GroupSettings
 
     /// <summary>With fewer members than this, writes stop. Default 2; 1 to the number of initial members.</summary>
     public int MinInView { get; init; } = 2;
+
+    /// <summary>True when <see cref="MinInView"/> is 1 only because the cluster began with one node.</summary>
+    internal bool HasMinInViewOfOneNode { get; init; }
+
+    /// <summary>The value that the directory records for a group that begins on so many nodes.</summary>
+    internal int MinInViewOn(int founders) => HasMinInViewOfOneNode ? Math.Min(2, founders) : MinInView;
 
     /// <summary>How often the primary sends a message to its backups. Default 50 ms; 1 ms to a third of <see cref="ElectionTimeout"/>.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(50);
@@ -266,7 +272,6 @@ public sealed record GroupSettings
             Require(false, setting, rule);
         Require(MaxClockDrift is >= 0 and <= 0.5, "max-clock-drift", $"must be from 0 to 0.5, is {MaxClockDrift}");
         Require(Copies is null or (> 0 and <= ViewRecord.MaxMembers), "copies", $"must be from 1 to {ViewRecord.MaxMembers}, is {Copies}");
-        Require(Copies is null || !IsLossy, "copies", "needs durability = fsync: name the members of a lossy group");
         var (size, counted) = Placing is Placing.Copies ? (Copies ?? DefaultCopies, "copies") : (InitialMembers.Count, "members");
         Require(MinInView >= 1 && MinInView <= size, "min-in-view", $"must be from 1 to the number of {counted} ({size}), is {MinInView}");
         Require(HeartbeatInterval >= TimeSpan.FromMilliseconds(1), "heartbeat-interval", "must be at least 1 ms");

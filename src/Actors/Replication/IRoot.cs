@@ -18,8 +18,8 @@ internal interface IRoot
     /// <summary>True when a group has a node that joined by seeds, which the list of an outside client may lack.</summary>
     bool HasUnlistedNode(GroupId group);
 
-    /// <summary>True for a node that is decommissioned.</summary>
-    bool IsRemoved(NodeId node);
+    /// <summary>The nodes that begin a lossy group whenever all of them are empty. Null where the settings decide.</summary>
+    IReadOnlyList<NodeId>? FoundersOf(GroupSettings group);
 
     /// <summary>The reason why no group may take a node in; usually null.</summary>
     string? WhyNotJoin(NodeId node);

@@ -19,7 +19,6 @@ public sealed class SeedSettingsTests
     [InlineData(Seeds + "zone = \"eu/\"", "actors.zone = eu/ is not a place")]
     [InlineData(Seeds + "groups.g.copies = 33", "copies must be from 1 to 32")]
     [InlineData(Seeds + "groups.g { copies = 2, members = [n1, n2] }", "does not go with members")]
-    [InlineData(Seeds + "groups.g { copies = 2, commit = one, durability = memory }", "copies needs durability = fsync")]
     [InlineData(Seeds + "groups.g.min-in-view = 4", "the number of copies (3)")]
     [InlineData(Listed + "zone = eu", "actors.zone needs actors.seeds")]
     [InlineData(Listed + "address = \"127.0.0.1:5\"", "write only one of them")]

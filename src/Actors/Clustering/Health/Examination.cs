@@ -18,13 +18,12 @@ internal sealed class Examination(ClusterNode self)
         List<GroupHandle> groups = only is { } one ? [self.Replication.Find(one)] : [.. known.OrderBy(group => RankOf(group.Id))];
         var needsDirectory = groups.Exists(group => self.SettingsOf(group.Id)?.Authority is ViewAuthority.Directory);
         var asked = groups.Union(known.Where(group => needsDirectory && group.Id == GroupSettings.Directory));
-        var copy = self.Root?.Local.Copy ?? RootCopy.Empty;
         var answers = (await Task.WhenAll(asked.Select(AskAsync)).ConfigureAwait(false)).SelectMany(each => each).ToList();
         var byGroup = answers.ToLookup(replica => replica.Group);
 
         var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(LossPlan.Leads);
         var diagnoses = groups.Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
-            .Select(group => new GroupDiagnosis(group, copy.Group(group.Id), [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
+            .Select(group => new GroupDiagnosis(group, self.Root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
         List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>()];
         return new ClusterReport(
             await NodesAsync([self.Id, .. answers.Select(replica => replica.Node)]).ConfigureAwait(false),
@@ -60,6 +59,11 @@ internal sealed class Examination(ClusterNode self)
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Cluster, condition);
         if (root.Decommissions.Shortage is { } shortage)
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Decommission, $"a decommission waits: {shortage}");
+        foreach (var group in self.Broadcast?.Groups ?? [])
+        {
+            if (GoneMembers.TroubleOf(self.Broadcast!.Group(group).Settings, root.Local.Copy) is { } trouble)
+                yield return trouble;
+        }
     }
 
     private async Task<IReadOnlyList<NodeStatus>> NodesAsync(HashSet<NodeId> up)

@@ -8,17 +8,19 @@ namespace Actors.Clustering;
 internal sealed class GroupDiagnosis
 {
     private readonly GroupSettings _settings;
+    private readonly LocalRoot? _root;
     private readonly PlaceRecord? _record;
     private readonly IReadOnlyList<ReplicaStatus> _answers;
     private readonly ReplicaStatus? _newest;
     private readonly List<NodeId> _missing;
 
     /// <param name="isDirectoryStuck">True when no directed group can change its view.</param>
-    public GroupDiagnosis(GroupSettings settings, PlaceRecord? record, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck)
+    public GroupDiagnosis(GroupSettings settings, LocalRoot? root, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck)
     {
         _newest = answers.Where(replica => replica is { Members.Count: > 0, Role: not ReplicaRole.Outside })
             .MaxBy(replica => (LossPlan.Leads(replica), replica.LastEpoch, replica.LastIndex, replica.Epoch));
-        (_settings, _record, _answers) = (_newest?.Mode?.ApplyTo(settings) ?? settings, record, answers);
+        (_settings, _answers) = (_newest?.Mode?.ApplyTo(settings) ?? settings, answers);
+        (_root, _record) = (root, root?.Copy.Group(settings.Id));
         _missing = [.. Members.Except(answers.Where(Votes).Select(replica => replica.Node)).Order()];
         Trouble = OfHistory() ?? (IsDirected ? OfDirected(isDirectoryStuck) : OfQuorum()) ?? OfService();
     }
@@ -45,7 +47,7 @@ internal sealed class GroupDiagnosis
 
     // After an accepted loss, a group that decides itself serves with fewer members than min-in-view.
     private int Needed => IsDirected
-        ? _settings.MinInView
+        ? _settings.MinInViewOn(_record?.First?.FirstView().Members.Count ?? 1)
         : Math.Max(Quorum.Majority(Members.Count), _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, Members.Count) : 1);
 
     private string Command => $"actors accept-loss --group {Name}";
@@ -68,8 +70,14 @@ internal sealed class GroupDiagnosis
         if (_record is { First: not null })
             return Stuck(TroubleKind.Lost, $"has no copy that answers: it was on {Names(_record.Nodes)}; if all are gone: {Command}");
 
-        var hasNames = _settings.IsLossy || _settings.Placing is Placing.Members;
-        return hasNames && _settings.InitialMembers.Except(_answers.Select(replica => replica.Node)).ToList() is [_, ..] absent
+        var copy = _root?.Copy ?? RootCopy.Empty;
+        if (GoneMembers.Prevent(_settings, copy))
+            return Stuck(TroubleKind.NotBegun, GoneMembers.AdviceFor(_settings, copy));
+        var founders = _root?.FoundersOf(_settings) ?? (_settings.Placing is Placing.Members ? _settings.InitialMembers : []);
+        var absent = founders.Where(node => !copy.IsGone(node)).Except(_answers.Select(replica => replica.Node)).ToList();
+        if (absent.Count > 0 && _settings.IsLossy && _record is not null)
+            return Stuck(TroubleKind.Waiting, $"waits for {Names(absent)}; if a machine is gone: actors nodes decommission --dead NAME");
+        return absent.Count > 0
             ? Stuck(TroubleKind.NotBegun, $"has not begun: start {Names(absent)} with this group in the settings")
             : Stuck(TroubleKind.NotBegun, $"has not begun: it needs {ReservedGroups.Root}, and enough nodes with it in their settings");
     }

@@ -47,7 +47,7 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
     {
         var groups = present.Where(node => copy.Node(node.Card.Name)!.State is NodeState.Active)
             .SelectMany(node => node.Report.Offers, (node, offer) => (node.Card, Offer: offer))
-            .Where(each => copy.MayBegin(each.Offer.Group)).GroupBy(each => each.Offer.Group).ToList();
+            .Where(each => copy.NeedsNodes(each.Offer.Group, each.Offer.IsLossy)).GroupBy(each => each.Offer.Group).ToList();
         _offeredAt = groups.ToDictionary(group => group.Key, group => _offeredAt.GetValueOrDefault(group.Key, time.GetTimestamp()));
         if (groups.Count == 0)
             yield break;
@@ -59,6 +59,13 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
             if (MembersOf(copy, offer, [.. group.Select(each => each.Card)], load) is not [_, ..] members)
                 continue;
             members.ForEach(node => load[node.Name] = load.GetValueOrDefault(node.Name) + 1);
+            if (offer.IsLossy)
+            {
+                List<NodeId> nodes = [.. members.Select(node => node.Name).Order()];
+                yield return new PlaceRecord(group.Key, GroupOrigin.None) { Nodes = nodes, Placing = offer.Placing, Copies = offer.Copies };
+                continue;
+            }
+
             var epoch = (copy.Group(group.Key)?.Epoch ?? Epoch.Zero).Next();
             var isAfterLoss = copy.Group(group.Key)?.LostAt > Epoch.Zero;
             yield return new PlaceRecord(

@@ -111,6 +111,14 @@ internal sealed class LocalRoot : IRoot
 
     public bool IsRemoved(NodeId node) => Copy.Node(node) is { State: NodeState.Removed };
 
+    public IReadOnlyList<NodeId>? FoundersOf(GroupSettings group)
+    {
+        var (copy, hasCopies) = (Copy, group.Placing is Placing.Copies);
+        if (!group.IsLossy || !BeginsGroups || !(hasCopies || group.InitialMembers.Any(copy.IsGone)))
+            return null;
+        return [.. (copy.Group(group.Id)?.Nodes ?? (hasCopies ? [] : group.InitialMembers)).Where(node => !copy.IsGone(node))];
+    }
+
     // A placer may have chosen the node before its decommission began.
     public string? WhyNotJoin(NodeId node) => Copy.IsLeaving(node) ? $"{node} leaves the cluster: choose another node" : null;
 

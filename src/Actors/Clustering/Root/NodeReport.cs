@@ -55,6 +55,9 @@ internal sealed record Offer(
     /// <summary>True when a dead node may have held the group: see <see cref="RootCopy.HasGap"/>.</summary>
     public bool IsInDoubt { get; init; }
 
+    /// <summary>The root only chooses the nodes of such a group. They write the first entry themselves.</summary>
+    public bool IsLossy => Commit is CommitRule.One;
+
     public static Offer Of(GroupSettings group, long ticket)
     {
         IReadOnlyList<NodeId> members = group.Placing switch

@@ -20,7 +20,7 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
     /// <summary>Notes a group that this node has started.</summary>
     public void Add(GroupSettings group)
     {
-        if (!group.IsLossy && group.Id != ReservedGroups.Root)
+        if ((!group.IsLossy || group.Placing is Placing.Copies) && group.Id != ReservedGroups.Root)
             _groups.TryAdd(group.Id, (group, null));
     }
 
@@ -87,7 +87,8 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
         })];
     }
 
-    private Offer OfferOf(GroupSettings group) => Offer.Of(group, TicketOf(group.Id)) with { IsInDoubt = IsInDoubt(group) };
+    private Offer OfferOf(GroupSettings group) =>
+        group.IsLossy ? Offer.Of(group, ticket: 0) : Offer.Of(group, TicketOf(group.Id)) with { IsInDoubt = IsInDoubt(group) };
 
     // The census has not heard of a group that starts late, such as a journal, or that did not fit into the report.
     private bool IsInDoubt(GroupSettings group) => _hasSeenGap && group is { IsNew: false, Placing: not Placing.System }
@@ -96,7 +97,7 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
     // Groups that wait for a named member come last, so that they cannot keep the others out of the report.
     private IEnumerable<GroupSettings> Unbegun(TimeSpan now)
     {
-        var waiting = _groups.Values.Where(group => local.Copy.MayBegin(group.Settings.Id)).Select(group => group.Settings).ToList();
+        var waiting = _groups.Values.Select(group => group.Settings).Where(group => local.Copy.NeedsNodes(group.Id, group.IsLossy)).ToList();
         waiting.ForEach(group => _groups[group.Id] = (group, _groups[group.Id].WaitsSince ?? now));
         return waiting.Where(group => MayOffer(group) || IsInDoubt(group))
             .OrderBy(group => (group.Placing is Placing.Members, !IsNamed(group)));
@@ -105,6 +106,7 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
 
         bool MayOffer(GroupSettings group) => group.Placing switch
         {
+            Placing.Members when local.Copy.Cluster.IsSettled && GoneMembers.Prevent(group, local.Copy) => false,
             Placing.Members => IsNamed(group) || !local.Copy.Cluster.IsSettled,     // a census must hear of a group on dead nodes
             Placing.Shard => IsNamed(group)
                 || (group.MayBeHere && (!local.Copy.Cluster.IsSettled || now - _groups[group.Id].WaitsSince >= SubstituteAfter)),

@@ -45,6 +45,9 @@ internal sealed record RootCopy
 
     public bool IsLeaving(NodeId node) => Node(node) is { IsLeaving: true };
 
+    /// <summary>True for a node that is decommissioned or declared dead.</summary>
+    public bool IsGone(NodeId node) => Node(node) is { IsDead: true } or { State: NodeState.Removed };
+
     /// <summary>True during the decommission of a group's node. A node that was no member may leave before another one has come.</summary>
     public bool IsReplacing(PlaceRecord group) =>
         group.Nodes.Any(IsLeaving) || group.Left.Any(node => Node(node) is { State: NodeState.Draining });
@@ -53,6 +56,9 @@ internal sealed record RootCopy
 
     /// <summary>True while nothing keeps a durable group from beginning.</summary>
     public bool MayBegin(GroupId group) => Group(group) is null or { Origin: GroupOrigin.None } && !IsDeleted(group);
+
+    /// <summary>True while the root has to choose the first nodes of a group. A lossy group gets new ones when all are gone.</summary>
+    public bool NeedsNodes(GroupId group, bool isLossy) => MayBegin(group) && !(isLossy && Group(group)?.Nodes.All(IsGone) is false);
 
     public Definition? DefinitionOf(string name, bool isKeyspace) => Created.GetValueOrDefault(Definition.KeyOf(name, isKeyspace));
 

@@ -95,6 +95,6 @@ internal static class RootRules
     // A node that was declared dead has not said what it held. So a group that no other node holds must not begin empty.
     private static IEnumerable<RootRow> Lost(RootCopy copy, List<Reporter> present, Func<Offer, bool> isInDoubt) =>
         present.SelectMany(node => node.Report.Offers)
-            .Where(offer => isInDoubt(offer) && copy.Group(offer.Group) is null && !copy.IsDeleted(offer.Group))
+            .Where(offer => !offer.IsLossy && isInDoubt(offer) && copy.Group(offer.Group) is null && !copy.IsDeleted(offer.Group))
             .Select(offer => new PlaceRecord(offer.Group, GroupOrigin.Lost).ToRow());
 }

@@ -14,7 +14,7 @@ public sealed partial class ReplicationNode
     {
         if (!_elsewhere.Contains(m.Group) || (m is Probe && HasRoot && !_groups[m.Group].IsLossy && !IsRecordedHere(m.Group)))
             return;
-        if (m is Awake or Append or RequestVote || (m is Probe && _groups[m.Group].InitialMembers.Contains(_environment.Node) && _elsewhere.MayAsk(m.Group, Now)))
+        if (m is Awake or Append or RequestVote || (m is Probe && IsFounder(_groups[m.Group]) && _elsewhere.MayAsk(m.Group, Now)))
             AskAgain(m.Group);      // the sender counts on this node, or needs the answers of all initial members
         else if (m is Probe probe && _groups[m.Group] is { HasDefaultMembers: true } group && !group.InitialMembers.Contains(_environment.Node))
             _elsewhere.AnswerEmpty(probe);      // the founder need not wait for this node

@@ -64,12 +64,8 @@ public sealed partial class ReplicationNode
         return true;
     }
 
-    /// <summary>A lossy group begins again on its initial members. When one of these is decommissioned, its last nodes do that.</summary>
-    private GroupSettings WithPresentFounders(GroupSettings group) =>
-        group.IsLossy && _environment.Root is { } root && group.InitialMembers.Any(root.IsRemoved)
-        && root.HoldersOf(group.Id) is { } holders
-            ? group with { InitialMembers = holders }
-            : group;
+    private bool IsFounder(GroupSettings group) =>
+        (_environment.Root?.FoundersOf(group) ?? group.InitialMembers).Contains(_environment.Node);
 
     private NodesChanged NodesFor(GroupId group)
     {

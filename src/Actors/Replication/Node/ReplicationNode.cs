@@ -241,7 +241,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private void StartReplica(GroupId group, ModeRecord? changed)
     {
-        var settings = WithPresentFounders(_groups[group]);
+        var settings = _groups[group];
         var environment = _environment with { Run = ++_replicaRun, Incarnation = settings.IsLossy ? IncarnationOf(group) : _environment.Incarnation };
         environment = environment with { Directory = HasDirectory ? Authority() : null, Changed = changed, IsFirstRunOfMode = _kept.ContainsKey(group) };
         environment = environment with { MemoryShare = ShareMemory() };

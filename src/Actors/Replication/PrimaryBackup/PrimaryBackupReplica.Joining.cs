@@ -68,7 +68,7 @@ internal sealed partial class PrimaryBackupReplica
         _empty.Clear();
         _probes.AskAnew();
         SendToOthers(new Probe(_settings.Id, _environment.Cluster, _environment.Node, _environment.Incarnation, _probes.Round));
-        if (!_settings.InitialMembers.Contains(_environment.Node))
+        if (!(RecordedFounders ?? _settings.InitialMembers).Contains(_environment.Node))
             return;
         _empty[_environment.Node] = (_environment.Incarnation, Past);
         FoundUnlessElsewhere();
@@ -136,12 +136,13 @@ internal sealed partial class PrimaryBackupReplica
 
     private void Found()
     {
-        if (Founder != _environment.Node || !_settings.InitialMembers.All(_empty.ContainsKey))
+        var founders = RecordedFounders ?? _settings.InitialMembers;
+        if (Founder != _environment.Node || founders is [] || !founders.All(_empty.ContainsKey))
             return;
-        var members = _settings.InitialMembers.Order().Select(n => new MemberId(n, _empty[n].Folder, LogPosition.Zero)).ToList();
-        var past = _settings.InitialMembers.Max(n => _empty[n].Past);       // zero unless the group is lossy
+        var members = founders.Order().Select(n => new MemberId(n, _empty[n].Folder, LogPosition.Zero)).ToList();
+        var past = founders.Max(n => _empty[n].Past);       // zero unless the group is lossy
         var position = new LogPosition(past.Epoch.Next(), 1);
-        var record = new ViewRecord(new View(members, []), _settings.Commit, GroupLimits.Of(_settings)) { Losses = past.Epoch > Epoch.Zero ? WithLoss(LossAt(position, _settings.InitialMembers.Max(n => _empty[n].Past.Index))) : [] };
+        var record = new ViewRecord(new View(members, []), _settings.Commit, GroupLimits.Of(_settings)) { Losses = past.Epoch > Epoch.Zero ? WithLoss(LossAt(position, founders.Max(n => _empty[n].Past.Index))) : [] };
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         var first = LogEntry.Create(position, default, _environment.Clock.UtcNow.ToUnixTimeMilliseconds(), draft);
         if (!_settings.IsLossy && _environment.Root?.MayFound(_settings, first) is false)
@@ -180,14 +181,14 @@ internal sealed partial class PrimaryBackupReplica
             return;
         if (IsEmpty ? !IsJoining : _log.Durable == 0)
             return;     // a crash might lose the log, or its first entries are about to come
-        if (IsEmpty && IsBegunByRoot)
+        if (IsEmpty && (IsBegunByRoot || !MayFoundWith(m.Node)))
             return;     // the sender must not found the group
         if (IsEmpty && m.Node == Founder)
             _probes.AskAnew();
         Send(m.Node, new Probed(_settings.Id, _environment.Cluster, _environment.Node, _environment.Incarnation, m.Round, _records.Genesis) { Past = Past });
     }
 
-    private NodeId Founder => _settings.Founder;
+    private NodeId Founder => RecordedFounders?.Order().FirstOrDefault() ?? _settings.Founder;
 
     private LogPosition Past => _settings.IsLossy ? new LogPosition(Epoch, _records.Past) : LogPosition.Zero;
 

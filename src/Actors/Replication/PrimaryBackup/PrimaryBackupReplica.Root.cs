@@ -1,9 +1,17 @@
+using Actors.Membership;
+
 namespace Actors.Replication.PrimaryBackup;
 
 /// <summary>In a cluster with a root, no replica founds a durable group. The root gives the first entry to the first members.</summary>
 internal sealed partial class PrimaryBackupReplica
 {
     private bool IsBegunByRoot => !_settings.IsLossy && _environment.Root is { BeginsGroups: true };
+
+    private IReadOnlyList<NodeId>? RecordedFounders => _environment.Root?.FoundersOf(_settings);
+
+    // A node with an old copy of the root must not begin a lossy group on the nodes that the group has left.
+    private bool MayFoundWith(NodeId other) =>
+        RecordedFounders is not { } founders || (founders.Contains(other) && founders.Contains(_environment.Node));
 
     private void BeginOrJoin()
     {
@@ -13,7 +21,7 @@ internal sealed partial class PrimaryBackupReplica
         {
             StartWith(first);
             if (_views.Newest.Members[0] == Id)
-                OnPeerHint(new Membership.PeerHint(default, Suspected: true));      // there is no primary to wait for
+                OnPeerHint(new PeerHint(default, Suspected: true));      // there is no primary to wait for
         }
         else if (_environment.Root!.HoldersOf(_settings.Id) is not null || !IsEmpty)
         {

@@ -65,7 +65,7 @@ internal sealed class GroupCatalog : IGroupCatalog
         try
         {
             if (!wanted.IsKeyspace && wanted.Settings.ContainsKey("members"))
-                NodeSettings.WithKnownMembers(_reader.GroupOf(wanted), _node.Nodes);
+                NodeSettings.WithKnownMembers(_reader.GroupOf(wanted), _node.Nodes, _node.Root is { Settings.IsOpen: true });
             var waiting = await Catalog.Creations.CreateAsync(wanted).ConfigureAwait(false);
             return (waiting.Length == 0 ? GroupCreation.Created : GroupCreation.Waiting, waiting);
         }

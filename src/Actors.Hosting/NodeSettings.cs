@@ -137,12 +137,13 @@ internal sealed record NodeSettings(
     /// <summary>Returns the group if all its members are among <paramref name="nodes"/>.</summary>
     /// <remarks>The groups of the journal and the leases are not checked. They may still name a founder that has left.</remarks>
     /// <exception cref="ConfigurationException">A member is no node.</exception>
-    public static GroupSettings WithKnownMembers(GroupSettings group, IReadOnlyList<NodeId> nodes)
+    public static GroupSettings WithKnownMembers(GroupSettings group, IReadOnlyList<NodeId> nodes, bool isOpen = false)
     {
         if (group.InitialMembers.Except(nodes).ToList() is not [var unknown, ..])
             return group;
         var hint = Nearest.Hint(unknown.Value, [.. nodes.Select(node => node.Value)]);
-        throw new ConfigurationException($"actors.groups.{group.Id}.members = '{unknown}' is not one of actors.nodes; {hint}");
+        var known = isOpen ? "a node of the cluster" : "one of actors.nodes";
+        throw new ConfigurationException($"actors.groups.{group.Id}.members = '{unknown}' is not {known}; {hint}");
     }
 
     /// <summary>As <see cref="GroupOf"/>, for a group that is added while the node runs.</summary>

@@ -99,6 +99,10 @@ internal sealed class ShardBalancer
     public async Task<ShardSurvey> SurveyAsync()
     {
         var drained = await _switch.DrainedAsync().ConfigureAwait(false);
+
+        // A new machine may take the name of a decommissioned node, and must get shards.
+        foreach (var removed in drained.Intersect(Cluster?.Leaving ?? []).Except(Settings.Nodes))
+            await _switch.DrainAsync(removed, isDrained: false).ConfigureAwait(false);
         return await _placer.SurveyAsync(Settings, _keyspace.Map, drained.Concat(Cluster?.Leaving ?? [])).ConfigureAwait(false);
     }
 

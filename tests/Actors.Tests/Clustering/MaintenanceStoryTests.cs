@@ -11,6 +11,20 @@ namespace Actors.Tests.ClusteringTests;
 public sealed class MaintenanceStoryTests
 {
     [Fact]
+    public void A_new_machine_gets_shards_under_the_name_of_a_node_that_was_drained_and_decommissioned()
+    {
+        using var cluster = new SimCluster(1, SimSettings.Of(4).WithKeyspace("orders", shards: 4)).Begin();
+        cluster.Await(cluster["n1"].Admin.DrainAsync(cluster["n4"].Name));
+        cluster.Retire("n4");
+        cluster.Wait(5);
+        Assert.Empty(cluster.Await(cluster["n1"].Admin.GetBalanceAsync()).Drained);
+
+        cluster["n4"].StartEmpty();
+        cluster.Wait(30);
+        Assert.Contains(cluster["n4"].Node.Balancers[0].Keyspace.Shards, cluster["n4"].Holds);
+    }
+
+    [Fact]
     public void All_machines_are_replaced_one_after_the_other()
     {
         using var cluster = Written(Shop(3));

@@ -97,7 +97,8 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
     // Groups that wait for a named member come last, so that they cannot keep the others out of the report.
     private IEnumerable<GroupSettings> Unbegun(TimeSpan now)
     {
-        var waiting = _groups.Values.Select(group => group.Settings).Where(group => local.Copy.NeedsNodes(group.Id, group.IsLossy)).ToList();
+        var waiting = _groups.Values.Select(group => group.Settings)
+            .Where(group => local.Copy.NeedsNodes(group.Id, group.IsLossy)).ToList();
         waiting.ForEach(group => _groups[group.Id] = (group, _groups[group.Id].WaitsSince ?? now));
         return waiting.Where(group => MayOffer(group) || IsInDoubt(group))
             .OrderBy(group => (group.Placing is Placing.Members, !IsNamed(group)));

@@ -184,7 +184,8 @@ internal abstract partial class DirectedReplica
         var members = first.View.Members;
         var own = members.Index().First(member => member.Item.Node == _environment.Node).Index;
         var next = members[_environment.Root!.VouchesForFounders(_settings.Id) ? (own + _foundings++) % members.Count : own];
-        return new FoundGroup(_settings.Id, next.Node, next.Incarnation, first.View.Nodes, _settings.MinInViewOn(members.Count), first.Limits);
+        return new FoundGroup(
+            _settings.Id, next.Node, next.Incarnation, first.View.Nodes, _settings.MinInViewOn(members.Count), first.Limits);
     }
 
     // ---- Operators ----

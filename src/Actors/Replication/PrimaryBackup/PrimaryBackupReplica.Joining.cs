@@ -142,7 +142,10 @@ internal sealed partial class PrimaryBackupReplica
         var members = founders.Order().Select(n => new MemberId(n, _empty[n].Folder, LogPosition.Zero)).ToList();
         var past = founders.Max(n => _empty[n].Past);       // zero unless the group is lossy
         var position = new LogPosition(past.Epoch.Next(), 1);
-        var record = new ViewRecord(new View(members, []), _settings.Commit, GroupLimits.Of(_settings)) { Losses = past.Epoch > Epoch.Zero ? WithLoss(LossAt(position, founders.Max(n => _empty[n].Past.Index))) : [] };
+        var record = new ViewRecord(new View(members, []), _settings.Commit, GroupLimits.Of(_settings))
+        {
+            Losses = past.Epoch > Epoch.Zero ? WithLoss(LossAt(position, founders.Max(n => _empty[n].Past.Index))) : [],
+        };
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         var first = LogEntry.Create(position, default, _environment.Clock.UtcNow.ToUnixTimeMilliseconds(), draft);
         if (!_settings.IsLossy && _environment.Root?.MayFound(_settings, first) is false)

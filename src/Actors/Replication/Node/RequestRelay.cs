@@ -11,6 +11,7 @@ internal sealed class RequestRelay(ReplicationEnvironment environment, GroupId g
 
     private readonly string _address = environment.Peers.AddressOf(Context.Self);
     private NodeId _target;
+    private NodeId _named;          // the last target that the client was told of
     private TimeSpan? _askedAt;     // of the first request since the last answer
 
     public static Props Props(ReplicationEnvironment environment, GroupId group, string client) =>
@@ -22,11 +23,23 @@ internal sealed class RequestRelay(ReplicationEnvironment environment, GroupId g
         {
             case Requests m: Ask(m with { ReplyTo = _address }); break;
             case AskChanges m: Ask(m with { ReplyTo = _address }); break;
-            case Replies m: Answer(m with { From = environment.Node, Run = m.From == _target ? m.Run : 0, ReadsHere = false }); break;
+            case Replies m: OnReplies(m); break;
             case Redirect m: OnRedirect(m); break;
             case Changes m: OnChanges(m); break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void OnReplies(Replies m)
+    {
+        var run = m.From == _target ? m.Run : 0;
+        Answer(m with { From = environment.Node, Run = run, ReadsHere = false });
+        if (_target == _named || _target == environment.Node)
+            return;
+
+        // A client that knows the target goes there. Any other one tries its next node, and stays when that has named the target before.
+        _named = _target;
+        Answer(new Redirect(m.Group, environment.Node, _target, 0, false) { Run = run });
     }
 
     private void OnRedirect(Redirect m)
@@ -60,6 +73,8 @@ internal sealed class RequestRelay(ReplicationEnvironment environment, GroupId g
     private NodeId NextHolder()
     {
         var holders = environment.Root!.HoldersOf(group) ?? environment.Nodes;
+        if (_target.IsNone && holders.Contains(environment.Node))
+            return environment.Node;        // its replica knows the leader, and any other node may be down
         return holders.FirstOrDefault(node => node.CompareTo(_target) > 0, holders[0]);
     }
 }

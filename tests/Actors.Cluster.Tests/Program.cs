@@ -16,6 +16,9 @@ internal static class Program
             case ["client", .. var addresses]:
                 await ClientProgram.RunAsync(addresses);
                 return 0;
+            case ["counting", .. var arguments]:
+                await CountingProgram.RunAsync(arguments);
+                return 0;
             case ["shop", var node, var folder]:
                 await ShopProgram.RunAsync(node, folder);
                 return 0;

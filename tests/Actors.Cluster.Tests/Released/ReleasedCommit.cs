@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace Actors.Cluster.Tests;
 
@@ -22,24 +24,64 @@ internal static class ReleasedCommit
     public static async Task<string> BuildCartsAsync(string commit) =>
         Path.Combine(await FolderAsync(commit, "tests/Actors.Carts", "actors-carts"), "Actors.Carts.dll");
 
-    /// <summary>Builds a project once. The result stays in the system's temporary folder for later runs.</summary>
-    private static Task<string> FolderAsync(string commit, string project, string name) => Builds.GetOrAdd(
-        Path.Combine(Path.GetTempPath(), $"{name}-released-{commit}"),
-        folder => new Lazy<Task<string>>(() => BuildIfMissingAsync(commit, project, folder))).Value;
+    /// <summary>The command line of <see cref="CountingProgram"/>, compiled against the assemblies of a commit.</summary>
+    public static async Task<IReadOnlyList<string>> BuildCountingAsync(string commit)
+    {
+        var assemblies = (await BuildAsync(commit)).Folder;
+        var code = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "tests/Actors.Cluster.Tests/Released/CountingProgram.cs"));
+        var project = $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <InvariantGlobalization>true</InvariantGlobalization>
+                <DefineConstants>{(commit == First ? "FIRST_RELEASE" : "")}</DefineConstants>
+              </PropertyGroup>
+              <ItemGroup>
+                <Reference Include="{assemblies}/*.dll" />
+                <None Include="{assemblies}/runtimes/linux*/**" LinkBase="runtimes" CopyToOutputDirectory="Always" />
+              </ItemGroup>
+            </Project>
+            """;
+        var version = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(project + code)))[..8];
+        var folder = await OnceAsync(commit, $"actors-counting-{version}", source =>
+        {
+            File.WriteAllText(Path.Combine(source, "Counting.csproj"), project);
+            File.WriteAllText(Path.Combine(source, "CountingProgram.cs"), code);
+            File.WriteAllText(Path.Combine(source, "Program.cs"), $"await {typeof(CountingProgram).FullName}.RunAsync(args);");
+            return source;
+        });
+        return [NodeProgram.DotNet, "exec", Path.Combine(folder, "Counting.dll")];
+    }
 
-    private static async Task<string> BuildIfMissingAsync(string commit, string project, string folder)
+    private static Task<string> FolderAsync(string commit, string project, string name) => OnceAsync(commit, name, source =>
+    {
+        Needs.History(commit);
+        var archive = Path.Combine(source, "source.tar");
+        SystemTool.Run(["git", "-C", SourceTree.Root, "archive", "--output", archive, commit, project, .. Sources]);
+        SystemTool.Run("tar", "--extract", "--file", archive, "--directory", source);
+        return Path.Combine(source, project);
+    });
+
+    /// <summary>Builds a project once. The result stays in the system's temporary folder for later runs.</summary>
+    /// <param name="writeSources">Fills an empty folder, and returns the folder of the project.</param>
+    private static Task<string> OnceAsync(string commit, string name, Func<string, string> writeSources) => Builds.GetOrAdd(
+        Path.Combine(Path.GetTempPath(), $"{name}-released-{commit}"),
+        folder => new Lazy<Task<string>>(() => BuildIfMissingAsync(commit, writeSources, folder))).Value;
+
+    private static async Task<string> BuildIfMissingAsync(string commit, Func<string, string> writeSources, string folder)
     {
         if (Directory.Exists(folder))
             return folder;
 
-        Needs.History(commit);
         using var scratch = new Scratch();
-        var (archive, source, built) = (scratch.File("source.tar"), Directory.CreateDirectory(scratch.File("source")).FullName, scratch.File("built"));
-        SystemTool.Run(["git", "-C", SourceTree.Root, "archive", "--output", archive, commit, project, .. Sources]);
-        SystemTool.Run("tar", "--extract", "--file", archive, "--directory", source);
+        var (project, built) = (writeSources(Directory.CreateDirectory(scratch.File("source")).FullName), scratch.File("built"));
         // Released code need not follow the rules for new code.
         string[] asItIs = ["-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:GenerateDocumentationFile=false", "-nodeReuse:false", "-p:UseSharedCompilation=false"];
-        var build = await NodeProgram.RunAsync([NodeProgram.DotNet, "build", Path.Combine(source, project), "--configuration", "Release", "--output", built, "--nologo", .. asItIs], scratch.Path, BuildLimit);
+        var build = await NodeProgram.RunAsync(
+            [NodeProgram.DotNet, "build", project, "--configuration", "Release", "--output", built, "--nologo", .. asItIs],
+            scratch.Path,
+            BuildLimit);
         Assert.True(build.ExitCode == 0, $"{commit} does not build: {build}");
         try
         {

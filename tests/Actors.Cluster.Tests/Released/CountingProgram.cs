@@ -1,0 +1,126 @@
+using System.Globalization;
+using System.Text;
+using Actors.Hosting;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>An application that counts in some groups, and prints each answered step. It ends at the first wrong answer.</summary>
+/// <remarks>This file is also compiled alone against each release, so it uses only their public types.</remarks>
+internal static class CountingProgram
+{
+    /// <summary>This name stands for a keyspace. All others are groups.</summary>
+    public const string Keyspace = "orders";
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    /// <param name="args">Such as <c>n1 stock,prices n1=127.0.0.1:4051</c>. With a name that no node has, it is an outside client.</param>
+    public static async Task RunAsync(string[] args)
+    {
+        var (name, groups) = (args[0], args[1].Split(','));
+        var nodes = args.Skip(2).Select(node => node.Split('=')).ToDictionary(node => node[0], node => node[1]);
+        var work = nodes.ContainsKey(name) ? RunNodeAsync(name, groups, nodes) : RunClientAsync(name, groups, nodes);
+        await await Task.WhenAny(work, Task.Run(Console.In.ReadToEnd));     // until the test ends
+    }
+
+    private static async Task RunNodeAsync(string name, string[] groups, Dictionary<string, string> nodes)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddReplication().AddAkka("demo", akka => akka
+            .AddHocon("akka.log-dead-letters = off", HoconAddMode.Prepend)
+            .WithRemoting("127.0.0.1", int.Parse(nodes[name].Split(':')[1], CultureInfo.InvariantCulture))
+            .WithClustering()
+            .WithReplication(options =>
+            {
+                (options.Cluster, options.Node, options.DataDirectory) = ("demo", name, name);
+                foreach (var node in nodes)
+                    options.Nodes.Add(node);
+                foreach (var group in groups)
+                    options.AddGroup(group, () => new KeyValueMachine());
+            }));
+        using var host = builder.Build();
+        await host.StartAsync();
+        var replication = host.Services.GetRequiredService<IReplication>();
+
+        // The next node may stop as soon as this one counts, so it must be a member by then.
+        while ((await replication.StatusAsync(new GroupId(groups[0]), 10 * Pause)).Count(IsMember) < nodes.Count)
+            await Task.Delay(Pause);
+        await await Task.WhenAny(groups.Select(group => CountAsync(new(replication.Group(new GroupId(group))), group, name)));
+
+        bool IsMember(ReplicaStatus each) => each.Role is ReplicaRole.Primary or ReplicaRole.Backup && each.Members.Count == nodes.Count;
+    }
+
+    private static async Task RunClientAsync(string name, string[] groups, Dictionary<string, string> nodes)
+    {
+        using var system = ActorSystem.Create("demo", ConfigurationFactory
+            .ParseString("akka { loglevel = ERROR, actor.provider = remote, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }")
+            .WithFallback(ActorsConfig.Default));
+        var clients = groups.Except([Keyspace])
+            .ToDictionary(group => group, group => new KeyValueClient(ReplicationClient.Connect(system, nodes, group)));
+        List<Task> work = [.. clients.Select(client => CountAsync(client.Value, client.Key, name))];
+#if !FIRST_RELEASE
+        work.Add(WatchAsync(clients[groups[0]], name));
+        if (groups.Contains(Keyspace))
+            work.Add(CountAsync(new((await ReplicationClient.ConnectToKeyspaceAsync(system, nodes, Keyspace)).Keys), Keyspace, name));
+#endif
+        await await Task.WhenAny(work);
+    }
+
+    private static async Task CountAsync(KeyValueClient client, string group, string key)
+    {
+        for (var step = await ReadAsync() + 1; ; step++)
+        {
+            var token = Encoding.UTF8.GetBytes($"{key}-{step}");
+            Require(step, (await AnswerAsync(group, () => client.IncrementAsync(key, 1, token))).Number, $"a write to {group}");
+            Console.WriteLine($"step {step} of {group}.");
+            await Task.Delay(Pause);
+            Require(step, await ReadAsync(), $"a read of {group}");
+        }
+
+        async Task<long> ReadAsync() => await AnswerAsync(group, () => client.GetAsync(key)) is { Found: true } got ? Number(got.Value) : 0;
+    }
+
+    private static async Task WatchAsync(KeyValueClient client, string key)
+    {
+        long? last = null;
+        await foreach (var change in client.WatchAsync(Encoding.UTF8.GetBytes(key)))
+        {
+            var step = Number(change.Value);
+            Require(last + 1 ?? step, step, "the watch");
+            Console.WriteLine($"step {step} of watch.");
+            last = step;
+        }
+    }
+
+    private static async Task<T> AnswerAsync<T>(string group, Func<Task<T>> ask)
+        where T : KeyValueResult
+    {
+        while (true)
+        {
+            var answer = await ask();
+            if (answer.Outcome is Outcome.Ok)
+                return answer;
+            if (answer.Outcome is not (Outcome.Unavailable or Outcome.Unknown or Outcome.Overloaded))
+                throw new InvalidOperationException($"{group} answered {answer.Outcome}: {answer.Error}");
+            Console.WriteLine($"{DateTime.UtcNow:T} {group} is asked again after {answer.Outcome}: {answer.Error}");
+            await Task.Delay(Pause);
+        }
+    }
+
+    private static long Number(ReadOnlyMemory<byte> value) => long.Parse(value.Span, CultureInfo.InvariantCulture);
+
+    private static void Require(long expected, long actual, string what)
+    {
+        if (actual != expected)
+            throw new InvalidOperationException($"{what} gave {actual} instead of {expected}");
+    }
+}

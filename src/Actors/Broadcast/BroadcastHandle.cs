@@ -90,7 +90,9 @@ internal sealed class BroadcastHandle : IBroadcast
         private Task<string> ChangeAsync(NodeId node, bool joins)
         {
             var done = new TaskCompletionSource<string>(continuations);
-            participant(new ChangeMembers(node, joins, refusal => done.TrySetResult(refusal)));
+
+            // The group may take a restarted member in before the operator does.
+            participant(new ChangeMembers(node, joins, why => done.TrySetResult(why == GroupView.AlreadyMember(node) ? "" : why)));
             return done.Task;
         }
 

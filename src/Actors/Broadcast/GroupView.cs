@@ -22,10 +22,12 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
         return new GroupView(number, founders, founders.Length, 0, haveNothing);
     }
 
+    public static string AlreadyMember(NodeId node) => $"{node} is a member already";
+
     /// <summary>Total order: the last place that any founder had when the group was founded again.</summary>
     public LogPosition After { get; init; }
 
-    /// <summary>While members are replaced: the size to which the group returns. Otherwise 0. Greetings leave it out.</summary>
+    /// <summary>While members are replaced or missing: the size to which the group returns. Otherwise 0. Greetings leave it out.</summary>
     internal int Goal { get; init; }
 
     internal IReadOnlyList<NodeId> Nodes => [.. Members.Select(member => member.Node)];
@@ -40,20 +42,24 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
     /// <param name="refusal">Why there is no next view. Empty when there is one.</param>
     public GroupView? With(ParticipantId life, bool isWhole, BroadcastSpec spec, out string refusal)
     {
-        refusal = Members.Contains(life) ? $"{life.Node} is a member already"
+        refusal = Members.Contains(life) ? AlreadyMember(life.Node)
             : !Has(life.Node) && Members.Count >= BroadcastSettings.MaxMembers ? $"a group has at most {Members.Count} members: remove one"
             : !isWhole ? "the members are still exchanging messages after the last change: try again, or remove a member that is down"
             : "";
-        return refusal.Length > 0 ? null : WithAll([life], isWhole, spec, out refusal);
+        return refusal.Length > 0 ? null : Next(MembersWith([life]), Has(life.Node) ? 1 : 0, isWhole, spec, out refusal);
     }
 
-    /// <summary>The next view, with all of <paramref name="lives"/>. This view need not be whole.</summary>
+    /// <summary>The next view, with <paramref name="lives"/> and without <paramref name="dead"/>. This view need not be whole.</summary>
     /// <remarks>
     /// That is for a view that cannot become whole, because a member is lost. It is safe, because new members only make majorities larger,
-    /// and removals still count against the last whole view.
+    /// and removals still count against the last whole view. Any number of ended incarnations may go: waiting brings no message back.
     /// </remarks>
-    public GroupView? WithAll(IReadOnlyList<ParticipantId> lives, bool isWhole, BroadcastSpec spec, out string refusal) =>
-        Next([.. lives.UnionBy(Members, life => life.Node)], lives.Count(life => Has(life.Node)), isWhole, spec, out refusal);
+    public GroupView? Mended(
+        IReadOnlyList<ParticipantId> lives, IReadOnlyList<NodeId> dead, bool isWhole, BroadcastSpec spec, out string refusal)
+    {
+        var next = Next([.. MembersWith(lives).Where(life => !dead.Contains(life.Node))], 0, isWhole, spec, out refusal);
+        return next is null ? null : next with { Gone = Math.Min(next.Gone + Members.Except(next.Members).Count(), next.Whole - 1) };
+    }
 
     /// <summary>True when no delivered message is lost if so many more members leave. A majority of two is both, so one may go.</summary>
     public bool Survives(int leave, bool isWhole, BroadcastSpec spec)
@@ -71,6 +77,8 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
             : "";
         return refusal.Length > 0 ? null : Next([.. Members.Where(member => member.Node != node)], 1, isWhole, spec, out refusal);
     }
+
+    private ParticipantId[] MembersWith(IReadOnlyList<ParticipantId> lives) => [.. lives.UnionBy(Members, life => life.Node)];
 
     private (int Whole, int Gone) Counted(int leave, bool isWhole) => isWhole ? (Members.Count, leave) : (Whole, Gone + leave);
 

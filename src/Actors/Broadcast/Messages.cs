@@ -183,8 +183,8 @@ internal sealed record BroadcastRequest(ReadOnlyMemory<byte> Payload, Action<Bro
 /// <summary>Local → participant: add or remove <paramref name="Node"/>. <paramref name="Done"/> gets an empty line on success, otherwise the reason.</summary>
 internal sealed record ChangeMembers(NodeId Node, bool Joins, Action<string> Done) : INoSerializationVerificationNeeded;
 
-/// <summary>Local → participant: take the next step that replaces leaving members by candidates.</summary>
-/// <param name="Dead">The leaving nodes that are gone for good.</param>
+/// <summary>Local → participant: take the next step that replaces leaving, restarted and missing members.</summary>
+/// <param name="Dead">The nodes that are gone for good, also those that have left long ago.</param>
 /// <param name="Done">Gets the reason why the group waits. Empty after a step, and when this node has none to take.</param>
 internal sealed record MoveMembers(
     IReadOnlyList<NodeId> Leaving, IReadOnlyList<NodeId> Dead, IReadOnlyList<NodeId> Candidates, Action<string> Done)

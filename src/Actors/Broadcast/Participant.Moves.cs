@@ -1,11 +1,12 @@
 using Actors.Membership;
+using Akka.Event;
 
 namespace Actors.Broadcast;
 
-/// <summary>This part replaces the members that leave the cluster, one view at a time.</summary>
+/// <summary>This part keeps a group at its size, one view at a time. It replaces members that were restarted or leave.</summary>
 /// <remarks>
-/// Each step follows from the view in the register, and is written only over that view. A view with replacements has the size to which the
-/// group returns. So any member can take the next step, and no member is replaced twice.
+/// Each step follows from the view in the register, and is written only over that view. A view that is too large or too small has the size
+/// to which the group returns. So any member can take the next step, and no member is replaced twice.
 /// </remarks>
 internal abstract partial class Participant
 {
@@ -16,54 +17,78 @@ internal abstract partial class Participant
 
     private void OnMoveMembers(MoveMembers m)
     {
-        if (_change is null)
+        if (!MayNeedStep(m))
         {
-            Begin(held => Moved(held, m), m.Done);
-            return;
+            m.Done("");
         }
-
-        _nextMove?.Done(Moving);
-        _nextMove = m;
+        else if (_change is null)
+        {
+            Begin(held => Moved(held, m with { Leaving = [.. m.Leaving.Union(m.Dead)] }), m.Done);
+        }
+        else
+        {
+            _nextMove?.Done(Moving);
+            _nextMove = m;
+        }
     }
+
+    // A healthy group leaves the register alone. Each member reads it once in each view, because only the register has the goal.
+    private bool MayNeedStep(MoveMembers m) => m.Leaving.Count > 0 || Members.Any(m.Dead.Contains) || (IsMember
+        ? _held?.Number != View!.Number || !Heard.SequenceEqual(View.Members) || (_held.Goal > Members.Count && Free(Members, m).Any(Runs))
+        : View is null && _held?.Has(Id.Node) is true);
+
+    private IEnumerable<NodeId> Free(IReadOnlyList<NodeId> members, MoveMembers m) =>
+        m.Candidates.Except(members).Except(m.Leaving).Where(MayBeMember);
 
     private (GroupView? Next, string Refusal) Moved(GroupView? held, MoveMembers m)
     {
+        foreach (var member in held?.Members ?? [])
+            RequireLatest(member);      // after a wipe, only the register may know of an incarnation with a higher number
+
+        // The register has lost views in an accepted loss. If the answer is only late, the write fails.
+        if (View is { } own && (own.Number == held?.Number ? !own.Members.SequenceEqual(held.Members) : own.Number > (held?.Number ?? 0)))
+            return (IsMember ? own with { Number = own.Number + 1, IsFounding = false } : null, "");
+
         var nodes = held?.Nodes ?? Settings.Members;
-        if (!nodes.Any(m.Leaving.Contains))
-            return (null, "");
-        var free = m.Candidates.Except(nodes).Except(m.Leaving).Where(MayBeMember).ToList();
+        var hasLeaving = nodes.Any(m.Leaving.Contains);
+        var free = Free(nodes, m).Where(node => hasLeaving || Runs(node)).ToList();
         if (free.Count == 0 && nodes.All(m.Leaving.Contains))
             return (null, "all members leave, and no node can replace them: start another node");
         var goal = held is { Goal: > 0 } ? held.Goal : nodes.Count;
         var (next, refusal) = held is null || held.Members.All(member => m.Dead.Contains(member.Node) || IsOver(member))
-            ? FoundedWithout(held, [.. nodes.Except(m.Dead)], free, goal)
+            ? hasLeaving ? FoundedWithout(held, [.. nodes.Except(m.Dead)], free, goal) : (null, "")
             : Counts && held.Number == View!.Number ? Step(held with { Goal = goal }, m, free) : (null, "");
-        return (next?.Members.Count > goal ? next with { Goal = goal } : next, refusal);
+        return (next is not null && next.Members.Count != goal ? next with { Goal = goal } : next, refusal);
     }
 
     private (GroupView? Next, string Refusal) Step(GroupView view, MoveMembers m, List<NodeId> free)
     {
         var dead = view.Nodes.Where(m.Dead.Contains).ToList();
+        var leaving = dead.Count > 0 ? dead : [.. Members.Where(m.Leaving.Contains).Take(1)];
         var restarted = Heard.Except(view.Members).Where(life => !dead.Contains(life.Node)).ToList();
-        var lost = dead.Count + restarted.Count;
-        if (lost == 0 && !IsWhole)
+        if (dead.Count + restarted.Count == 0 && !IsWhole)
             return (null, $"the members {string.Join(", ", Members)} must all be up, and exchange their messages");
-        if (!view.Survives(lost, IsWhole, Settings.Spec))
-        {
-            var others = string.Join(", ", Members.Except(dead).Except(restarted.Select(life => life.Node)));
-            return (null, $"too many members are dead or were restarted: restart {others} too, so that the group begins again");
-        }
 
         // A view with a dead or restarted member never becomes whole. So all of them get their replacements in one step.
-        var wanted = Math.Min(view.Goal + Math.Max(1, dead.Count), BroadcastSettings.MaxMembers) - view.Members.Count;
-        if (Choose(free, wanted, out var refusal) is not { } joining)
+        var wanted = Math.Min(view.Goal + leaving.Count, BroadcastSettings.MaxMembers) - view.Members.Count;
+        var joining = Choose(free, wanted, out var refusal);
+        if (restarted.Count > 0 || joining is [_, ..])
+            return Mended(view, [.. joining ?? [], .. restarted], []);
+        if (joining is null || leaving.Count == 0)
             return (null, refusal);
-        if (joining.Count + restarted.Count > 0)
-            return (view.WithAll([.. joining, .. restarted], IsWhole, Settings.Spec, out refusal), refusal);
 
         // No member removes itself: it might be turned off as the only one that knows the new view.
-        var leaves = dead.Concat(Members.Where(m.Leaving.Contains)).First();
-        return leaves == Id.Node ? (null, "") : (view.Without(leaves, IsWhole, Settings.Spec, out refusal), refusal);
+        return leaving.Contains(Id.Node) ? (null, "")
+            : dead.Count > 0 ? Mended(view, [], dead)
+            : (view.Without(leaving[0], IsWhole, Settings.Spec, out refusal), refusal);
+    }
+
+    private (GroupView? Next, string Refusal) Mended(GroupView view, List<ParticipantId> lives, List<NodeId> dead)
+    {
+        var next = view.Mended(lives, dead, IsWhole, Settings.Spec, out var refusal);
+        if (next is not null && !view.Survives(view.Members.Except(next.Members).Count(), IsWhole, Settings.Spec))
+            Log.Warning("[{0}] too many members are dead or were restarted: the group continues, but may have lost messages", Settings.Id);
+        return (next, refusal);
     }
 
     /// <summary>No incarnation of the view runs. The nodes that are not dead found the group again, with candidates.</summary>
@@ -95,6 +120,8 @@ internal abstract partial class Participant
         refusal = $"{Id.Node} has not heard from {string.Join(", ", silent)}: each must run with the group in its configuration";
         return null;
     }
+
+    private bool Runs(NodeId node) => Answers(node) && LifeOf(node) is not null;
 
     private bool Answers(NodeId node)
     {

@@ -86,6 +86,7 @@ internal abstract partial class Participant
 
     private void OnOutsider(BroadcastMessage m)
     {
+        RequireLatest(m);
         var known = _outside.GetValueOrDefault(m.From.Node);
         if (m.From.Incarnation < known.Incarnation)
         {

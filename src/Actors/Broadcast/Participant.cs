@@ -151,9 +151,7 @@ internal abstract partial class Participant : ParticipantBase
             return;
         }
 
-        foreach (var extent in m is Digest digest ? digest.Extents : [])
-            RequireLatest(extent.Origin);
-
+        RequireLatest(m);
         peer.HeardAt = Now;
         if (m.From.Incarnation > peer.Incarnation)
         {
@@ -177,6 +175,12 @@ internal abstract partial class Participant : ParticipantBase
             case StatePart part: OnStatePart(peer, part); break;
             default: OnMessage(peer, m); break;
         }
+    }
+
+    private void RequireLatest(BroadcastMessage m)
+    {
+        foreach (var extent in m is Digest digest ? digest.Extents : [])
+            RequireLatest(extent.Origin);
     }
 
     // The message may only be late. Or the sender's node has lost its memory of later incarnations: tell it their number, so that it starts above it.

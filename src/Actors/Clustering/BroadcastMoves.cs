@@ -6,7 +6,7 @@ using Actors.Wire;
 
 namespace Actors.Clustering;
 
-/// <summary>Moves the broadcast groups of this node's configuration away from the nodes that leave the cluster.</summary>
+/// <summary>Keeps the broadcast groups of this node's configuration at their sizes, while nodes restart, leave and come.</summary>
 /// <param name="broadcast">The groups.</param>
 /// <param name="time">Measures how long an answer may take.</param>
 internal sealed class BroadcastMoves(BroadcastHandle broadcast, TimeProvider time)
@@ -16,9 +16,9 @@ internal sealed class BroadcastMoves(BroadcastHandle broadcast, TimeProvider tim
 
     private IEnumerable<BroadcastSettings> Groups => broadcast.Groups.Select(id => broadcast.Group(id).Settings);
 
-    /// <summary>At most one step in each group with agreed views. Every node calls it about once a second while nodes leave.</summary>
+    /// <summary>At most one step in each group with agreed views. Every node calls it about once a second.</summary>
     /// <param name="leaving">The nodes that leave.</param>
-    /// <param name="dead">Those of them that are gone for good.</param>
+    /// <param name="dead">The nodes that are gone for good, also those that have left.</param>
     /// <param name="candidates">The nodes that may replace them, the best first. A group waits if all its free ones are down.</param>
     /// <returns>One line for each group that waits. Only the members of a group know why it does.</returns>
     public async Task<IReadOnlyList<string>> RoundAsync(
@@ -27,7 +27,7 @@ internal sealed class BroadcastMoves(BroadcastHandle broadcast, TimeProvider tim
         var waiting = new List<string>();
         foreach (var group in Groups.Where(group => group.MayJoin is not null && group.Includes(broadcast.Node)))
         {
-            var step = broadcast.MoveAsync(group.Id, [.. leaving.Union(dead)], [.. dead], [.. candidates]);
+            var step = broadcast.MoveAsync(group.Id, [.. leaving], [.. dead], [.. candidates]);
             if (await AnswerAsync(step, otherwise: "its participant does not answer").ConfigureAwait(false) is { Length: > 0 } reason)
                 waiting.Add($"broadcast group '{group.Id}': {reason}");
         }

@@ -89,15 +89,17 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 : [];
     }
 
-    /// <summary>Replaces the draining nodes in broadcast groups. Every node runs it, because only members can change a group.</summary>
+    /// <summary>One round of <see cref="BroadcastMoves"/>. Every node runs it, because only members can change a group.</summary>
     public async Task MoveBroadcastAsync(ILoggingAdapter log)
     {
         var copy = Copy;
-        var draining = copy.Nodes.Values.Where(node => node.State is NodeState.Draining && copy.Cluster.IsSettled).ToList();
-        var waits = draining.Count == 0 ? [] : await self.BroadcastMoves!.RoundAsync(
-            [.. draining.Select(node => node.Name)],
-            [.. draining.Where(node => node.IsDead).Select(node => node.Name)],
-            [.. copy.Usable.Select(node => node.Name)]).ConfigureAwait(false);
+        List<NodeId> draining = [.. copy.Nodes.Values.Where(node => node.State is NodeState.Draining).Select(node => node.Name)];
+
+        // A member with an old copy may have taken a node in after its decommission. In an old copy, a removed name may be in use again.
+        var dead = copy.Nodes.Values.Where(node => node.State is NodeState.Removed ? root.Local.IsCurrent : node.IsDead);
+        var waits = !copy.Cluster.IsSettled ? [] : await self.BroadcastMoves!.RoundAsync(
+            draining, [.. dead.Select(node => node.Name)], [.. copy.Usable.Select(node => node.Name)]).ConfigureAwait(false);
+        waits = draining.Count > 0 ? waits : [];
         foreach (var line in waits.Except(_broadcastWaits))
             log.Info("a decommission waits for {0}", line);
         _broadcastWaits = waits;

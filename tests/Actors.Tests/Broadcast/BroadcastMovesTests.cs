@@ -66,19 +66,101 @@ public sealed class BroadcastMovesTests
     }
 
     [Fact]
-    public void A_group_that_has_lost_its_majority_says_which_restart_helps()
+    public void A_group_that_has_lost_its_majority_continues_from_its_last_member()
     {
         using var story = new OpenGroupStory(1, Uniform);
         story.Add(1, 2, 3, 4, 5, 6);
         story.Crash(1, 2);
-        story.Leave(1, 2);
-        story.Run(3);
-        Assert.Contains("are dead or were restarted: restart n3 too", Assert.Single(story.Reasons), StringComparison.Ordinal);
 
-        story.Restart(3);
         story.Decommission(1, 2);
 
         story.ShouldWork(members: 3, hasBegunAgain: true);
+    }
+
+    [Theory, Seeds(4)]
+    public void A_restarted_member_counts_again_without_an_operator(int seed)
+    {
+        using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length]);
+        story.Add(1, 2, 3, 4);
+
+        story.Restart(1);
+        story.Run(5);
+        story.Restart(2);
+
+        story.ShouldWork(members: 3);
+        Assert.Equal("", story.Await(() => story.GroupAt(N(3)).JoinAsync(N(2))));
+        Assert.Equal(3, story.View!.Number);
+    }
+
+    [Theory, Seeds(4)]
+    public void A_group_continues_when_most_members_restart_at_once(int seed)
+    {
+        using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length]);
+        story.Add(1, 2, 3);
+
+        story.Restart(1, 2);
+
+        story.ShouldWork(members: 3);
+    }
+
+    [Theory, Seeds(4)]
+    public void A_group_that_has_shrunk_grows_back_also_after_a_restart_of_all(int seed)
+    {
+        using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length], founders: 5);
+        story.Add(1, 2, 3, 4, 5);
+        story.Decommission(4, 5);
+
+        story.Add(6);
+        story.ShouldWork(members: 4);
+        story.Restart(1, 2, 3, 6);
+        story.Add(7, 8);
+
+        story.ShouldWork(members: 5, hasBegunAgain: true);
+        Assert.Equal(5, story.MostMembers);
+    }
+
+    [Fact]
+    public void A_member_that_an_operator_has_removed_is_not_replaced()
+    {
+        using var story = new OpenGroupStory(1, Uniform, founders: 4);
+        story.Add(1, 2, 3, 4, 5);
+        story.Run(2.5);
+
+        Assert.Equal("", story.Await(() => story.GroupAt(N(1)).RemoveAsync(N(4))));
+
+        story.ShouldWork(members: 3);
+    }
+
+    [Fact]
+    public void The_members_write_their_view_again_when_the_register_has_lost_it()
+    {
+        using var story = new OpenGroupStory(1, Uniform);
+        story.Add(1, 2, 3, 4);
+        story.Decommission(1);
+        var keeper = story.Simulation.Node(OpenGroupStory.Keeper);
+        keeper.Crash();
+        keeper.Disk.Wipe();
+        keeper.Restart();
+
+        story.Restart(2);
+        story.Run(15);
+
+        story.ShouldWork(members: 3);
+    }
+
+    [Fact]
+    public void A_candidate_that_restarts_with_a_lower_incarnation_is_taken_in()
+    {
+        using var story = new OpenGroupStory(1, Uniform);
+        story.Add(1, 2, 3);
+        story.LeastIncarnation = DateTime.MaxValue.Ticks;
+        story.Add(4);
+        story.LeastIncarnation = 0;
+        story.Restart(4);
+
+        story.Decommission(1);
+
+        Assert.Equal([N(2), N(3), N(4)], story.View!.Nodes);
     }
 
     [Fact]

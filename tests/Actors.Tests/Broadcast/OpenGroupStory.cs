@@ -47,7 +47,12 @@ internal sealed class OpenGroupStory : IDisposable
     /// <summary>All reasons for which rounds have waited.</summary>
     public HashSet<string> Reasons { get; } = [];
 
+    /// <summary>The least incarnation of the nodes that start from now on.</summary>
+    public long LeastIncarnation { get; set; }
+
     public BroadcastMoves MovesAt(NodeId node) => _running[node].Moves;
+
+    public IBroadcastGroup GroupAt(NodeId node) => _running[node].Group;
 
     public void Add(params int[] nodes)
     {
@@ -148,6 +153,7 @@ internal sealed class OpenGroupStory : IDisposable
         var node = new ClusterNode(parts, [ReplicatedRegister.GroupOn(ReplicatedRegister.Views, [Keeper])]);
         var environment = new BroadcastEnvironment
         {
+            Start = LeastIncarnation,
             Node = context.Id,
             Peers = context.Peers,
             Clock = context.Clock,
@@ -167,8 +173,6 @@ internal sealed class OpenGroupStory : IDisposable
         _running[context.Id] = (handle.Group(_settings.Id), moves);
         node.Jobs.Repeat("move", TimeSpan.FromSeconds(1), async _ =>
         {
-            if (_leaving.Length == 0)
-                return;
             NodeId[] candidates = [.. _nodes.Skip(1).OrderBy(_ => context.Random.Next())];      // each node prefers other ones
             Reasons.UnionWith(await moves.RoundAsync(_leaving, _dead, candidates).ConfigureAwait(false));
         });

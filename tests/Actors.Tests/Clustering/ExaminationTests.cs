@@ -50,6 +50,17 @@ public sealed class ExaminationTests
     }
 
     [Fact]
+    public void A_learner_does_not_count_for_the_member_whose_name_it_has()
+    {
+        using var cluster = new SimCluster(1, SimSettings.Of(3).WithMembers("stock", SimSettings.Names(2))).Begin();
+        var stock = cluster.Settings.Groups[0];
+        var answers = cluster.Await(cluster["n1"].Admin.StatusAsync(stock.Id)).Where(each => each.Role is not ReplicaRole.Outside)
+            .Select(each => each with { Role = each.Role is ReplicaRole.Primary ? ReplicaRole.Candidate : ReplicaRole.Learner });
+
+        Assert.Equal(TroubleKind.NoQuorum, new GroupDiagnosis(stock, null, [.. answers], isDirectoryStuck: false).Trouble?.Kind);
+    }
+
+    [Fact]
     public void A_first_start_and_a_group_name_the_nodes_that_they_wait_for()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(2).WithMembers("stock", SimSettings.Names(3)));

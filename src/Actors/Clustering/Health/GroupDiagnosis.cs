@@ -52,8 +52,9 @@ internal sealed class GroupDiagnosis
 
     private string Command => $"actors accept-loss --group {Name}";
 
-    private static bool Votes(ReplicaStatus replica) =>
-        replica.LastIndex > 0 && replica.Role is not (ReplicaRole.Joining or ReplicaRole.OutOfService or ReplicaRole.Outside);
+    // A learner may have the name of a member whose folder is gone.
+    private static bool Votes(ReplicaStatus replica) => replica.LastIndex > 0
+        && replica.Role is not (ReplicaRole.Joining or ReplicaRole.Learner or ReplicaRole.OutOfService or ReplicaRole.Outside);
 
     private static string Names(IEnumerable<NodeId> nodes) => string.Join(", ", nodes.Order());
 

@@ -14,10 +14,17 @@ internal sealed class ClusterBroadcast
     private readonly BroadcastSettings _settings;
     private readonly HashSet<(NodeId Node, MessageId Message)> _delivered = [];
 
-    public ClusterBroadcast(SimCluster cluster)
+    public ClusterBroadcast(SimCluster cluster, SeededRandom random)
     {
         _cluster = cluster;
-        _settings = new() { Id = new("news"), Members = [.. cluster.Settings.InitialNodes.Take(3)], MayJoin = [] };
+        _settings = new()
+        {
+            Id = new("news"),
+            Members = [.. cluster.Settings.InitialNodes.Take(3 + random.Next(3))],
+            MayJoin = [],
+            Spec = new(random.Chance(0.5) ? Reliability.Reliable : Reliability.UniformReliable),
+            MinRetransmit = TimeSpan.FromMilliseconds(200),     // its ticks would be most of the work of a run
+        };
         cluster.Settings = cluster.Settings with { HasAgreedViews = true };
         cluster.Started += (member, _) =>
         {
@@ -25,22 +32,34 @@ internal sealed class ClusterBroadcast
                 return;
             var listen = new Listen(0, message => Note(member.Name, message.Id), (_, _) => { });
             member.Node.StartBroadcast([_settings]).Tell(new ForParticipant(_settings.Id, listen), ActorRefs.NoSender);
+            var group = GroupAt(member);
+            member.Node.Jobs.Repeat("broadcast", TimeSpan.FromSeconds(5), _ => group.BroadcastAsync(new byte[1]));
         };
     }
 
-    /// <summary>Null when the group is whole, and all its members deliver a new message.</summary>
+    /// <summary>Null when the group has its size and one whole view, each member counts, and all deliver a new message of each.</summary>
     public string? Flaw()
     {
-        var views = _cluster.Running.ToList().ConvertAll(member => (member, View: _cluster.Await(GroupAt(member).MembersAsync())));
-        var (sender, view) = views.MaxBy(each => (each.View.Number, each.View.Members.Any(id => id.Node == each.member.Name)));
+        var views = _cluster.Running.ToList().ConvertAll(member => (At: member, View: _cluster.Await(GroupAt(member).MembersAsync())));
+        var view = views.MaxBy(each => each.View.Number).View;
         List<NodeId> nodes = [.. view.Members.Select(member => member.Node)];
-        if (!view.IsWhole)
-            return $"the broadcast group is not whole at {sender}: {string.Join(", ", view.Members)}";
-        var (result, id) = _cluster.Await(GroupAt(sender).BroadcastAsync(new byte[1]));
+        var members = views.FindAll(each => nodes.Contains(each.At.Name) && each.View.Number == view.Number && each.View.IsWhole);
+        var size = Math.Min(_settings.Members.Count, views.Count);
+        if (nodes.Count != size || members.Count != size)
+            return $"the broadcast group lacks a whole view of {size}: {string.Join("; ", views.Select(each => Text(each.At, each.View)))}";
+
+        var sent = Task.WhenAll(members.Select(each => GroupAt(each.At).BroadcastAsync(new byte[1])));
         _cluster.Simulation.RunFor(TimeSpan.FromSeconds(0.5));
+        if (!sent.IsCompleted)
+            return $"a broadcast waits in view {view.Number}";
         if (nodes.Except(_settings.Members).Any())
             _cluster.Simulation.Reached(Moved);
-        return nodes.Where(node => !_delivered.Contains((node, id))).Select(node => $"{node} lacks {id}: {result}").FirstOrDefault();
+        return sent.Result.SelectMany(each => view.Members.Contains(each.Id.Origin)
+            ? nodes.Where(node => !_delivered.Contains((node, each.Id))).Select(node => $"{node} lacks {each.Id}")
+            : [$"{each.Id.Origin} does not count in view {view.Number}: {each.Result}"]).FirstOrDefault();
+
+        static string Text(SimMember at, BroadcastView known) =>
+            $"{at} has the {(known.IsWhole ? "whole " : "")}view {known.Number} [{string.Join(' ', known.Members)}]";
     }
 
     private bool Note(NodeId node, MessageId message)

@@ -65,6 +65,13 @@ internal sealed class ClusterCreations : IDefinitionReader
         where _cluster.Root.IsDeleted(id) && member.Holds(id)
         select $"{member} keeps its copy of the deleted {id}").FirstOrDefault();
 
+    /// <summary>The count may fall once, if this group holds it.</summary>
+    public void OnLoss(GroupId group)
+    {
+        if (Recorded is { } made && _cluster.GroupOf(Name, "count") == group)
+            _counts.Remove(made.Generation);
+    }
+
     private async Task CountAsync(ClusterNode node, Catalog catalog)
     {
         if (catalog.Find(Name, _wanted.IsKeyspace) is not { Generation: var generation })

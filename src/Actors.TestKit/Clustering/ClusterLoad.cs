@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
@@ -41,6 +42,14 @@ internal sealed class ClusterLoad
     public string? UseAll(SimMember member) =>
         _cluster.Await(Task.WhenAll(_targets.Select(target => UseAsync(target.Name, new KeyValueClient(target.At(member)), target.Load))))
             .FirstOrDefault(failure => failure is not null);
+
+    /// <summary>Checks the histories so far. From then on, the keys of this group may lack earlier writes.</summary>
+    public void OnLoss(GroupId group)
+    {
+        RequireLinearizable();
+        foreach (var (name, _, load) in _targets)
+            load.MayLose([.. load.KeyNames.Where(key => _cluster.GroupOf(name, key) == group)]);
+    }
 
     public void RequireLinearizable()
     {

@@ -20,8 +20,10 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
     private const string RootLost = "a loss of the root was accepted";
     private const string Returned = "a decommissioned machine started again";
     private const string Twice = "two processes had one name";
+    private const string Stranded = "a loss was accepted for a view of one or two";
 
-    public static readonly string[] Events = [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost, Returned, Twice];
+    public static readonly string[] Events =
+        [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost, Returned, Twice, Stranded];
 
     /// <summary>The addresses that nodes get. There are few, so that they are used again.</summary>
     public static readonly NodeId[] Machines = SimSettings.Names(9);
@@ -32,8 +34,11 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
     private (SimMember Of, SortedTable[] Disk)? _image;
     private (SimMember Of, SortedTable[] Disk)? _removed;
 
+    /// <summary>Called before a loss is accepted that may cost a group acknowledged writes.</summary>
+    public event Action<GroupId>? LosesWrites;
+
     /// <summary>The nodes that have lost a data folder.</summary>
-    public HashSet<NodeId> Damaged { get; } = [];
+    private HashSet<NodeId> Damaged { get; } = [];
 
     private Simulation Simulation => cluster.Simulation;
 
@@ -97,6 +102,42 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
         var founder = random.Chance(0.5) ? cluster["n1"] : Any(On);
         Damaged.Add(founder.Name);
         founder.StartEmpty();
+    }
+
+    /// <summary>Removes a copy of a group of three, and destroys another one before it is replaced. The cluster must be whole.</summary>
+    public void StrandGroup()
+    {
+        var groups = cluster.Root.Groups.Values.Where(each => each is { Placing: Placing.Copies or Placing.Shard, Nodes.Count: 3 });
+        if (groups.ToList() is not [_, ..] fit || !BecomesWhole())
+            return;
+        var group = Any(fit);
+        var nodes = group.Nodes.OrderBy(_ => random.Next()).ToList();
+        if (!Order($"remove {nodes[0]} from {group.Group}", at => at.Admin.RemoveAsync(group.Group.Name, nodes[0])))
+            return;
+        var victim = cluster[nodes[1].Value];
+        Damaged.Add(victim.Name);
+        if (random.Chance(0.5))
+            Lose(victim);
+        else
+            victim.StartEmpty();
+    }
+
+    /// <summary>Accepts the first loss that the status advises, but only for a view of one or two in which a disk was destroyed.</summary>
+    /// <remarks>Any other group must recover by itself.</remarks>
+    public void FollowStatus()
+    {
+        var report = cluster.Await(Any([.. cluster.Running]).Admin.ExamineAsync());
+        var stranded = report.Replicas.Where(each => each.Members.Count <= 2 && each.Members.Any(Damaged.Contains))
+            .ToLookup(replica => replica.Group);
+        if (report.Troubles.FirstOrDefault(each => each.MayNeedLoss && stranded.Contains(each.Group)) is not { Group: var group })
+            return;
+
+        // Each member of a view of two has all acknowledged writes.
+        var named = stranded[group].Where(each => each.Members.Contains(each.Node));
+        if (named.All(each => each.Role is ReplicaRole.Joining or ReplicaRole.Learner or ReplicaRole.Outside))
+            LosesWrites?.Invoke(group);
+        if (AcceptLoss(group))
+            Simulation.Reached(Stranded);
     }
 
     private void Pursue(SimMember member)

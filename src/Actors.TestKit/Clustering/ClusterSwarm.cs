@@ -10,7 +10,6 @@ internal sealed class ClusterSwarm
 {
     private const string Upgraded = "a released cluster got its root";
     private const string WithoutRoot = "all nodes restarted without the root";
-    private const string Stranded = "a view of two lost a member for good";
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(40);
 
@@ -22,7 +21,6 @@ internal sealed class ClusterSwarm
     private readonly ClusterBroadcast? _broadcast;
     private readonly ClusterOperator _operator;
     private IReadOnlyList<string> _seeds = [];
-    private bool _isStranded;
 
     private ClusterSwarm(SimCluster cluster)
     {
@@ -30,8 +28,10 @@ internal sealed class ClusterSwarm
         cluster.Settings = DrawSettings();
         _load = new ClusterLoad(cluster, TimeSpan.FromSeconds(4 + _random.Next(16)));
         _creations = new ClusterCreations(cluster, _simulation.RandomFor("creations"));
-        _broadcast = _random.Chance(0.2) ? new ClusterBroadcast(cluster) : null;
+        _broadcast = _random.Chance(0.2) ? new ClusterBroadcast(cluster, _simulation.RandomFor("broadcast")) : null;
         _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _creations, _simulation.RandomFor("operator"));
+        _operator.LosesWrites += _load.OnLoss;
+        _operator.LosesWrites += _creations.OnLoss;
         string[] events =
         [
             .. ClusterOperator.Events, Upgraded, WithoutRoot, ClusterRules.CopyDeleted, ClusterRules.StrangerMet,
@@ -53,7 +53,7 @@ internal sealed class ClusterSwarm
         try
         {
             swarm.Run(plan);
-            return SwarmRun.Of(cluster.Simulation, swarm._load.Known, null, plan) with { EndedEarly = swarm._isStranded };
+            return SwarmRun.Of(cluster.Simulation, swarm._load.Known, null, plan);
         }
         catch (SimulationFailedException failure)
         {
@@ -191,22 +191,14 @@ internal sealed class ClusterSwarm
     private void End()
     {
         _simulation.Heal();
-        var (health, late, restarts) = (new ClusterHealth(_cluster), _simulation.Now + Duration, 0);
-        _cluster.Require("The Cluster Becomes Whole", () =>
+        RequireWhole();
+        if (_simulation.RandomFor("second fault").Chance(0.1))
         {
-            var flaw = _operator.Tend() ?? _creations.Flaw() ?? health.Flaw() ?? _broadcast?.Flaw();
-            if (flaw is null || _simulation.Now < late)
-                return flaw;
+            _operator.StrandGroup();
+            RequireWhole();
+        }
 
-            // A broadcast group that has lost its majority in restarts begins again when all its members restart.
-            if (_broadcast is not null && restarts++ == 0)
-                _cluster.Running.ToList().ForEach(member => member.Start());
-            _isStranded = health.Survey().Exists(group => IsStranded(group.Replicas));
-            return _isStranded ? null : string.Join("; ", new[] { flaw, health.Weakness() ?? health.Flaw() }.Distinct());
-        });
-        if (_isStranded)
-            _simulation.Reached(Stranded);
-        else if (_random.Chance(0.15))
+        if (_random.Chance(0.15))
             ServeWithoutRoot();
         else
             _cluster.Require("All Groups Serve", () => _load.UseAll(_cluster.Running.Last()));
@@ -217,10 +209,18 @@ internal sealed class ClusterSwarm
         static bool IsExpected(Exception e) => e is Storage.StoreFailedException or Broadcast.EarlierLifeException;
     }
 
-    // A second fault has shrunk a view to one or two, and a member has no disk. Only an accepted loss helps then.
-    private bool IsStranded(IReadOnlyList<ReplicaStatus> replicas) =>
-        !replicas.Any(each => each.Role is ReplicaRole.Primary or ReplicaRole.Head && each.CommitIndex == each.LastIndex)
-        && replicas.Any(each => each.Members.Count <= 2 && each.Members.Any(_operator.Damaged.Contains));
+    private void RequireWhole()
+    {
+        var (health, late) = (new ClusterHealth(_cluster), _simulation.Now + (Duration / 2));
+        _cluster.Require("The Cluster Becomes Whole", () =>
+        {
+            var flaw = _operator.Tend() ?? _creations.Flaw() ?? health.Flaw() ?? _broadcast?.Flaw();
+            if (flaw is null || _simulation.Now < late)
+                return flaw;
+            _operator.FollowStatus();
+            return string.Join("; ", new[] { flaw, health.Weakness() ?? health.Flaw() ?? flaw }.Distinct());
+        });
+    }
 
     private void ServeWithoutRoot()
     {

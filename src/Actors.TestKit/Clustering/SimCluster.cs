@@ -1,3 +1,4 @@
+using System.Text;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -68,6 +69,12 @@ internal sealed class SimCluster : IDisposable
         if (At(context.Id) is { } member && member.Boot(context))
             Started?.Invoke(member, context);
     });
+
+    /// <summary>The name of the group that holds a key of a group or keyspace.</summary>
+    public GroupId GroupOf(string name, string key) =>
+        Running.First().Node.Balancers.FirstOrDefault(each => each.Keyspace.Name == name)?.Keyspace.Map is { } map
+            ? map.Shards[map.Find(map.Order.PlaceOf(Encoding.UTF8.GetBytes(key)))].Group.Name
+            : new GroupId(name);
 
     /// <summary>Runs until the cluster is whole: see <see cref="ClusterHealth.Flaw"/>.</summary>
     public void Settle() => Require("The Cluster Becomes Whole", new ClusterHealth(this).Flaw);

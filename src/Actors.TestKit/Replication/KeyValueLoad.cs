@@ -20,6 +20,7 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
     private readonly HashSet<int> _busy = [];
     private readonly List<AnsweredWrite> _written = [];
     private readonly List<AnsweredWrite> _refused = [];
+    private readonly HashSet<AnsweredWrite> _lost = [];
     private int _taken;
     private int _known;
 
@@ -120,6 +121,20 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
             _written.Add(write);
     }
 
+    /// <summary>A loss is accepted for these keys. Their writes so far get an unknown outcome, and their reads no longer count.</summary>
+    public void MayLose(IReadOnlyList<string> keys)
+    {
+        _lost.UnionWith(_written.Where(write => keys.Contains(write.Operation.Key)));
+        _written.RemoveAll(_lost.Contains);
+        foreach (var entry in History.Entries.Where(each => each.Outcome is OperationOutcome.Done && keys.Contains(each.Operation.Key)))
+        {
+            if (entry.Operation is KeyValueOperation.Get)
+                entry.Outcome = OperationOutcome.NotApplied;
+            else
+                (entry.Outcome, entry.EndedOrder) = (OperationOutcome.Unknown, int.MaxValue);
+        }
+    }
+
     /// <summary>A write with a token was refused.</summary>
     public void OnRefused(AnsweredWrite write) => _refused.Add(write);
 
@@ -133,6 +148,8 @@ internal sealed class KeyValueLoad(Simulation simulation, SeededRandom random)
     public void OnRepeated(AnsweredWrite write, in GroupReply reply)
     {
         _known++;
+        if (_lost.Contains(write))
+            return;
         if (write.Reply.Outcome is Outcome.Ok && reply.Outcome is Outcome.Ok or Outcome.Failed or Outcome.TokenReused && (reply.Outcome != write.Reply.Outcome || reply.Index != write.Reply.Index || !reply.Payload.Span.SequenceEqual(write.Reply.Payload.Span)))
             simulation.World.Fail("Same Reply", $"a command was answered with {write.Reply}, and under the same token with {reply}");
     }

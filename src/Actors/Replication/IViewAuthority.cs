@@ -6,7 +6,13 @@ namespace Actors.Replication;
 internal abstract record AuthorityRequest(GroupId Group);
 
 /// <summary>An empty data folder is ready to found the group. The first view begins when all of <paramref name="Members"/> have sent this.</summary>
-internal sealed record FoundGroup(GroupId Group, NodeId Node, Incarnation Incarnation, IReadOnlyList<NodeId> Members, int MinInView, GroupLimits Limits) : AuthorityRequest(Group);
+internal sealed record FoundGroup(
+    GroupId Group, NodeId Node, Incarnation Incarnation, IReadOnlyList<NodeId> Members, int MinInView, GroupLimits Limits)
+    : AuthorityRequest(Group)
+{
+    /// <summary>A part of the refusal while other members found the group. It is in the replicated state, so it never changes.</summary>
+    public static string BegunBy(IReadOnlyList<NodeId> members) => $"is being founded by [{string.Join(", ", members)}];";
+}
 
 /// <summary>A data folder without a membership asks to become a learner in the next view.</summary>
 internal sealed record TakeIn(GroupId Group, NodeId Node, Incarnation Incarnation) : AuthorityRequest(Group);

@@ -87,6 +87,37 @@ public sealed class MigrationStoryTests
         Assert.Contains("was decommissioned", cluster["n4"].Refusal, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("n4 n1 n2", null)]
+    [InlineData("n1 n2 n4", null)]
+    [InlineData("n1 n4 n2", 3)]
+    public void A_chain_whose_founder_has_never_started_begins_after_an_accepted_loss(string members, int? copies)
+    {
+        using var cluster = Written(Full with { Listed = SimSettings.Names(4) });
+        var settings = cluster.Settings.WithMembers(
+            "late", [.. members.Split(' ').Select(name => new NodeId(name))], group => group with { Protocol = Protocol.Chain });
+        cluster["n4"].Stop();
+        foreach (var node in cluster.Members.Take(3))
+        {
+            node.Settings = settings;
+            node.Start();
+            node.Settings = settings with { Groups = [.. Full.Groups, settings.Groups[^1] with { Copies = copies }] };
+        }
+
+        cluster.Wait(10);
+        Upgrade(cluster, "n1", "n2", "n3");
+        var admin = cluster["n1"].Admin;
+        cluster.Await(admin.DecommissionAsync([new("n4")], isDead: true));
+        cluster.Wait(10);
+
+        cluster.Await(admin.AcceptLossAsync(Assert.Single(cluster.Await(admin.PlanLossesAsync()).Plans)));
+
+        cluster.Settle();
+        cluster.Write("new");
+        cluster.ShouldRead("new");
+        Assert.Equal(copies is null ? "n1 n2" : "n1 n2 n3", cluster.NodesOf("late"));
+    }
+
     [Fact]
     public void A_group_of_a_dead_node_is_also_lost_when_it_starts_after_the_census()
     {

@@ -10,6 +10,7 @@ internal abstract partial class DirectedReplica
     protected readonly HashSet<NodeId> _suspected = [];       // nodes that are gone according to membership events, which are only hints
     private readonly AuthorityTalk _talk = new();
     private int _foundings;
+    private bool _isHalfFounded;        // the members of the settings have begun to found the group, before the cluster had its root
 
     // ---- Asking ----
 
@@ -25,6 +26,7 @@ internal abstract partial class DirectedReplica
     {
         if (_talk.Answered(m.Reply) is { } error)
             _logger.Warning("[{0}] the directory: {1}", _settings.Id, error);
+        _isHalfFounded |= IsJoining && m.Reply.Error.Contains(FoundGroup.BegunBy(_settings.InitialMembers), StringComparison.Ordinal);
         if (m.Reply.Record is not { } record)
             return;
         Learn(record);
@@ -181,11 +183,21 @@ internal abstract partial class DirectedReplica
     // The root has heard from all first members. So each of them speaks for the others in turn, and one that dies now blocks nothing.
     private FoundGroup FoundAsRecorded(ViewRecord first)
     {
-        var members = first.View.Members;
+        var (members, nodes) = (first.View.Members, first.View.Nodes);
+
+        // The directory insists on the founders that it has first heard of. Those that the root has left out get a folder that no node
+        // has, so the next view goes on without them.
+        if (_isHalfFounded && _settings.InitialMembers.Contains(_environment.Node))
+        {
+            nodes = _settings.InitialMembers;
+            var absent = nodes.Except(first.View.Nodes).Select(node => new MemberId(node, default, LogPosition.Zero));
+            members = [.. members.Where(member => nodes.Contains(member.Node)), .. absent];
+        }
+
         var own = members.Index().First(member => member.Item.Node == _environment.Node).Index;
         var next = members[_environment.Root!.VouchesForFounders(_settings.Id) ? (own + _foundings++) % members.Count : own];
         return new FoundGroup(
-            _settings.Id, next.Node, next.Incarnation, first.View.Nodes, _settings.MinInViewOn(members.Count), first.Limits);
+            _settings.Id, next.Node, next.Incarnation, nodes, _settings.MinInViewOn(first.View.Members.Count), first.Limits);
     }
 
     // ---- Operators ----

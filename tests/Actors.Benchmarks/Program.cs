@@ -39,6 +39,7 @@ internal static class Program
             TransferCommand(args),
             ChangeCommand(args),
             NodesCommand(args),
+            ClientsCommand(args),
             StartCommand(args),
             PersistenceCommand(args),
             GrowthCommand(args),
@@ -50,6 +51,7 @@ internal static class Program
             Hidden<DriveOrder, DriveResult>(Driver.Command, Driver.RunAsync),
             Hidden<FaultOrder, FaultResult>(FaultInjector.Command, FaultInjector.RunAsync),
             Hidden<JournalOrder, JournalResult>(JournalApplication.Command, JournalApplication.RunAsync),
+            Hidden<ClientsOrder, double>(ClientsRun.Command, ClientsRun.ServeAsync),
             Hidden<GrowthOrder, GrowthResult>(GrowthNode.Command, GrowthNode.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
             Hidden<LawOrder, LawResult>(LawProbe.Command, LawProbe.RunAsync),
@@ -199,6 +201,13 @@ internal static class Program
         var outstanding = Number("--outstanding", "Writes in flight", 4);
         return Run(new Command("nodes", "Writes while a cluster grows from three nodes to five and shrinks again") { outstanding }, args,
             (parsed, report, cancellation) => NodesRun.RunAsync(parsed.GetRequiredValue(outstanding), report, cancellation));
+    }
+
+    private static Command ClientsCommand(string[] args)
+    {
+        var seconds = Number("--seconds", "Length of each measurement in seconds, and of the load before it", 15);
+        return Run(new Command("clients", "The journal from a client node: its start, its rate, and a roll-out") { seconds }, args,
+            (parsed, report, cancellation) => ClientsRun.RunAsync(parsed.GetRequiredValue(seconds), report, cancellation));
     }
 
     private static Command TransferCommand(string[] args)

@@ -63,7 +63,9 @@ internal static class JournalApplication
         return new JournalResult(rates, Statistics.Median(recoveries), clock.Elapsed.TotalSeconds);
     }
 
-    private static async Task<double> RateAsync(ActorSystem system, string name, int count, int seconds)
+    public static Task PersistAsync(IActorRef writer) => writer.Ask<long>(new Fill(1), Limit);
+
+    public static async Task<double> RateAsync(ActorSystem system, string name, int count, int seconds)
     {
         var actors = Enumerable.Range(0, count).Select(i => Start(system, $"{name}-{i}")).ToList();
         await Task.WhenAll(actors.Select(actor => actor.Ask<long>(new Fill(0), Limit)));
@@ -81,7 +83,7 @@ internal static class JournalApplication
         return events == History ? clock.Elapsed.TotalMilliseconds : throw new BenchmarkException($"{events} of {History} events were recovered");
     }
 
-    private static IActorRef Start(ActorSystem system, string id) => system.ActorOf(Props.Create(() => new Writer(id, null)));
+    public static IActorRef Start(ActorSystem system, string id) => system.ActorOf(Props.Create(() => new Writer(id, null)));
 
     private static Task<IActorRef> RegionAsync(ActorSystem system, Action recovered) => ClusterSharding.Get(system).StartAsync(
         "entities", id => Props.Create<Writer>($"entity-{id}", recovered), ClusterShardingSettings.Create(system), HashCodeMessageExtractor.Create(30, _ => null));

@@ -54,6 +54,29 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
         await first.AwaitHealthAsync(HealthStatus.Degraded, "the cluster has no group 'legder'");
     });
 
+    [LongFact]
+    public Task A_thousand_client_nodes_leave_no_threads_or_sockets_behind() => SeededCluster.WithAsync(output, "", async cluster =>
+    {
+        const int Noise = 20;       // the pool and the store come by threads and files of their own
+        var nodes = await cluster.StartAsync("n1", "n2", "n3");
+        await VisitAsync(20);
+        var before = (Threads: Most("task"), Files: Most("fd"));
+
+        await VisitAsync(1_000);
+
+        output.WriteLine($"threads and descriptors: {before}, then {(Most("task"), Most("fd"))}");
+        Assert.InRange(Most("task"), 1, before.Threads + Noise);
+        Assert.InRange(Most("fd"), 1, before.Files + Noise);
+
+        int Most(string kind) => nodes.Max(node => Directory.GetFileSystemEntries($"/proc/{node.Pid}/{kind}").Length);
+
+        Task VisitAsync(int count) => Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (_, _) =>
+        {
+            await using var client = await ClientApplication.StartAsync(cluster.ClientSettings);
+            Assert.Equal("", (await client.Group("default").IncrementAsync("visits"u8.ToArray())).Error);
+        });
+    });
+
     private static void WithJournal(AkkaConfigurationBuilder akka) =>
         akka.WithReplicatedPersistence(group => group with { Commit = CommitRule.Majority }).WithReplicatedLease();
 

@@ -1,0 +1,94 @@
+# The nodes with disks. docs/kubernetes.md explains the steps.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: store }
+data:
+  node.conf: |
+    actors {
+      cluster = shop
+      node = ${POD_NAME}
+      address = ${POD_IP}":4051"
+      direct.port = 4052
+      http { host = ${POD_IP}, port = 8081 }
+      data-directory = /mnt/data/node
+      tls.folder = /mnt/certs
+      seeds = ["store-peers:4051"]
+      initial-nodes = [store-0, store-1, store-2]    # stays when the number of replicas changes
+      groups.default { }
+    }
+---
+# Finds the nodes, also before they are ready: they need each other to become so.
+apiVersion: v1
+kind: Service
+metadata: { name: store-peers }
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app: store }
+  ports: [{ name: akka, port: 4051 }]
+---
+apiVersion: v1
+kind: Service
+metadata: { name: store }
+spec:
+  selector: { app: store }
+  ports: [{ name: https, port: 8081 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: store }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: store } }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: store }
+spec:
+  replicas: 3
+  serviceName: store-peers
+  podManagementPolicy: Parallel       # the first pod alone would never become ready
+  selector: { matchLabels: { app: store } }
+  template:
+    metadata: { labels: { app: store } }
+    spec:
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 90
+      securityContext: { runAsNonRoot: true, runAsUser: 1654, fsGroup: 1654, seccompProfile: { type: RuntimeDefault } }
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector: { matchLabels: { app: store } }
+      containers:
+        - name: node
+          image: actors-node:0.1.0
+          args: [node, --config, /mnt/config/node.conf]
+          env:
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: ACTORS_CERTS, value: /mnt/certs }
+          ports: [{ containerPort: 4051 }, { containerPort: 4052 }, { containerPort: 8081 }]
+          resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 1Gi } }
+          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          startupProbe:
+            { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 }
+          livenessProbe: { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/live }, timeoutSeconds: 5, failureThreshold: 6 }
+          readinessProbe: { httpGet: { scheme: HTTPS, port: 8081, path: /healthz/serving }, periodSeconds: 2, timeoutSeconds: 5 }
+          lifecycle:
+            preStop:
+              # Waits while a group needs this node, and leaves 30 s for the stop. The certificate does not name the pod's own address.
+              exec:
+                command: [timeout, "60", sh, -c, 'until curl -fsk "https://$POD_IP:8081/healthz/can-stop"; do sleep 1; done']
+          volumeMounts:
+            - { name: data, mountPath: /mnt/data }
+            - { name: config, mountPath: /mnt/config, readOnly: true }
+            - { name: certs, mountPath: /mnt/certs, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: config, configMap: { name: store } }
+        - { name: certs, projected: { sources: [{ secret: { name: store-tls } }, { secret: { name: store-token } }] } }
+        - { name: tmp, emptyDir: {} }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 20Gi } } }

@@ -1,0 +1,46 @@
+"""Gives the manifests to a real API server on loopback, and returns them with its defaults."""
+import json
+import secrets
+import subprocess
+import time
+from pathlib import Path
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+
+
+def run(command, **options):
+    result = subprocess.run(command, shell=True, capture_output=True, text=True, **options)
+    assert result.returncode == 0, f"{command}: {result.stderr}"
+    return result.stdout
+
+
+def until(goal, condition, limit=240):
+    end = time.monotonic() + limit
+    while not (result := condition()):
+        assert time.monotonic() < end, f"not within {limit} s: {goal}"
+        time.sleep(0.5)
+    return result
+
+
+def load():
+    """All objects by kind and name. Those of cert-manager are only parsed, because the server lacks their definitions."""
+    token = secrets.token_hex()
+    Path("tokens.csv").write_text(f"{token},test,1,system:masters\n")
+    run("openssl genrsa -out accounts.key 2048")
+    servers = [subprocess.Popen(f"exec {command} >>servers.txt 2>&1", shell=True) for command in (
+        "etcd",
+        "kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --advertise-address 10.78.0.1 --cert-dir api"
+        " --token-auth-file tokens.csv --service-account-key-file accounts.key --service-account-signing-key-file accounts.key"
+        " --service-account-issuer https://127.0.0.1 --service-cluster-ip-range 10.79.0.0/24")]
+    kubectl = (f"kubectl --kubeconfig /dev/null -s https://127.0.0.1:6443 --certificate-authority api/apiserver.crt --token {token}"
+               " --cache-dir cache --warnings-as-errors -n shop")
+    until("the API server", lambda: subprocess.run(f"{kubectl} get --raw /readyz", shell=True, capture_output=True).returncode == 0)
+    run(f"{kubectl} create namespace shop && {kubectl} label namespace shop pod-security.kubernetes.io/warn=restricted")
+    folder = REPOSITORY / "config/kubernetes"
+    files = " ".join(f"-f '{file}'" for file in folder.glob("*.yaml") if file.name != "certificates.yaml")
+    objects = json.loads(run(f"{kubectl} apply --validate=strict -o json {files}"))["items"]
+    parsed = run(f"{kubectl} label --local -f '{folder}/certificates.yaml' parsed=yes -o json")
+    objects += json.loads("[" + parsed.replace("\n}\n{", "},{") + "]")
+    for server in servers:
+        server.kill()
+    return {(each["kind"], each["metadata"]["name"]): each for each in objects}

@@ -40,12 +40,12 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             Client = _setup.Client,
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
-        Client =
-            new ClientNode(parts, new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
+        var joining = new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
         {
             Id = _setup.Id,
             WhySilent = () => peers.Failure ?? $"none was found among {seeds}",
-        });
+        };
+        Client = new ClientNode(parts, joining);
         foreach (var group in _setup.Groups)
             Node.Replication.Find(new GroupId(group));
         foreach (var keyspace in _setup.Keyspaces)

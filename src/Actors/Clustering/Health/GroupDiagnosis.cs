@@ -52,7 +52,7 @@ internal sealed class GroupDiagnosis
 
     private string Command => $"actors accept-loss --group {Name}";
 
-    // A learner may have the name of a member whose folder is gone.
+    // A learner may have the name of a member that has lost its folder.
     private static bool Votes(ReplicaStatus replica) => replica.LastIndex > 0
         && replica.Role is not (ReplicaRole.Joining or ReplicaRole.Learner or ReplicaRole.OutOfService or ReplicaRole.Outside);
 

@@ -61,7 +61,7 @@ internal sealed class NodeProbes(ClusterNode self)
     {
         if (answers.Where(LossPlan.Leads).MaxBy(replica => replica.Epoch) is not { } leader)
         {
-            // Without the directory, the members of a directed group go on naming a dead leader.
+            // Without the directory, the members of a directed group still name a dead leader.
             var follower = answers.Find(other => other.Node != self.Id && !other.Primary.IsNone
                 && other.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail
                 && (isDirectoryLed || other.Mode?.Authority is not ViewAuthority.Directory)

@@ -186,7 +186,7 @@ internal abstract partial class DirectedReplica
         var (members, nodes) = (first.View.Members, first.View.Nodes);
 
         // The directory insists on the founders that it has first heard of. Those that the root has left out get a folder that no node
-        // has, so the next view goes on without them.
+        // has, so the next view continues without them.
         if (_isHalfFounded && _settings.InitialMembers.Contains(_environment.Node))
         {
             nodes = _settings.InitialMembers;

@@ -14,11 +14,15 @@ internal static class NodeRole
     private const string Roles = "akka.cluster.roles";
     private const string Counted = "akka.cluster.split-brain-resolver.keep-majority.role";
 
+    /// <summary><c>WithClustering</c> always adds this block. It adds the list of roles only when the application names some.</summary>
+    private const string SignOfClustering = "akka.cluster.singleton";
+
     /// <summary>Adds the role, if the builder has its clustering already. Otherwise the list would hide the application's roles.</summary>
     public static void AddTo(AkkaConfigurationBuilder builder)
     {
-        if (builder.Configuration.GetOrElse(Config.Empty) is { IsEmpty: false } config && config.HasPath(Roles))
-            builder.AddHocon($"{Roles} = {JsonSerializer.Serialize(config.GetStringList(Roles).Union([Name]))}", HoconAddMode.Prepend);
+        var config = builder.Configuration.GetOrElse(Config.Empty);
+        if (!config.IsEmpty && (config.HasPath(Roles) || config.HasPath(SignOfClustering)))
+            builder.AddHocon($"{Roles} = {JsonSerializer.Serialize(config.GetStringList(Roles, []).Union([Name]))}", HoconAddMode.Prepend);
     }
 
     /// <exception cref="ConfigurationException">The resolver counts the role, and this node lacks it.</exception>

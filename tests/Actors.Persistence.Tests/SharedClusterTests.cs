@@ -21,12 +21,12 @@ public sealed class SharedClusterTests : IDisposable
     [Fact]
     public async Task A_persistent_singleton_with_a_lease_moves_from_one_client_node_to_the_next()
     {
-        using var node = await StartAsync(hasDisk: true);
+        using var node = await StartAsync(hasDisk: true, "store");
         Assert.Equal(["actors-node", "store"], Akka.Cluster.Cluster.Get(node.Services.GetRequiredService<ActorSystem>()).SelfRoles.Order());
 
         foreach (var items in (string[][])[["tea"], ["tea", "milk"]])
         {
-            using var client = await StartAsync(hasDisk: false);
+            using var client = await StartAsync(hasDisk: false, "web");
             var cart = await client.Services.GetRequiredService<IRequiredActor<Cart>>().GetAsync();
             Assert.Equal(items, (await cart.Ask<Cart.Contents>(new Cart.Add("one", items[^1]), Patience)).Items);
             await client.StopAsync();
@@ -35,9 +35,18 @@ public sealed class SharedClusterTests : IDisposable
         await node.StopAsync();
     }
 
+    [Fact]
+    public async Task A_node_gets_its_role_when_the_application_names_no_roles()
+    {
+        using var node = await StartAsync(hasDisk: true);
+
+        Assert.Equal(["actors-node"], Akka.Cluster.Cluster.Get(node.Services.GetRequiredService<ActorSystem>()).SelfRoles);
+        await node.StopAsync();
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private async Task<IHost> StartAsync(bool hasDisk)
+    private async Task<IHost> StartAsync(bool hasDisk, params string[] roles)
     {
         var options = new ReplicationOptions { Cluster = "shop", InitialNodes = ["n1"] };
         if (hasDisk)
@@ -47,7 +56,7 @@ public sealed class SharedClusterTests : IDisposable
         builder.Services.AddAkka("shop", akka => WithCart(akka
             .AddHocon("akka { loglevel = ERROR, cluster.split-brain-resolver.keep-majority.role = actors-node }", HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", hasDisk ? _port : 0)
-            .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{_port}"], Roles = [hasDisk ? "store" : "web"] })
+            .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://shop@127.0.0.1:{_port}"], Roles = roles })
             .WithReplication(options)
             .WithReplicatedPersistence()
             .WithReplicatedLease()));

@@ -1,5 +1,8 @@
 using Actors.Carts;
 using Actors.Hosting;
+using Actors.Membership;
+using Actors.Replication.Client;
+using Actors.Storage;
 using Actors.Tests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -42,6 +45,16 @@ public sealed class SharedClusterTests : IDisposable
 
         Assert.Equal(["actors-node"], Akka.Cluster.Cluster.Get(node.Services.GetRequiredService<ActorSystem>()).SelfRoles);
         await node.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_client_node_limits_the_bytes_that_wait_for_a_watcher()
+    {
+        using var client = await StartAsync(hasDisk: false, "web");
+
+        var group = client.Services.GetRequiredService<ActorSystem>().GetReplication().Group(new GroupId("default"));
+        Assert.Equal(MemoryBudget.Default.Bytes / 4, Assert.IsType<GroupHandle>(group).WatchBytes);
+        await client.StopAsync();
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

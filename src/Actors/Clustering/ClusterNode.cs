@@ -7,6 +7,7 @@ using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Order;
 using Actors.Sharding;
+using Actors.Storage;
 using Akka.Actor;
 
 namespace Actors.Clustering;
@@ -266,12 +267,14 @@ internal sealed class ClusterNode
         return handle;
     }
 
+    private MemoryBudget? Memory => _parts.Disk is { } disk ? disk.Memory : MemoryBudget.Default;
+
     private GroupHandle HandleOf(GroupId group, Action<object> send) =>
         new(group.Name, message => send(new ForClient(group, message)), message => send(new ForReplica(group, message)))
         {
             Time = Time,
             Continuations = _parts.Continuations,
-            WatchBytes = _parts.Disk?.Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
+            WatchBytes = Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
         };
 
     private Keyspace KeyspaceOf(string name, PlaceOrder order, int generation, KeyspaceSettings? settings) =>

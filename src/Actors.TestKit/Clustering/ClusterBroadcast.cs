@@ -30,8 +30,7 @@ internal sealed class ClusterBroadcast
         {
             if (member.Settings.IsStranger)
                 return;
-            var listen = new Listen(0, message => Note(member.Name, message.Id), (_, _) => { });
-            member.Node.StartBroadcast([_settings]).Tell(new ForParticipant(_settings.Id, listen), ActorRefs.NoSender);
+            Listen(member.Node.StartBroadcast([_settings]), member.Name, after: 0);
             var group = GroupAt(member);
             member.Node.Jobs.Repeat("broadcast", TimeSpan.FromSeconds(5), _ => group.BroadcastAsync(new byte[1]));
         };
@@ -60,6 +59,13 @@ internal sealed class ClusterBroadcast
 
         static string Text(SimMember at, BroadcastView known) =>
             $"{at} has the {(known.IsWhole ? "whole " : "")}view {known.Number} [{string.Join(' ', known.Members)}]";
+    }
+
+    // A restart of the participant ends its listeners. An application then listens again.
+    private void Listen(IActorRef broadcast, NodeId node, long after)
+    {
+        var listen = new Listen(after, message => Note(node, message.Id), (kept, _) => Listen(broadcast, node, kept));
+        broadcast.Tell(new ForParticipant(_settings.Id, listen), ActorRefs.NoSender);
     }
 
     private bool Note(NodeId node, MessageId message)

@@ -31,7 +31,9 @@ public interface IBroadcastGroup
     /// <summary>The messages that this member delivers, in order.</summary>
     /// <param name="after">Start after this <see cref="Delivered.Position"/>. 0: with the first delivery. Null: with the next delivery.</param>
     /// <param name="cancellation">Ends the listening.</param>
-    /// <exception cref="NotKeptException">The messages after <paramref name="after"/> are not all kept any more, or the reader was too slow.</exception>
+    /// <exception cref="NotKeptException">
+    /// The messages after <paramref name="after"/> are not all kept any more, the reader was too slow, or the participant has restarted.
+    /// </exception>
     IAsyncEnumerable<Delivered> ListenAsync(long? after = null, CancellationToken cancellation = default);
 
     /// <summary>The members, as this node knows them.</summary>

@@ -226,6 +226,8 @@ internal abstract partial class DirectedReplica
         Answer(m.Request, unfounded ? "the group has not begun yet" : m.Reply.Error.Length == 0 ? "" : $"group '{_settings.Id}': {m.Reply.Error}");
         if (m.Reply.Record is { } record)
             Learn(record);
+        else if (!unfounded)
+            Ask(new ReadRecord(_settings.Id));      // the change may have happened before, and this replica has missed the news
         Pursue();
     }
 

@@ -74,6 +74,38 @@ public sealed class LeavingStoryTests
         Assert.Equal(nodes, story.Status(story.Primary).Members.Count);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void One_of_three_members_stops_and_writes_wait_for_it_only_two_heartbeats(int place)
+    {
+        using var story = Begin(3, "all");
+        var line = Line(story);
+        story.Ended(story.Put(line[2], "k", "1"));
+
+        Stop(story, [line[place]]);
+
+        ShouldBeQuick(story, [story.Put(story.Primary, "k", "2")], Ms(200));
+    }
+
+    [Fact]
+    public void A_head_that_missed_the_removal_of_a_dead_node_learns_it_from_the_next_request()
+    {
+        using var story = Begin(4, "chain");
+        var line = Line(story);
+        story.Node(line[3]).Crash();
+        story.Simulation.RunFor(Seconds(3));
+        var cut = story.Simulation.Network.Isolate(line[0]);
+        Assert.Equal("", story.Change(line[3], join: false, line[2]));
+        story.Simulation.RunFor(Ms(20));
+        cut.End();
+        Assert.Contains(line[3], story.Status(line[0]).Nodes);
+
+        Assert.Contains("does not belong", story.Change(line[3], join: false, line[0]), StringComparison.Ordinal);
+
+        story.Repeatedly(() => !story.Status(line[0]).Nodes.Contains(line[3]));
+    }
+
     [Fact]
     public void No_stop_gives_one_region_a_majority()
     {

@@ -5,6 +5,9 @@ namespace Actors.Replication.Client;
 /// <summary>How a client handles replies, redirects and missing answers.</summary>
 internal sealed partial class GroupClient
 {
+    /// <summary>A change of the leader causes a few silences. Only more of them say that the network is slow.</summary>
+    private const int SilencesPerBackoff = 3;
+
     private void OnReplies(Replies m)
     {
         _isLossy = m.IsLossy;
@@ -57,7 +60,11 @@ internal sealed partial class GroupClient
     private void OnReply(Call call, in Reply reply, long number, TimeSpan now)
     {
         if (call.Sends == 1)
+        {
             _roundTrip.Sample(now - call.SentAt);
+            _silences = 0;
+        }
+
         if (!call.Near.IsNone)
             _near.Answered(call.Near, now - call.SentAt, now);
         call.Near = default;
@@ -240,7 +247,7 @@ internal sealed partial class GroupClient
     private void LookElsewhere()
     {
         _outside.Clear();
-        if (_home.IsNone)
+        if (_home.IsNone && ++_silences % SilencesPerBackoff == 0)
             _roundTrip.Expired();
         _target = _home.IsNone || _target == _home ? NextAfter(_target) : _home;
         _heardUpTo = _number;

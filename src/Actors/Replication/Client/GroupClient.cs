@@ -52,6 +52,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private long _heardUpTo;                    // the last message that was sent before the target was heard
     private TimeSpan _redirectedAt;
     private int _outsiders;                     // how many nodes without a replica have answered, one after the other
+    private int _silences;                      // how many targets were silent, one after the other
     private LogPosition _session;
     private Call? _registration;
     private string _whyNoSession = "";          // the last refusal to open a session

@@ -7,16 +7,23 @@ namespace Actors.Replication.PrimaryBackup;
 /// <remarks>A primary that stops first decides on all such requests, its own included. Then it hands over to a member that stays.</remarks>
 internal sealed partial class PrimaryBackupReplica
 {
+    /// <summary>A node that has announced its stop may run for so long, while the rest of its application stops.</summary>
+    private static readonly TimeSpan StopDuration = TimeSpan.FromSeconds(10);
+
     private readonly List<HandOverRequest> _leaves = [];                // at the primary: at most one request of each node
     private readonly Dictionary<NodeId, TimeSpan> _goneUntil = [];      // members that may still answer, but cannot be counted on
-    private bool _isLeaveDecided;
+    private Epoch? _leaveDecidedIn;
     private (NodeId Primary, TimeSpan At) _askedToLeave;
 
     // ---- The replica that stops ----
 
     private bool WantsToLeave =>
-        !_isLeaveDecided && !_settings.IsLossy && !HasRivals && _views.Everyone.Contains(Id)
-        && (!IsVoter || !_views.MembersSettled || _views.Newest.Members.Count > FewestAfterStop);
+        !_settings.IsLossy && !HasRivals && _views.Everyone.Contains(Id)
+        && ((_leaveDecidedIn is null && (!IsVoter || !_views.MembersSettled || _views.Newest.Members.Count > FewestAfterStop))
+            || (_leaveDecidedIn != Epoch && WouldDelayWrites));
+
+    // Such a member may have to stay in the view. The primary must still hear of its stop, also the successor of this replica.
+    private bool WouldDelayWrites => !IsLeading && !_idleness.IsIdle && _settings.Commit is CommitRule.All && MayShrink();
 
     protected override bool PursueStop()
     {
@@ -26,7 +33,7 @@ internal sealed partial class PrimaryBackupReplica
         if (WantsToLeave)
             AskToLeave();
         if (!IsLeading)
-            return SilenceSince(_primary.AliveAt) >= _settings.ElectionTimeout;
+            return SilenceSince(_primary.AliveAt) >= _settings.ElectionTimeout && StoppingFor >= _settings.ElectionTimeout;
         var isDeciding = (WantsToLeave || _leaves.Count > 0) && StoppingFor < ReplicationNode.StopLimit / 2;
         if (isDeciding || !_successor.IsNone)
             return false;
@@ -34,7 +41,7 @@ internal sealed partial class PrimaryBackupReplica
             return true;
         CountAsGone(next.Id.Node);      // if it does not take over, another member is asked
         HandOver(next.Id.Node);
-        return !IsLeading;
+        return !IsLeading && !WantsToLeave;
     }
 
     private void AskToLeave()
@@ -48,7 +55,11 @@ internal sealed partial class PrimaryBackupReplica
     }
 
     // Only a replica that no longer leads answers with a refusal.
-    private void OnLeaveAnswered(OperatorReply m) => _isLeaveDecided |= m.Number == _environment.Run && m.Refusal.Length == 0;
+    private void OnLeaveAnswered(OperatorReply m)
+    {
+        if (m.Number == _environment.Run && m.Refusal.Length == 0)
+            _leaveDecidedIn = Epoch;
+    }
 
     private bool WouldJoinWhileStopping(object message) =>
         _isStopping && IsJoining && message is ProbeTick or Probed or Append or RootChanged;
@@ -77,6 +88,7 @@ internal sealed partial class PrimaryBackupReplica
             {
                 _logger.Info("[{0}] {1} stops, and stays in the view: {2}", _settings.Id, id.Node, why);
                 CountAsGone(id.Node);
+                _followers.Find(id)?.StopsUntil = Now + StopDuration;
             }
             else
             {
@@ -88,6 +100,9 @@ internal sealed partial class PrimaryBackupReplica
             Reply(request.ReplyTo, new OperatorReply(_settings.Id, request.Number, ""));
         }
     }
+
+    private bool HasStopped(Progress follower) =>
+        Now < follower.StopsUntil && !_isStopping && follower.OwesSince <= Now - _settings.HeartbeatInterval;
 
     private bool Stays(MemberId member) => Answers(member) && Now >= _goneUntil.GetValueOrDefault(member.Node);
 

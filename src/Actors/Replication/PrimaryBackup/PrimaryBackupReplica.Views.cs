@@ -34,6 +34,8 @@ internal sealed partial class PrimaryBackupReplica
 
     private string? WhyKick(Progress follower)
     {
+        if (HasStopped(follower))
+            return "has stopped";
         var limit = follower.Suspected ? _settings.ElectionTimeout : _settings.KickAfter;
         var silent = SilenceSince(follower.HeardAt) >= limit || (follower.OwesSince < Now && Now - follower.OwesSince >= _settings.KickAfter);
         return silent ? $"has not answered for {limit.TotalMilliseconds} ms (kick-after)" : follower.Lag.Excess(Now);

@@ -50,6 +50,9 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>True when a membership event says that the member is gone.</summary>
     public bool Suspected { get; set; }
 
+    /// <summary>Until then, a short silence means that the member has ended, because it has announced its stop.</summary>
+    public TimeSpan StopsUntil { get; set; }
+
     /// <summary>True while the member lacks entries that are cut from this log. It fetches the state then, and gets only heartbeats.</summary>
     public bool LacksState { get; set; }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Membership;
 using Akka.Actor;
 using Akka.Cluster;
@@ -11,15 +10,11 @@ namespace Actors.Hosting;
 /// <remarks>A node keeps its last address when its member is removed, so a decision of the downing provider cuts no link between replicas.</remarks>
 internal sealed class ClusterAddresses(IReadOnlyList<NodeId> nodes, RemotePeers peers) : UntypedActor
 {
-    private const string RolesSetting = "akka.cluster.roles";
-
     private readonly Dictionary<UniqueAddress, Member> _members = [];
     private readonly HashSet<UniqueAddress> _unreachable = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>HOCON with the application's roles and the role that names <paramref name="node"/>.</summary>
-    public static string Roles(Config config, NodeId node)
-        => $"{RolesSetting} = {JsonSerializer.Serialize((config.IsEmpty ? [] : config.GetStringList(RolesSetting, [])).Append(RoleOf(node)))}";
+    public static string RoleOf(NodeId node) => $"actors-node-{node}";
 
     /// <exception cref="ConfigurationException">An address must come from the cluster, and the system has no cluster or has lost its role.</exception>
     public static void RequireMember(ExtendedActorSystem system, NodeSettings settings)
@@ -69,6 +64,4 @@ internal sealed class ClusterAddresses(IReadOnlyList<NodeId> nodes, RemotePeers 
         .OrderBy(member => _unreachable.Contains(member.UniqueAddress))
         .ThenByDescending(member => member, Member.AgeOrdering)
         .FirstOrDefault();
-
-    private static string RoleOf(NodeId node) => $"actors-node-{node}";
 }

@@ -22,7 +22,14 @@ internal static class NodeRole
     {
         var config = builder.Configuration.GetOrElse(Config.Empty);
         if (!config.IsEmpty && (config.HasPath(Roles) || config.HasPath(SignOfClustering)))
-            builder.AddHocon($"{Roles} = {JsonSerializer.Serialize(config.GetStringList(Roles, []).Union([Name]))}", HoconAddMode.Prepend);
+            Add(builder, Name);
+    }
+
+    /// <summary>Adds any role to those that the builder has.</summary>
+    public static void Add(AkkaConfigurationBuilder builder, string role)
+    {
+        var roles = builder.Configuration.GetOrElse(Config.Empty) is { IsEmpty: false } config ? config.GetStringList(Roles, []) : [];
+        builder.AddHocon($"{Roles} = {JsonSerializer.Serialize(roles.Union([role]))}", HoconAddMode.Prepend);
     }
 
     /// <exception cref="ConfigurationException">The resolver counts the role, and this node lacks it.</exception>

@@ -83,7 +83,7 @@ public static class ReplicationHosting
         Listening.RequireHostName(config, settings.MayBeReached);
         builder.WithTransport(settings.Tls);
         if (settings.NodesFromCluster.Contains(settings.Node))
-            builder.AddHocon(ClusterAddresses.Roles(config, settings.Node), HoconAddMode.Prepend);
+            NodeRole.Add(builder, ClusterAddresses.RoleOf(settings.Node));
         if (settings is { Joining.IsOpen: true, IsWholeNode: false })
             NodeRole.AddTo(builder);
         var setup = ReplicationSetup.Take(settings, config);

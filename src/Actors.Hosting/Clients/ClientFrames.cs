@@ -34,9 +34,12 @@ internal static class ClientFrames
     }
 
     /// <summary>A ref that turns each message into a frame for the actor with this path on the other side.</summary>
-    public static IActorRef RefTo(string actor, Action<ByteString> send, IActorRefProvider provider) => new FrameRef(actor, send, provider);
+    /// <param name="change">Changes each message first.</param>
+    public static IActorRef RefTo(string actor, Action<ByteString> send, IActorRefProvider provider, Func<object, object>? change = null) =>
+        new FrameRef(actor, send, provider, change);
 
-    private sealed class FrameRef(string actor, Action<ByteString> send, IActorRefProvider provider) : MinimalActorRef
+    private sealed class FrameRef(string actor, Action<ByteString> send, IActorRefProvider provider, Func<object, object>? change)
+        : MinimalActorRef
     {
         public override ActorPath Path => field ??= provider.TempPath();
 
@@ -45,7 +48,7 @@ internal static class ClientFrames
         protected override void TellInternal(object message, IActorRef sender)
         {
             var w = new ByteWriter();
-            PeerMessage.Write(w, actor, message);
+            PeerMessage.Write(w, actor, change?.Invoke(message) ?? message);
             send(UnsafeByteOperations.UnsafeWrap(w.Memory));
         }
     }

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using System.Text;
 using Actors.Clustering;
 using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Replication;
 using Akka.Actor;
-using Google.Protobuf;
 
 namespace Actors.Hosting.Clients;
 
@@ -16,7 +16,7 @@ internal sealed class ClientPeers : IPeers, INodeNetwork
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly string _id = RandomNumberGenerator.GetHexString(ClientFrames.IdLength, lowercase: true);
-    private readonly ConcurrentDictionary<NodeAddress, NodeConnection> _connections = [];
+    private readonly ConcurrentDictionary<(NodeAddress Address, string Id), NodeConnection> _connections = [];
     private readonly ConcurrentDictionary<NodeId, (string Address, IActorRef Door)> _nodes = [];
     private readonly IActorRefProvider _provider;
     private readonly Senders _receivers;
@@ -52,49 +52,63 @@ internal sealed class ClientPeers : IPeers, INodeNetwork
 
     public string? AddressOf(NodeId node) => _nodes.GetValueOrDefault(node).Address;
 
-    public IActorRef At(string address) => RefTo(address, ReplicationNode.Name);
+    // A seed may be a second address of a known node, and a node keeps one connection for each id. So such an address gets its own id.
+    public IActorRef At(string address)
+    {
+        if (_nodes.Any(node => node.Value.Address == address))
+            return RefTo(address, _id, ReplicationNode.Name);
+        var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_id + address)))[..ClientFrames.IdLength];
+        return RefTo(address, id, ReplicationNode.Name, message =>
+            message is Requests visit ? visit with { ReplyTo = visit.ReplyTo.Replace(_id, id, StringComparison.Ordinal) } : message);
+    }
 
     public void UseDoors(Func<NodeId, string?> doorOf) => _doorOf = doorOf;
 
     public void Place(NodeId node, string? address)
     {
         if (address is null)
-            _nodes.TryRemove(node, out _);
-        else
-            _nodes[node] = (address, RefTo(address, _doorOf(node)!));
-    }
-
-    private IActorRef RefTo(string address, string actor) =>
-        NodeAddress.TryParse(address, out var at)
-            ? ClientFrames.RefTo($"/user/{actor}", frame => Send(at, frame), _provider)
-            : ActorRefs.Nobody;
-
-    private void Send(NodeAddress address, ByteString frame)
-    {
-        if (!_connections.TryGetValue(address, out var connection))
         {
-            var fresh = new NodeConnection(address, ClientFrames.First(_id), _receivers);
-            if ((connection = _connections.GetOrAdd(address, fresh)) == fresh)
-                _jobs.Start($"talk to {address}", stop => Task.Run(() => KeepAsync(address, fresh, stop), stop));
+            _nodes.TryRemove(node, out _);
+            return;
         }
 
-        connection.Send(frame);
+        _nodes[node] = (address, RefTo(address, _id, _doorOf(node)!));
+        if (NodeAddress.TryParse(address, out var at))
+            ConnectionTo(at, _id);      // the tail of a chain answers without being asked
     }
 
-    private async Task KeepAsync(NodeAddress address, NodeConnection connection, CancellationToken stop)
+    private IActorRef RefTo(string address, string id, string actor, Func<object, object>? change = null) =>
+        NodeAddress.TryParse(address, out var at)
+            ? ClientFrames.RefTo($"/user/{actor}", frame => ConnectionTo(at, id).Send(frame), _provider, change)
+            : ActorRefs.Nobody;
+
+    private NodeConnection ConnectionTo(NodeAddress address, string id) =>
+        _connections.GetValueOrDefault((address, id)) ?? Open(address, id);
+
+    private NodeConnection Open(NodeAddress address, string id)
+    {
+        var fresh = new NodeConnection(address, ClientFrames.First(id), _receivers);
+        var connection = _connections.GetOrAdd((address, id), fresh);
+        if (connection == fresh)
+            _jobs.Start($"talk to {address}", stop => Task.Run(() => KeepAsync(address, id, fresh, stop), stop));
+        return connection;
+    }
+
+    private async Task KeepAsync(NodeAddress address, string id, NodeConnection connection, CancellationToken stop)
     {
         try
         {
             var why = await connection.RunAsync(_tls, stop).ConfigureAwait(false);
 
             // The line stays with one address, so that it does not change at each try.
-            if (_ending is not { IsRecent: true } before || before.Address == address)
+            var wasDone = id != _id && connection.HasAnswered;
+            if (!wasDone && (_ending is not { IsRecent: true } before || before.Address == address))
                 _ending = new Ending(address, why, Environment.TickCount64);
             await Task.Delay(Pause, stop).ConfigureAwait(false);
         }
         finally
         {
-            _connections.TryRemove(address, out _);
+            _connections.TryRemove((address, id), out _);
         }
     }
 

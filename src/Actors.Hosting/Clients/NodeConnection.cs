@@ -14,14 +14,16 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     /// <summary>A node answers something each second. The connection is closed after so many silent seconds.</summary>
     private const int LongestSilence = 4;
 
-    private const int MaxEarlyFrames = 64;
+    private const int MaxEarlyBytes = 4 << 20;
     private const int MaxFrameBytes = 16 << 20;
 
     private readonly List<ByteString> _early = [first];     // also the lock
     private readonly TaskCompletionSource<string> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile StreamAssociation? _open;
-    private bool _hasAnswered;
     private int _silence;
+    private int _earlyBytes;
+
+    public bool HasAnswered { get; private set; }
 
     /// <summary>Opens the connection, and returns the reason when it has ended.</summary>
     public async Task<string> RunAsync(ConnectionTls? tls, CancellationToken stop)
@@ -30,7 +32,7 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
         using var stopping = stop.Register(() => _end.TrySetResult("the client node has stopped"));
         var opening = OpenAsync(socket, tls);
         var why = await _end.Task.ConfigureAwait(false);
-        socket.Close();
+        Close(socket);
         await opening.ConfigureAwait(false);
         _open?.Close();
         return why;
@@ -40,8 +42,12 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     {
         lock (_early)
         {
-            if (_open is null && _early.Count < MaxEarlyFrames)
+            if (_open is null && _earlyBytes < MaxEarlyBytes)
+            {
                 _early.Add(frame);
+                _earlyBytes += frame.Length;
+            }
+
             _open?.Write(frame);
         }
     }
@@ -57,19 +63,35 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     {
         if (ev is not InboundPayload frame)
         {
-            _end.TrySetResult($"it has closed the connection{(_hasAnswered ? "" : "; see its log, and compare actors.tls on both sides")}");
+            _end.TrySetResult($"it has closed the connection{(HasAnswered ? "" : "; see its log, and compare actors.tls on both sides")}");
             return;
         }
 
         try
         {
-            (_silence, _hasAnswered) = (0, true);
+            (_silence, HasAnswered) = (0, true);
             ClientFrames.Deliver(frame.Payload, receivers);
         }
         catch (MalformedException e)
         {
             _end.TrySetResult($"it is not a node that serves client nodes: {e.Message}");
         }
+    }
+
+    // Without the shutdown, the node would log a reset.
+    private static void Close(Socket socket)
+    {
+        try
+        {
+            if (socket.Connected)
+                socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (SocketException)
+        {
+            // the node has closed it first
+        }
+
+        socket.Close();
     }
 
     private async Task OpenAsync(Socket socket, ConnectionTls? tls)

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Actors.Clustering;
 using Actors.Hosting;
+using Actors.Hosting.Clients;
 using Actors.Hosting.Configuration;
 using Actors.Membership;
 using Actors.Replication;
@@ -146,6 +148,51 @@ public sealed class ReplicatedNodeTests : IDisposable
         Assert.Equal(Environment.ProcessId.ToString(System.Globalization.CultureInfo.InvariantCulture), status.Labels["pid"]);
         Assert.Equal("http://127.0.0.1:8085", status.Labels["http"]);
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task The_node_with_the_only_copy_cannot_stop_but_a_client_node_can()
+    {
+        var port = Ports.Free();
+        using var node = await StartedAsync(
+            akka => akka.WithRemoting("127.0.0.1", port).WithReplication(InCode(port)).WithReplicationProbes());
+        using var client = await StartedAsync(akka =>
+            akka.WithReplication(new ReplicationOptions { Cluster = "demo", Seeds = [$"127.0.0.1:{port}"] }).WithReplicationProbes());
+        await ReadyAsync(node);
+
+        var needed = await CanStopAsync(node);
+
+        Assert.Equal(HealthStatus.Unhealthy, needed.Status);
+        Assert.Contains("group own would stop without n1", needed.Description, StringComparison.Ordinal);
+        Assert.Equal(HealthStatus.Healthy, (await CanStopAsync(client)).Status);
+        await Task.WhenAll(client.StopAsync(), node.StopAsync());
+
+        static async Task<HealthReportEntry> CanStopAsync(IHost host) =>
+            (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Tags.Contains("can-stop")))
+                .Entries["replication-can-stop"];
+    }
+
+    [Fact]
+    public async Task A_client_node_that_asks_a_node_at_two_addresses_loses_no_answer()
+    {
+        const int Visits = 200;
+        var port = Ports.Free();
+        using var node = await StartedAsync(Config([port]));
+        await ReadyAsync(node);
+        using var system = ActorSystem.Create("client");
+        var (inbox, jobs) = (Inbox.Create(system), new Jobs(TimeProvider.System, system.Log));
+        var peers = new ClientPeers((ExtendedActorSystem)system, null, jobs);
+        var visit = new Request(Visit.Kind, 1, default, RootFields.Encode(new Visit("demo", 0, 0, false, []).Write));
+        var message = new Requests(Greeting.Group, peers.AddressOf(inbox.Receiver), 1, default, 0, [visit]);
+
+        peers.Place(new NodeId("n1"), $"127.0.0.1:{port}");
+        for (var i = 0; i < Visits; i++)
+            peers.At(i % 2 == 0 ? $"127.0.0.1:{port}" : $"localhost:{port}").Tell(message);
+
+        for (var i = 0; i < Visits; i++)
+            Assert.IsType<Replies>(await inbox.ReceiveAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal(2, ClientConnections.Of(node.Services.GetRequiredService<ActorSystem>()).Count);
+        await Task.WhenAll(jobs.StopAsync(), node.StopAsync());
     }
 
     [Fact]

@@ -169,6 +169,19 @@ public sealed class CatalogStoryTests : IDisposable
     }
 
     [Fact]
+    public void A_client_node_writes_to_the_next_generation_and_gets_its_status()
+    {
+        var cluster = Begin(Shop);
+        var replication = new SimClientNode(cluster, "pod", () => ["n1"]).Client.Node.Replication;
+        Create("members");
+        cluster.Await(Delete("members"));
+        Create("members");
+
+        Put(new KeyValueClient(replication.Group(Carts)), "new");
+        Assert.Equal(3, cluster.Await(replication.StatusAsync(Carts, TimeSpan.FromSeconds(1))).Count);
+    }
+
+    [Fact]
     public void A_client_outside_the_cluster_reaches_the_next_generation_and_shares_no_session_there()
     {
         var cluster = Begin(Shop);

@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -105,7 +106,85 @@ public sealed class ClientNodeStoryTests : IDisposable
         string ErrorOf(IReplicatedGroup group) => _cluster.Await(new KeyValueClient(group).GetAsync("k"u8.ToArray())).Error;
     }
 
+    [Fact]
+    public void A_misspelled_group_soon_causes_no_more_visits_than_usual()
+    {
+        _cluster.Begin();
+        var stok = new KeyValueClient(Pod("n1").Client.Node.Replication.Group(new GroupId("stok")));
+        _cluster.Await(stok.GetAsync("k"u8.ToArray()));
+        var visits = 0;
+        _cluster.Simulation.Network.Drops = (_, message) =>
+        {
+            visits += IsVisit(message) ? 1 : 0;
+            return false;
+        };
+
+        _cluster.Wait(10);
+
+        Assert.InRange(visits, 27, 33);
+    }
+
+    [Fact]
+    public void The_addresses_in_the_root_lead_to_the_others_when_the_only_seed_is_lost()
+    {
+        _cluster.Begin();
+        _cluster.Simulation.Network.Drops = (to, message) => to.Value != "n1" && IsVisit(message);
+        var pod = Pod("n1");
+        _cluster.Wait(1);
+        _cluster["n1"].Stop();
+        _cluster.Wait(10);
+
+        _cluster.Simulation.Network.Drops = null;
+
+        Assert.Equal(["1"], Count(pod));
+    }
+
+    [Fact]
+    public void A_client_node_leaves_a_replaced_process_that_still_answers_it()
+    {
+        _cluster.Begin();
+        var pod = Pod("n1");
+        Assert.Equal(["1"], Count(pod));
+        var old = _cluster["n3"];
+        foreach (var other in (string[])["n1", "n2", "new-n3"])
+        {
+            _cluster.Simulation.Network.CutOneWay(old.Name, _cluster.MachineAt(other).Id);
+            _cluster.Simulation.Network.CutOneWay(new NodeId(other), old.Name);
+        }
+
+        _cluster.Wait(10);
+        _cluster.Add("n3", address: "new-n3");
+        _cluster.Wait(30);
+        Assert.Equal("", _cluster.Await(_cluster["n1"].Node.Replication.TransferAsync(Stock, old.Name, TimeSpan.FromSeconds(10))));
+
+        Assert.Equal(["2"], Count(pod));
+    }
+
+    [Fact]
+    public void A_client_node_forgets_what_the_root_has_lost()
+    {
+        _cluster.Begin();
+        var (pod, survivor) = (Pod("n1"), _cluster["n3"]);
+        survivor.Stop();
+        _cluster.Add("n4");
+        _cluster.Wait(10);
+        Assert.Contains(new NodeId("n4"), pod.Client.View.Nodes);
+        _cluster.Members.ToList().ForEach(member => member.Stop());
+
+        survivor.Start();
+        _cluster.Wait(10);
+        _cluster.Await(survivor.Admin.AcceptLossAsync(_cluster.Await(survivor.Admin.PlanLossAsync(ReservedGroups.Root))));
+        _cluster["n1"].StartEmpty();
+        _cluster["n2"].StartEmpty();
+        _cluster.Wait(30);
+
+        Assert.True(_cluster.Root.Cluster.IsSettled);
+        Assert.Equal(SimSettings.Names(3), pod.Client.View.Nodes);
+    }
+
     public void Dispose() => _cluster.Dispose();
+
+    private static bool IsVisit(object message) => message is Requests { Items: [{ Kind: Visit.Kind }] } m && m.Group == Greeting.Group;
 
     private static void Replace(SimClientNode pod)
     {

@@ -40,6 +40,7 @@ internal sealed class ClientNode
         Node.Replication.OpenKeyspace = name => new LateKeyspace(name, this, parts.Client.RequestTimeout);
         Node.Clients!.Follow(_view = new ClientView(RootCopy.Empty, [], settings.Unreachable("")));
         _visitor = parts.ActorOf(Props.Create(() => new Visitor(this, parts, settings)), "replication-visitor");
+        Node.Clients.Lacks = group => _visitor.Tell(new Visitor.Lacks(group), ActorRefs.NoSender);
         Node.Jobs.Repeat("look up the seeds", Pause, async stop =>
         {
             if (View.Up.Count == 0 || View.Nodes.Except(View.Up).Any())
@@ -54,9 +55,6 @@ internal sealed class ClientNode
 
     /// <summary>The first id that this process has learned, for the <see cref="Visitor"/>; zero until then.</summary>
     public UInt128 ClusterId { get; set; }
-
-    /// <summary>True when a group in use may be so new that the view lacks it.</summary>
-    public bool HasWaitingGroup => View is { Up.Count: > 0 } view && Node.Clients!.Used.Any(group => view.WhyWaits(group).Length > 0);
 
     /// <summary>The client of a group. The cluster creates the group with these settings, unless it has one of that name.</summary>
     public GroupHandle Require(GroupId group, IReadOnlyDictionary<string, string> settings)

@@ -11,7 +11,7 @@ internal sealed class GroupClients(NodeParts parts)
 {
     private readonly ConcurrentDictionary<GroupId, IActorRef> _clients = [];
     private readonly Lock _lock = new();
-    private ClientView? _view;      // null with a fixed list of nodes
+    private volatile ClientView? _view;      // null with a fixed list of nodes
 
     /// <summary>The present nodes.</summary>
     public IReadOnlyList<NodeId> Nodes => _view?.Nodes ?? parts.Nodes;
@@ -19,10 +19,13 @@ internal sealed class GroupClients(NodeParts parts)
     /// <summary>The groups that have been used, in order.</summary>
     public IEnumerable<GroupId> Used => _clients.Keys.Order();
 
+    /// <summary>Called at the first use of a group that the view lacks.</summary>
+    public Action<GroupId>? Lacks { get; set; }
+
     public void Tell(object message)
     {
         if (message is ForClient request)
-            Of(request.Group).Tell(request.Message, ActorRefs.NoSender);
+            Of(GroupOf(request)).Tell(request.Message, ActorRefs.NoSender);
         else if (message is ForReplica watch)
             Of(watch.Group).Tell(watch.Message, ActorRefs.NoSender);
     }
@@ -37,6 +40,10 @@ internal sealed class GroupClients(NodeParts parts)
                 _clients[group].Tell(view.NodesFor(group), ActorRefs.NoSender);
         }
     }
+
+    // When a deleted name is used again, the nodes pass only reads, writes and watches on to its present generation.
+    private GroupId GroupOf(ForClient request) =>
+        request.Message is Submit or Query or EndSession ? request.Group : _view?.PresentOf(request.Group) ?? request.Group;
 
     private IActorRef Of(GroupId group)
     {
@@ -54,6 +61,8 @@ internal sealed class GroupClients(NodeParts parts)
             known is null ? $"c-{group}" : ReplicationNode.ClientNodePrefix + group);
         if (known is not null)
             client.Tell(known, ActorRefs.NoSender);
+        if (known is { WhyWaits.Length: > 0 })
+            Lacks?.Invoke(group);
         return client;
     }
 }

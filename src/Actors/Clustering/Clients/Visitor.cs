@@ -16,20 +16,32 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     /// <summary>For so long after its last answer, a node may be restarting. It is then looked for at each tick.</summary>
     private const int TicksOfHaste = 60 * TicksInRound;
 
+    /// <summary>For so long after its first use, an unknown group may just be new. It is then looked for at each tick.</summary>
+    private const int TicksOfNewGroup = 5 * TicksInRound;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private readonly SortedDictionary<NodeId, (NodeCard Card, long At)> _heard = [];
     private readonly SortedDictionary<string, Definition> _wanted = new(StringComparer.Ordinal);
     private readonly HashSet<string> _asked = [];       // in this tick
+    private readonly List<(GroupId Group, long At)> _lacked = [];
     private IReadOnlyList<string> _seeds = [];
     private RootCopy _copy = RootCopy.Empty;
     private (string Line, long At) _trouble = ("", 0);
+    private long _census = ClusterRecord.First.Census;      // the copy was read from its beginning after this one
     private long _tick;
     private long _number;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private IEnumerable<NodeId> Missing => owner.View.Nodes.Where(node => SilenceOf(node) > TicksInRound);
+
+    /// <summary>The addresses in the root at which their nodes have not answered yet.</summary>
+    private IEnumerable<string> Recorded =>
+        from node in owner.View.Nodes
+        let address = owner.View.Copy.Node(node)?.Card.Address
+        where !string.IsNullOrEmpty(address) && address != settings.Network.AddressOf(node)
+        select address;
 
     private bool Searches => owner.View.Up.Count == 0 || Missing.Any();
 
@@ -42,6 +54,7 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
             case Tick: OnTick(); break;
             case SeedsFound m: OnSeeds(m.Addresses); break;
             case Want m: _wanted[m.Group.Name] = m.Group; break;
+            case Lacks m: _lacked.Add((m.Group, _tick)); break;
             case Replies { Items: [var item] }: OnAnswer(item.Result.Payload); break;
             default: Unhandled(message); break;
         }
@@ -61,10 +74,11 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         _asked.Clear();
         _tick++;
         Publish();
+        _lacked.RemoveAll(each => _tick - each.At > TicksOfNewGroup || owner.View.HoldersOf(each.Group).Count > 0);
         var isStarting = _tick < TicksOfHaste && (_copy.Cursor == 0 || _wanted.Count > 0);
-        if (_tick % TicksInRound != 0 && !isStarting && !owner.HasWaitingGroup && !Missing.Any(node => SilenceOf(node) < TicksOfHaste))
+        if (_tick % TicksInRound != 0 && !isStarting && _lacked.Count == 0 && !Missing.Any(node => SilenceOf(node) < TicksOfHaste))
             return;
-        foreach (var address in _heard.Values.Select(heard => heard.Card.Address).Concat(Searches ? _seeds : []))
+        foreach (var address in _heard.Values.Select(heard => heard.Card.Address).Concat(Recorded).Concat(Searches ? _seeds : []))
             AskOnce(address);
     }
 
@@ -120,8 +134,9 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         owner.ClusterId = id;
         _copy = answer.Page is { } page ? _copy.With(page) : _copy;
 
-        // A second process with the same name must not take the place of a node that answers.
-        if (SilenceOf(card.Name) > TicksInRound || _heard[card.Name].Card.Address == card.Address)
+        // A second process with the same name takes the place of a node that answers only when the root has recorded it.
+        if (SilenceOf(card.Name) > TicksInRound || _heard[card.Name].Card.Address == card.Address
+            || _copy.Node(card.Name)?.Card.IsSameRun(card) is true)
         {
             if (settings.Network.AddressOf(card.Name) != card.Address)
                 settings.Network.Place(card.Name, card.Address);
@@ -129,10 +144,21 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         }
 
         Publish();
-        if (_copy.Cursor > before.Cursor && (answer.Page is { IsLast: false } || before.Cursor == 0 || Searches))
+        var hasNews = _copy.Cursor > before.Cursor;
+        if (ForgetAfterLoss() || (hasNews && (answer.Page is { IsLast: false } || before.Cursor == 0 || Searches)))
             Ask(card.Address);
-        foreach (var other in answer.Others.IntersectBy(Missing, other => other.Name))
-            AskOnce(other.Address);
+        var others = answer.Others.IntersectBy(Missing, other => other.Name).Select(other => other.Address);
+        foreach (var address in others.Concat(hasNews ? Recorded : []))
+            AskOnce(address);
+    }
+
+    // A census asks no client node. So this copy may have rows that the root has lost for good, and they would hide later ones.
+    private bool ForgetAfterLoss()
+    {
+        if (!_copy.Cluster.IsSettled || _copy.Cluster.Census <= _census)
+            return false;
+        (_census, _copy) = (_copy.Cluster.Census, RootCopy.Empty);
+        return true;
     }
 
     private void Publish()
@@ -148,13 +174,16 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
         var trouble = _tick - _trouble.At < TicksUntilDown ? _trouble.Line : "";
         if (up.Count == 0)
             trouble = settings.Unreachable(trouble);
-        if (!ReferenceEquals(_copy, view.Copy) || trouble != view.Trouble || !up.SequenceEqual(view.Up))
-            owner.Follow(new ClientView(_copy, up, trouble));
+        var copy = _copy.Cursor < view.Copy.Cursor ? view.Copy : _copy;     // it serves while the rows are read again
+        if (!ReferenceEquals(copy, view.Copy) || trouble != view.Trouble || !up.SequenceEqual(view.Up))
+            owner.Follow(new ClientView(copy, up, trouble));
     }
 
     internal sealed record SeedsFound(IReadOnlyList<string> Addresses) : INoSerializationVerificationNeeded;
 
     internal sealed record Want(Definition Group) : INoSerializationVerificationNeeded;
+
+    internal sealed record Lacks(GroupId Group) : INoSerializationVerificationNeeded;
 
     private sealed record Tick : INoSerializationVerificationNeeded;
 }

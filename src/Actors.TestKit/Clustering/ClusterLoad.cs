@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
@@ -11,7 +12,7 @@ internal sealed class ClusterLoad
     private const int MaxStates = 200_000;
 
     private readonly SimCluster _cluster;
-    private readonly List<(string Name, Func<SimMember, IReplicatedGroup> At, KeyValueLoad Load)> _targets = [];
+    private readonly List<(string Name, Func<ClusterNode, IReplicatedGroup> At, KeyValueLoad Load)> _targets = [];
     private int _users;
 
     /// <param name="think">The longest pause of a user.</param>
@@ -19,16 +20,16 @@ internal sealed class ClusterLoad
     {
         _cluster = cluster;
         foreach (var group in cluster.Settings.Groups)
-            Add(group.Id.Value, member => member.Node.ClientOf(group.Id));
+            Add(group.Id.Value, node => node.ClientOf(group.Id));
         foreach (var keyspace in cluster.Settings.Keyspaces)
-            Add(keyspace.Name, member => member.Node.Replication.Keyspace(keyspace.Name).Keys);
+            Add(keyspace.Name, node => node.Replication.Keyspace(keyspace.Name).Keys);
         cluster.Started += (member, context) =>
         {
-            foreach (var (_, at, load) in member.Settings.IsStranger ? [] : _targets)
-                KeyValueWorkload.Start(context, load, ++_users, at(member));
+            if (!member.Settings.IsStranger)
+                AddUsers(member.Node, context);
         };
 
-        void Add(string name, Func<SimMember, IReplicatedGroup> at)
+        void Add(string name, Func<ClusterNode, IReplicatedGroup> at)
         {
             var random = cluster.Simulation.RandomFor($"load {name}");
             _targets.Add((name, at, new KeyValueLoad(cluster.Simulation, random) { Crowd = 0, LongestValue = 0, Think = think }));
@@ -38,9 +39,18 @@ internal sealed class ClusterLoad
     /// <summary>The number of operations with a known outcome.</summary>
     public int Known => _targets.Sum(target => target.Load.Known);
 
+    /// <summary>Starts one more user of each group and keyspace.</summary>
+    public void AddUsers(ClusterNode node, SimNodeContext context)
+    {
+        foreach (var (_, at, load) in _targets)
+            KeyValueWorkload.Start(context, load, ++_users, at(node));
+    }
+
+    public string? UseAll(SimMember member) => UseAll(member.Node);
+
     /// <summary>Writes once, and reads all keys into the histories. Returns the first failure, or null.</summary>
-    public string? UseAll(SimMember member) =>
-        _cluster.Await(Task.WhenAll(_targets.Select(target => UseAsync(target.Name, new KeyValueClient(target.At(member)), target.Load))))
+    public string? UseAll(ClusterNode node) =>
+        _cluster.Await(Task.WhenAll(_targets.Select(target => UseAsync(target.Name, new KeyValueClient(target.At(node)), target.Load))))
             .FirstOrDefault(failure => failure is not null);
 
     /// <summary>Checks the histories so far. From then on, the keys of this group may lack earlier writes.</summary>

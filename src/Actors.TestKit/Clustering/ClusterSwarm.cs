@@ -20,9 +20,10 @@ internal sealed class ClusterSwarm
     private readonly ClusterCreations _creations;
     private readonly ClusterBroadcast? _broadcast;
     private readonly ClusterOperator _operator;
+    private readonly ClusterClients? _clients;
     private IReadOnlyList<string> _seeds = [];
 
-    private ClusterSwarm(SimCluster cluster)
+    private ClusterSwarm(SimCluster cluster, bool hasClients)
     {
         (_cluster, _simulation, _random) = (cluster, cluster.Simulation, cluster.Simulation.RandomFor("swarm"));
         cluster.Settings = DrawSettings();
@@ -32,6 +33,7 @@ internal sealed class ClusterSwarm
         _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _creations, _simulation.RandomFor("operator"));
         _operator.LosesWrites += _load.OnLoss;
         _operator.LosesWrites += _creations.OnLoss;
+        _clients = hasClients ? new ClusterClients(cluster, _load, _simulation.RandomFor("clients")) : null;
         string[] events =
         [
             .. ClusterOperator.Events, Upgraded, WithoutRoot, ClusterRules.CopyDeleted, ClusterRules.StrangerMet,
@@ -43,12 +45,19 @@ internal sealed class ClusterSwarm
 
     /// <summary>Runs one seed; see <see cref="Swarm.Run"/>.</summary>
     /// <exception cref="ArgumentException">The options have members, but a cluster has many groups.</exception>
-    public static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions simulation)
+    public static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions simulation) =>
+        Run(seed, options, plan, simulation, hasClients: false);
+
+    /// <summary>The same with <see cref="ClusterClients"/>.</summary>
+    public static SwarmRun RunWithClients(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions simulation) =>
+        Run(seed, options, plan, simulation, hasClients: true);
+
+    private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions simulation, bool hasClients)
     {
         if (options.Nodes is not null || options.Down > 0)
             throw new ArgumentException("Nodes and Down are for groups; the nodes of a cluster come and go");
         using var cluster = new SimCluster(seed, new SimSettings(), simulation);
-        var swarm = new ClusterSwarm(cluster);
+        var swarm = new ClusterSwarm(cluster, hasClients);
         plan ??= options.Change(DrawPlan(cluster.Simulation.RandomFor("plan")));
         try
         {
@@ -107,6 +116,7 @@ internal sealed class ClusterSwarm
             Begin();
         if (_random.Chance(0.25))
             AddStrangers();
+        _clients?.Start(() => _seeds);
 
         var (habits, end) = (_operator.DrawHabits(), (_simulation.Now / 2) + Duration);
         while (_simulation.Now < end)
@@ -202,6 +212,7 @@ internal sealed class ClusterSwarm
             ServeWithoutRoot();
         else
             _cluster.Require("All Groups Serve", () => _load.UseAll(_cluster.Running.Last()));
+        _clients?.RequireServed();
         _load.RequireLinearizable();
         if (_simulation.Failures.FirstOrDefault(each => !IsExpected(each.Exception.GetBaseException())) is { } thrown)
             _simulation.Fail("No Actor Throws", $"{thrown}");

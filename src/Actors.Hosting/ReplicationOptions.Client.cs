@@ -1,5 +1,6 @@
 using Actors.Hosting.Clients;
 using Actors.Membership;
+using Actors.Storage;
 using Akka.Configuration;
 
 namespace Actors.Hosting;
@@ -15,6 +16,7 @@ public sealed partial class ReplicationOptions
     internal ClientSetup ValidatedClient()
     {
         RequireClusterName();
+        RequireMemory();
         var useless = Address.Length > 0 ? "address" : Http is not null ? "http" : Nodes.Count > 0 ? "nodes" : null;
         if (useless is not null)
             throw new ConfigurationException($"actors.{useless} needs actors.node and actors.data-directory: remove it for a client node");
@@ -28,6 +30,7 @@ public sealed partial class ReplicationOptions
                 Client = Client.Validated(),
                 Tls = LoadIdentity(),
                 Insecure = Insecure,
+                Memory = new MemoryBudget(Memory),
                 Groups = _groups.ConvertAll(group => Name.Checked(group.Name, "group name")),
                 Keyspaces = _keyspaces.ConvertAll(keyspace => Name.Checked(keyspace.Name, "keyspace name")),
                 GroupKeys = GroupKeys.ToDictionary(),

@@ -235,6 +235,14 @@ public sealed partial class ReplicationOptions
         }
     }
 
+    private void RequireMemory()
+    {
+        if (Memory < MemoryBudget.Least)
+            throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
+        if (MemoryBudget.Available is var most && Memory > Math.Max(MemoryBudget.Least, most))
+            throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
+    }
+
     private void RequireClusterName()
     {
         if (Cluster.Length is 0 or > 64 || !char.IsAsciiLetterOrDigit(Cluster[0]) || !Cluster.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-'))
@@ -279,10 +287,7 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException("actors.region-delay is the delay between regions: name them in actors.regions");
         if (ReplaceAfter <= TimeSpan.Zero)
             throw new ConfigurationException("actors.balance.replace-after must be above 0");
-        if (Memory < MemoryBudget.Least)
-            throw new ConfigurationException($"actors.memory = {Memory} bytes is too little: it must be at least 32 MiB");
-        if (MemoryBudget.Available is var most && Memory > Math.Max(MemoryBudget.Least, most))
-            throw new ConfigurationException($"actors.memory = {Memory >> 20} MiB is more than this process may use: {most >> 20} MiB");
+        RequireMemory();
         if (_isFromHocon && !IsOpen && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
         var groups = Groups(DefaultMembers);

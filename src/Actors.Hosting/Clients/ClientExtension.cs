@@ -38,12 +38,13 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             ActorOf = system.ActorOf,
             Log = log,
             Client = _setup.Client,
+            ClientMemory = _setup.Memory,
         };
         var seeds = _setup.Seeds.Count > 0 ? $"actors.seeds = [{string.Join(", ", _setup.Seeds)}]" : "the members of the Akka cluster";
         var joining = new ClientJoining(_setup.Cluster, peers, stop => SeedLookup.OfClientAsync(system, _setup.Seeds, stop))
         {
             Id = _setup.Id,
-            WhySilent = () => peers.Failure ?? $"none was found among {seeds}",
+            WhySilent = () => peers.Failure ?? $"none has answered yet among {seeds}",
         };
         Client = new ClientNode(parts, joining);
         foreach (var group in _setup.Groups)

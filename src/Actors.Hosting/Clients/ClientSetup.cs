@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Storage;
 using Akka.Actor.Setup;
 
 namespace Actors.Hosting.Clients;
@@ -17,6 +18,8 @@ internal sealed class ClientSetup : Setup
     public required NodeIdentity? Tls { get; init; }
 
     public required bool Insecure { get; init; }
+
+    public required MemoryBudget Memory { get; init; }
 
     /// <summary>The groups of the settings. The nodes with disks decide how they run.</summary>
     public required IReadOnlyList<string> Groups { get; init; }

@@ -267,7 +267,7 @@ internal sealed class ClusterNode
         return handle;
     }
 
-    private MemoryBudget? Memory => _parts.Disk is { } disk ? disk.Memory : MemoryBudget.Default;
+    private MemoryBudget? Memory => _parts.Disk is { } disk ? disk.Memory : _parts.ClientMemory;
 
     private GroupHandle HandleOf(GroupId group, Action<object> send) =>
         new(group.Name, message => send(new ForClient(group, message)), message => send(new ForReplica(group, message)))

@@ -16,9 +16,13 @@ internal sealed class MovedCopies(ClusterNode self, LocalRoot local, IStore stor
             from note in local.Replicas.Values
             where note is { Role: ReplicaRole.Outside, Last.Index: > 0, Settings.IsLossy: false }
             let record = copy.Group(note.Settings.Id)
-            where record is not null && record.Left.Contains(self.Id) && (record.Placing is not Placing.Members || copy.IsLeaving(self.Id))
-            select DeleteAsync(record, note.Last));
+            where record is not null && HasLeft(record) && (record.Placing is not Placing.Members || copy.IsLeaving(self.Id))
+            select DeleteAsync(record with { Left = [self.Id] }, note.Last));
     }
+
+    // A node may join and leave before a leader has reported it. If the root has begun the group, no copy is older than the root.
+    private bool HasLeft(PlaceRecord record) =>
+        record.Left.Contains(self.Id) || (record.Origin is GroupOrigin.Begun && !record.Nodes.Contains(self.Id));
 
     private async Task DeleteAsync(PlaceRecord record, LogPosition last)
     {

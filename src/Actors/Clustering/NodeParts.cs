@@ -24,6 +24,9 @@ internal sealed record NodeParts
     /// <summary>Null for a node without replicas.</summary>
     public NodeDisk? Disk { get; init; }
 
+    /// <summary>The memory of a node without a disk.</summary>
+    public MemoryBudget ClientMemory { get; init; } = MemoryBudget.Default;
+
     public required IClock Clock { get; init; }
 
     /// <summary>Measures the pauses and time-outs of tasks.</summary>

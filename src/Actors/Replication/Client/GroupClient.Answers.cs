@@ -8,6 +8,9 @@ internal sealed partial class GroupClient
     /// <summary>A change of the leader causes a few silences. Only more of them say that the network is slow.</summary>
     private const int SilencesPerBackoff = 3;
 
+    /// <summary>The copies of more messages than this may fill a slow link themselves.</summary>
+    private const int FewMessages = 8;
+
     private void OnReplies(Replies m)
     {
         _isLossy = m.IsLossy;
@@ -247,7 +250,7 @@ internal sealed partial class GroupClient
     private void LookElsewhere()
     {
         _outside.Clear();
-        if (_home.IsNone && ++_silences % SilencesPerBackoff == 0)
+        if (_home.IsNone && (++_silences % SilencesPerBackoff == 0 || _unanswered.Count > FewMessages))
             _roundTrip.Expired();
         _target = _home.IsNone || _target == _home ? NextAfter(_target) : _home;
         _heardUpTo = _number;

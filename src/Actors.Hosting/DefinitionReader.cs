@@ -42,6 +42,10 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
 
     public KeyspaceSettings KeyspaceOf(Definition definition) => Read(definition, block => node.LaterKeyspace(definition.Name, block));
 
+    public string? NameOf(string stateMachine) => stateMachine == typeof(KeyValueMachine).FullName
+        ? ActorsBlock.KeyValue
+        : node.StateMachines.FirstOrDefault(named => named.Value().GetType().FullName == stateMachine).Key;
+
     private static T Read<T>(Definition definition, Func<HoconValue, T> read)
     {
         try

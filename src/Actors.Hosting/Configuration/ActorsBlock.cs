@@ -10,7 +10,7 @@ namespace Actors.Hosting.Configuration;
 /// <summary>Reads the HOCON block <c>actors</c>: settings, their formats, and the combinations that are allowed.</summary>
 internal static class ActorsBlock
 {
-    private const string KeyValue = "key-value";
+    internal const string KeyValue = "key-value";
 
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Wire;
 
 namespace Actors.Persistence;
@@ -43,12 +44,15 @@ internal enum LeaseCommand : byte
 }
 
 /// <summary>All leases, as a state machine. It has no clock: holders and challengers measure time on their own ones.</summary>
-internal sealed class LeaseMachine : IStateMachine
+internal sealed class LeaseMachine : IStateMachine, IBackupAware
 {
     /// <summary>From this level on, a record has the time of its holder.</summary>
     private const byte HolderTimes = 2;
 
     public byte HighestLevel => HolderTimes;
+
+    /// <summary>The holders do not outlive their cluster. Tokens are revisions, so a restore continues above them.</summary>
+    public bool SavesKeys => false;
 
     /// <summary>A command, for <see cref="Apply"/>.</summary>
     /// <param name="command">What to do.</param>

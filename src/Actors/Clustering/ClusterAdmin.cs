@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication;
@@ -22,6 +23,10 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     private static readonly TimeSpan ChangeLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan VerifyLimit = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    public BackupRepository? Backups => self.Root?.Backups.Plan.To;
+
+    public BackupStatus BackupStatus => self.Root?.Backups.Status ?? new();
 
     private ReplicationHandle Groups => self.Replication;
 
@@ -71,6 +76,14 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     public Task<BackupInfo> RestoreAsync(GroupId group, Stream source, CancellationToken cancellation = default) =>
         Groups.RestoreAsync(group, source, cancellation);
+
+    public Task<BackupSummary> BackupAsync(
+        BackupRepository target, BackupOptions options, IProgress<BackupProgress>? progress, CancellationToken cancellation) =>
+        Root(cancellation).Backups.BackupAsync(target ?? throw new ArgumentNullException(nameof(target)), options, progress, cancellation);
+
+    public Task<BackupSummary> RestoreAsync(
+        BackupRepository source, RestoreOptions options, IProgress<BackupProgress>? progress, CancellationToken cancellation) =>
+        Root(cancellation).Backups.RestoreAsync(source ?? throw new ArgumentNullException(nameof(source)), options, progress, cancellation);
 
     public Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default) =>
         Groups.CheckAsync(group, VerifyLimit, cancellation);

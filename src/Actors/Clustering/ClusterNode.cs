@@ -58,6 +58,9 @@ internal sealed class ClusterNode
     /// <summary>Null without <see cref="NodeParts.Cluster"/>.</summary>
     public ClusterRoot? Root { get; }
 
+    /// <summary>Null until one was made for this node.</summary>
+    public Catalog? Catalog { get; set; }
+
     public TimeProvider Time => _parts.Time;
 
     public Jobs Jobs { get; }

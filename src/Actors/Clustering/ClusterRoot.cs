@@ -25,10 +25,12 @@ internal sealed class ClusterRoot : IShardNodes
             Zone = settings.Zone,
             Tags = settings.Tags,
             IsEdge = settings.IsEdge,
+            Restores = parts.Backups.RestoreFrom is not null,
         };
         Local = new LocalRoot(settings, card, store);
         Greeter = new Greeter(self, parts, Local, store);
         Decommissions = new Decommissions(self, this);
+        Backups = new ClusterBackups(self, parts);
     }
 
     public ClusterSettings Settings { get; }
@@ -41,11 +43,14 @@ internal sealed class ClusterRoot : IShardNodes
 
     public Decommissions Decommissions { get; }
 
+    public ClusterBackups Backups { get; }
+
     public IEnumerable<NodeId> Leaving => Local.Copy.Nodes.Values.Where(node => node.IsLeaving).Select(node => node.Name);
 
     public void Start()
     {
         Greeter.Start();
+        Backups.Start();
         var placer = new GroupPlacer(_self, Local, Greeter.Keeper, _parts.ReplaceAfter, _parts.Log);
         var moved = new MovedCopies(_self, Local, _parts.Disk!.Store);
         _self.RepeatAsLeader(ReservedGroups.Root, "place the groups", Pause, _ => placer.PlaceAsync());

@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -12,6 +13,12 @@ namespace Actors.Clustering;
 /// </remarks>
 public interface IClusterAdmin
 {
+    /// <summary>The backups in <c>actors.backup.to</c>, to list, check, make and restore them. Null without that setting.</summary>
+    BackupRepository? Backups { get; }
+
+    /// <summary>The last good backup, and what runs now. It needs no quorum.</summary>
+    BackupStatus BackupStatus { get; }
+
     /// <summary>The replicas of all groups and shards. Nodes that do not answer within half a second are missing.</summary>
     Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation = default);
 
@@ -62,6 +69,17 @@ public interface IClusterAdmin
     /// <summary>Puts a backup into an empty group. The stream must be able to seek. A restore that was interrupted continues.</summary>
     /// <exception cref="InvalidDataException">The stream is no backup, or the backup is cut or altered. Nothing was changed.</exception>
     Task<BackupInfo> RestoreAsync(GroupId group, Stream source, CancellationToken cancellation = default);
+
+    /// <summary>Saves groups and keyspaces as they are at one moment. This node writes the files. A cancellation stops it.</summary>
+    Task<BackupSummary> BackupAsync(
+        BackupRepository target, BackupOptions options, IProgress<BackupProgress>? progress = null,
+            CancellationToken cancellation = default);
+
+    /// <summary>Checks a backup, and puts it into empty groups and keyspaces. It creates those that the cluster lacks.</summary>
+    /// <remarks>After an interruption they serve nothing, until the same call has completed the restore.</remarks>
+    Task<BackupSummary> RestoreAsync(
+        BackupRepository source, RestoreOptions options, IProgress<BackupProgress>? progress = null,
+            CancellationToken cancellation = default);
 
     /// <summary>Lets every replica check its log and hash its state, all at one index. Waits at most ten minutes.</summary>
     Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default);

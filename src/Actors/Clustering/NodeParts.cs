@@ -45,6 +45,8 @@ internal sealed record NodeParts
 
     public ClientSettings Client { get; init; } = new();
 
+    public BackupPlan Backups { get; init; } = new();
+
     /// <summary>How long a node must be down before other nodes take over its copies.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(5);
 

@@ -12,7 +12,7 @@ namespace Actors.Replication;
 /// <item>3: the group can change its <see cref="GroupMode"/>.</item>
 /// <item>
 /// 4: the group can purge; its nodes take format 6 for their data folders; typed state machines lose no data in JSON; the terms name a loss
-/// that the directory has recorded; the group can be deleted; a client can end its session.
+/// that the directory has recorded; the group can be deleted; a client can end its session; a cluster can be backed up.
 /// </item>
 /// </list>
 /// </remarks>
@@ -25,6 +25,7 @@ internal static class GroupLevel
     public const int DirectedLosses = 4;
     public const int Deletions = 4;
     public const int SessionEnds = 4;
+    public const int Backups = 4;
 
     public const int Newest = Purges;
 

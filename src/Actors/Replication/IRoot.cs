@@ -36,6 +36,9 @@ internal interface IRoot
     /// <summary>The reason why this node must not run a replica of a group; usually null.</summary>
     string? WhyBarred(GroupId group);
 
+    /// <summary>The reason why a group must refuse commands and queries, because a restore comes first; usually null.</summary>
+    string? WhyClosed(GroupId group);
+
     /// <summary>True for a group that is deleted, and for the shards of such a keyspace. It stays true.</summary>
     bool IsDeleted(GroupId group);
 

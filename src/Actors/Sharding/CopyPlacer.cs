@@ -5,7 +5,10 @@ using Actors.Replication.Client;
 namespace Actors.Sharding;
 
 /// <summary>The report of a shard's replicas.</summary>
-internal sealed record ShardLook(PlacedShard Shard, IReadOnlyList<NodeId> Answered, bool IsInDoubt, long Bytes);
+internal sealed record ShardLook(PlacedShard Shard, IReadOnlyList<NodeId> Answered, bool IsInDoubt, long Bytes)
+{
+    public bool IsRestoring { get; init; }
+}
 
 /// <summary>All shards of a keyspace at about one moment.</summary>
 /// <param name="Homes">The shards of one home share its nodes.</param>
@@ -108,7 +111,10 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
             var placed = new PlacedShard(id, primary?.Node ?? default, members, primary?.Nodes is { Count: > 0 } nodes ? nodes : members, primary?.Learners.Count > 0 || _joining.ContainsKey(id)) { EntriesPerSecond = primary?.EntriesPerSecond ?? 0 };
             placed = placed with { Learners = primary?.Learners ?? [] };
             return new ShardLook(
-                placed, [.. able.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0);
+                placed, [.. able.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0)
+            {
+                IsRestoring = primary?.Condition.StartsWith(Replication.Operations.Restore.Partial, StringComparison.Ordinal) is true,
+            };
         }
     }
 }

@@ -75,7 +75,7 @@ internal sealed class ShardBalancer
         {
             var steps = survey.Plan();
             await Task.WhenAll(steps.Select(TakeAsync)).ConfigureAwait(false);
-            if (steps.Count == 0 && !survey.Looks.Any(look => look.Shard.IsChanging))
+            if (steps.Count == 0 && !survey.Looks.Any(look => look.Shard.IsChanging || look.IsRestoring))
             {
                 _measured = survey.Looks;
                 _reshape();

@@ -26,6 +26,9 @@ internal sealed class ShardMachine(IStateMachine inner, PlaceRange? founding, Pl
 
     public byte HighestLevel => inner.HighestLevel;
 
+    /// <summary>The type of the user's state machine, from the result of <see cref="NameOf"/>.</summary>
+    public static string InnerNameOf(string name) => name["shard of ".Length..name.LastIndexOf(':')];
+
     public string NameOf(IStateReader state)
         => $"shard of {inner.GetType().FullName}: {_range.OwnerIn(state).Own?.ToString() ?? "no places"}, shard key of {order.Parts} parts{(order.IsSorted ? ", sorted" : "")}{(order.HasHomes ? ", with homes" : "")}";
 

@@ -27,7 +27,8 @@ public sealed class ArchitectureTests
         ["Typed"] = ["Membership", "Replication", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
         ["Sharding"] = ["Membership", "Replication", "Storage", "Wire"],
-        ["Clustering"] = ["Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],
+        ["Backups"] = ["Membership", "Replication", "Sharding", "Wire"],
+        ["Clustering"] = ["Backups", "Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],
     };
 
     [Fact]

@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -8,7 +9,19 @@ namespace Actors.Tests.NodeTests;
 /// <summary>The operations of a node without keyspaces and broadcast groups. The test decides their results.</summary>
 internal sealed class FakeAdmin(FakeReplication replication) : IClusterAdmin
 {
+    public BackupRepository? Backups => null;
+
+    public BackupStatus BackupStatus { get; } = new();
+
     private IReplication Groups => replication;
+
+    public Task<BackupSummary> BackupAsync(
+        BackupRepository target, BackupOptions options, IProgress<BackupProgress>? progress, CancellationToken cancellation) =>
+        throw new NotSupportedException();
+
+    public Task<BackupSummary> RestoreAsync(
+        BackupRepository source, RestoreOptions options, IProgress<BackupProgress>? progress, CancellationToken cancellation) =>
+        throw new NotSupportedException();
 
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation) => Groups.StatusAsync(TimeSpan.Zero);
 

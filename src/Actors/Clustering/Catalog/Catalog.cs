@@ -26,12 +26,15 @@ internal sealed class Catalog
         Released = new ReleasedCatalog(self, StartReleased, log);
         Creations = new Creations(self, reader, Released);
         Deletions = new Deletions(self, this);
+        self.Catalog = this;
         self.Root!.Greeter.Followed += _ => Follow();
         self.Root.Greeter.Reception.Create = Creations.CreateAsync;
         Follow();
         self.RepeatAsLeader(ReservedGroups.Root, "end deletions", Pause, Deletions.EndAsync);
         self.RepeatAsLeader(ReservedGroups.Root, "take late nodes into created groups", Pause, Creations.TakeInLateAsync);
     }
+
+    public IDefinitionReader Reader => _reader;
 
     public Creations Creations { get; }
 

@@ -40,6 +40,14 @@ internal sealed class Creations(ClusterNode self, IDefinitionReader reader, Rele
         return await UntilAsync(() => ServesAsync(wanted)).ConfigureAwait(false) ? "" : waiting;
     }
 
+    /// <summary>Throws where <see cref="CreateAsync"/> would refuse. Changes nothing.</summary>
+    public void Check(Definition wanted)
+    {
+        RequireValidName(wanted);
+        _ = WhenItBegins(wanted with { Founders = [.. self.Nodes.Take(ViewRecord.MaxMembers)] });
+        RequireFree(Copy, wanted);
+    }
+
     /// <summary>Takes the nodes into their groups that were down at the creation. The leader of the root runs it.</summary>
     public Task TakeInLateAsync(CancellationToken stop) => Task.WhenAll(
         from created in Copy.Created.Values

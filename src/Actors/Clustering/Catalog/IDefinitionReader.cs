@@ -13,4 +13,7 @@ internal interface IDefinitionReader
     GroupSettings GroupOf(Definition definition);
 
     KeyspaceSettings KeyspaceOf(Definition definition);
+
+    /// <summary>The value of <c>state-machine</c> for the full name of a type; null when the node has none.</summary>
+    string? NameOf(string stateMachine) => null;
 }

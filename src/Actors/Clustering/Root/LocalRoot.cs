@@ -12,6 +12,7 @@ internal sealed class LocalRoot : IRoot
     private readonly Lock _founding = new();
     private ImmutableSortedDictionary<GroupId, ReplicaNote> _replicas = ImmutableSortedDictionary<GroupId, ReplicaNote>.Empty;
     private bool _hasAgreed;
+    private volatile bool _isClosed;
 
     public LocalRoot(ClusterSettings settings, NodeCard card, RootStore store)
     {
@@ -72,6 +73,7 @@ internal sealed class LocalRoot : IRoot
     /// <summary>Takes a later copy. Returns true when <see cref="Nodes"/> has changed.</summary>
     public bool Follow(RootCopy copy)
     {
+        _isClosed = RestoreRecord.In(copy, RestoreRecord.First) is { Phase: RestorePhase.Filling };
         Copy = copy;
 
         // Without seeds, a node that was taken from the list counts only while a group has it.
@@ -123,6 +125,8 @@ internal sealed class LocalRoot : IRoot
 
     // A placer may have chosen the node before its decommission began.
     public string? WhyNotJoin(NodeId node) => Copy.IsLeaving(node) ? $"{node} leaves the cluster: choose another node" : null;
+
+    public string? WhyClosed(GroupId group) => _isClosed && ReservedGroups.HasUserData(group) ? RestoreRecord.Awaited : null;
 
     public bool IsDeleted(GroupId group) => Copy.IsDeleted(group);
 

@@ -39,6 +39,9 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
     /// <summary>An edge of the delivery network gets no copies from the root.</summary>
     public bool IsEdge { get; init; }
 
+    /// <summary>True with <c>actors.restore-from</c>.</summary>
+    public bool Restores { get; init; }
+
     /// <summary>The keyspaces that the node knows, and whether its settings let it hold their shards.</summary>
     public IReadOnlyList<(string Name, bool MayHold)> Keyspaces { get; init; } = [];
 
@@ -51,6 +54,7 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
         Tags = r.Texts(),
         IsEdge = r.Bool(),
         Keyspaces = r.List((ref each) => (each.Text(), each.Bool())),
+        Restores = r.Remaining > 0 && r.Bool(),
     };
 
     /// <summary>True for the same start of the same folder. Only the keyspaces change within a start.</summary>
@@ -70,6 +74,8 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
             w.Text(keyspace.Name);
             w.Bool(keyspace.MayHold);
         });
+        if (Restores)
+            w.Bool(true);
     }
 }
 

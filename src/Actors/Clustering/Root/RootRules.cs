@@ -89,7 +89,8 @@ internal static class RootRules
         var hasGap = copy.HasGap;
         return hasGap && present.Count < copy.Usable.Count()
             ? []
-            : Lost(copy, present, _ => hasGap).Append((copy.Cluster with { IsSettled = true }).ToRow());
+            : Lost(copy, present, _ => hasGap).Concat(RestoreRecord.AtFirstStart(copy))
+                .Append((copy.Cluster with { IsSettled = true }).ToRow());
     }
 
     // A node that was declared dead has not said what it held. So a group that no other node holds must not begin empty.

@@ -63,6 +63,10 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private TimeSpan Now => _environment.Clock.Elapsed;
 
+    private IActorRef FrozenStates => Context.Child("frozen") is var child && !child.IsNobody()
+        ? child
+        : Context.ActorOf(Akka.Actor.Props.Create(() => new Operations.FrozenStates(_environment)), "frozen");
+
     /// <summary>The actor of a node. Create it at top level under <see cref="Name"/>, so that other nodes find its replicas.</summary>
     /// <exception cref="ArgumentException">A setting is out of range. The actor throws it at its start, as an ActorInitializationException.</exception>
     public static Props Props(ReplicationEnvironment environment, IReadOnlyList<GroupSettings> groups, ClientSettings client)
@@ -146,6 +150,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         {
             case NodeBeat m: OnNodeBeat(m); break;
             case LossRequest m: OnLossRequest(m); break;
+            case Operations.Frozen: FrozenStates.Tell(message); break;
+            case Requests m when m.Group == Operations.FrozenStates.Group: FrozenStates.Tell(m); break;
             case Requests m when Relay(m, m.ReplyTo): break;
             case AskChanges m when _elsewhere.Contains(m.Group) && Relay(m, m.ReplyTo): break;
             case RelayTick: OnRelayTick(); break;

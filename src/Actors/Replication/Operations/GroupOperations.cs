@@ -48,14 +48,9 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         while (next == Restore.Clearing);
 
         from.Position = start;
-        await BackupFile.ReadAsync(
-            from,
-            async (number, pieces) =>
-            {
-                if (number >= next)
-                    next = await StepAsync(OperationKind.RestoreChunk, number, pieces).ConfigureAwait(false);
-            },
-            cancellation).ConfigureAwait(false);
+        var feed = new RestoreFeed(this, id, next, cancellation);
+        await BackupFile.ReadAsync(from, (_, pieces) => feed.AddAsync(pieces), cancellation).ConfigureAwait(false);
+        await feed.FlushAsync().ConfigureAwait(false);
         if (await StepAsync(OperationKind.EndRestore, info.Chunks, BitConverter.GetBytes(revision)).ConfigureAwait(false) != Restore.Complete)
             throw new OperationFailedException(Outcome.Failed, "another restore of the same backup ran at the same time: run the restore again, and it continues from there");
         return info;
@@ -121,7 +116,22 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         return null;
     }
 
-    private Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
+    /// <summary>Waits some seconds for a leader, and for the level that a new group reaches within moments.</summary>
+    public async Task<StateFacts> DescribeAsync(bool looksForKeys, CancellationToken cancellation)
+    {
+        var (describe, limit) = (new Operation(OperationKind.Describe, 0, looksForKeys ? 1 : 0, default), 2 * AbsenceLimit);
+        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
+        {
+            var reply = await SubmitAsync(describe, limit).WaitAsync(cancellation).ConfigureAwait(false);
+            if (reply.Outcome is Outcome.Ok)
+                return StateFacts.Of(reply);
+            var why = reply.Error == Applier.UnknownOperation ? "needs all its nodes up with this version" : $"is down ({reply.Error})";
+            if (Time.GetElapsedTime(start) >= limit)
+                throw new OperationFailedException(Outcome.Unavailable, $"group '{group.Id}' {why}");
+        }
+    }
+
+    public Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
     {
         var done = new TaskCompletionSource<GroupReply>(group.Continuations);
         client(new Submit(operation.Encode(), default, timeout, reply => done.TrySetResult(reply), IsOperation: true));
@@ -129,7 +139,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     }
 
     // A step may be repeated without harm, so a step with an unknown result is sent again.
-    private async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
+    public async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
     {
         for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
         {

@@ -31,11 +31,25 @@ internal enum OperationKind : byte
 
     /// <summary>Ends the session of the client that sends it. From <see cref="GroupLevel.SessionEnds"/> on.</summary>
     EndSession = 9,
+
+    /// <summary>
+    /// Answers with <see cref="StateFacts"/>. With the number 1, it looks for keys. This and the next kinds need level 4.
+    /// </summary>
+    Describe = 10,
+
+    /// <summary>The leader lets commands wait, at most for this number of milliseconds. Answers with <see cref="StateFacts"/>.</summary>
+    Hold = 11,
+
+    /// <summary>Each replica freezes its state. It fails if the state may have changed since the hold with this revision.</summary>
+    Release = 12,
+
+    /// <summary>All later revisions are above this number.</summary>
+    Advance = 13,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
 /// <param name="Kind">The kind of the request.</param>
-/// <param name="Backup">The id of the backup that is restored, see <see cref="BackupFile"/>; 0 for the other kinds.</param>
+/// <param name="Backup">The id of the backup that is restored, see <see cref="BackupFile"/>, or of the cut that is held.</param>
 /// <param name="Number">For a chunk its number from 0; at the end the number of chunks; at the beginning the revision from which a group at the first level continues.</param>
 /// <param name="Content">
 /// For a chunk its pieces, see <see cref="StateTransfer.StateRange"/>; at the beginning the type of the backup's state machine; at the end the revision from which the group continues. That revision is
@@ -43,6 +57,14 @@ internal enum OperationKind : byte
 /// </param>
 internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, long Number, ReadOnlyMemory<byte> Content)
 {
+    public const int HeaderBytes = 1 + 16 + 8;
+
+    public static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(10);
+
+    /// <summary>True for an encoded operation that changes no key of the state machine.</summary>
+    public static bool KeepsState(ReadOnlySpan<byte> payload) => payload.Length > 0 && (OperationKind)payload[0]
+        is OperationKind.Point or OperationKind.Check or (>= OperationKind.EndSession and <= OperationKind.Release);
+
     public byte[] Encode()
     {
         var writer = new ByteWriter(32 + Content.Length);
@@ -58,7 +80,7 @@ internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, lo
     {
         var reader = new ByteReader(payload);
         var kind = (OperationKind)reader.Byte();
-        if (kind is < OperationKind.Point or > OperationKind.EndSession)
+        if (kind is < OperationKind.Point or > OperationKind.Advance)
             throw new MalformedException($"the operation {(byte)kind} is unknown");
         return new Operation(kind, reader.UInt128(), reader.Int64(), payload[^reader.Remaining..]);
     }

@@ -21,11 +21,14 @@ internal sealed record Restore(UInt128 Backup, long Next, long Revision)
     /// <summary>The number of keys of another restore that one entry removes.</summary>
     public const int KeysPerEntry = 1_000;
 
+    /// <summary>The beginning of <see cref="Line"/>.</summary>
+    public const string Partial = "the group holds only a part of a backup";
+
     /// <summary>True while the group holds only a part of the backup.</summary>
     public bool IsUnderWay => Next != Complete;
 
     /// <summary>The refusal that commands and queries get during a restore.</summary>
-    public string Line => $"the group holds only a part of a backup ({Math.Max(Next, 0)} chunks of it): run the restore again, it goes on from there";
+    public string Line => $"{Partial} ({Math.Max(Next, 0)} chunks of it): run the restore again, it goes on from there";
 
     /// <summary>Applies an operation of a restore to the state.</summary>
     /// <param name="present">The last restore; null when there was none.</param>
@@ -46,7 +49,11 @@ internal sealed record Restore(UInt128 Backup, long Next, long Revision)
 
     private static Restore Begin(Restore? present, in Operation operation, string stateMachine, StateSpace space)
     {
-        var made = Encoding.UTF8.GetString(operation.Content.Span);
+        // The restore of a cluster has checked the state machine, and has an id of its own. So a late beginning closes nothing.
+        var isOfCluster = operation.Content.IsEmpty && space.LibraryLevel >= GroupLevel.Backups;
+        if (isOfCluster && present is { IsUnderWay: false } && present.Backup == operation.Backup)
+            return present;
+        var made = isOfCluster ? stateMachine : Encoding.UTF8.GetString(operation.Content.Span);
         if (made != stateMachine)
             throw new CommandRejectedException($"the backup is of the state machine {made}, the group has {stateMachine}");
         var isClear = !Machine(space).Any();

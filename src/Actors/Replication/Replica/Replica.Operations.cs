@@ -33,6 +33,8 @@ internal abstract partial class Replica
     /// <summary>Carries out an operation that was just applied.</summary>
     private void OnOperation(LogEntry entry)
     {
+        if (_table is not null && _applier.Released.Index == entry.Index)
+            Context.Parent.Tell(new Frozen(_applier.Released.Cut, _settings.Id, _applier.Freeze()), Self);
         if (_table is null || entry.Payload.Span is not [(byte)OperationKind.Check, ..])
             return;     // a check describes the present, so it is not repeated while the log is read at the start
         _checkPoint?.State.Dispose();

@@ -107,6 +107,10 @@ internal abstract partial class Replica
             }
         }
 
+        if (request.Kind is RequestKind.Command && _applier.WhyClosed() is { } closed)
+            return Refused(m, request, Outcome.Unavailable, closed);
+        if (_holding is not null && Defer(m, request))
+            return null;
         if (_pending.Count >= _settings.MaxPendingEntries || _pending.Bytes >= _settings.MaxPendingBytes)
             return Refused(m, request, Outcome.Overloaded, $"{_pending.Count} entries of {_pending.Bytes} bytes are waiting for their commit already");
         if (!MayOrder)
@@ -123,6 +127,8 @@ internal abstract partial class Replica
         var entry = _log.Append(Epoch, _logTime.Now, draft);
         Await(new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now), isOrderedHere: true);
         PumpSoon();
+        if (request.Kind is RequestKind.Operation)
+            OnOperationOrdered(request.Payload);
     }
 
     protected void Await(in PendingWrite write, bool isOrderedHere)

@@ -59,6 +59,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         {
             Generation = settings.Id.Generation,
             FirstRevision = settings.FirstRevision,
+            WhyClosed = () => environment.Root?.WhyClosed(settings.Id),
         };
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
@@ -148,6 +149,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case ReceiverSilent m: StopSender(m.Receiver); break;
             case PrepareToStop: BeginStop(); break;
             case Freeze m: OnFreeze(m); break;
+            case HoldEnds m: OnHoldEnds(m); break;
             case ModeRequest m: OnModeRequest(m); break;
             case DirectoryReached m: OnDirectoryReached(m); break;
             case ClosedTick: OnClosedTick(); break;

@@ -10,7 +10,7 @@ namespace Actors.Replication;
 /// All changes of an entry go into one <see cref="StateSpace"/>, together with the applied position. So each flush writes state, position, sessions, tokens and view
 /// in one atomic batch, and a crash cannot separate them.
 /// </remarks>
-internal sealed class Applier
+internal sealed partial class Applier
 {
     /// <summary>The largest reply to a command. Replies are kept for retries, as many as fit a session's window.</summary>
     public const int MaxReplyBytes = 8 << 10;
@@ -100,7 +100,7 @@ internal sealed class Applier
     public Restore? Restoring => _restore is { IsUnderWay: true } ? _restore : null;
 
     /// <summary>What an operator should know about the state, in one line; usually nothing.</summary>
-    public string Condition => Restoring?.Line ?? (_machine as ILossAware)?.ConditionOf(_space) ?? "";
+    public string Condition => Restoring?.Line ?? WhyClosed() ?? (_machine as ILossAware)?.ConditionOf(_space) ?? "";
 
     /// <summary>The share of their limit that idempotency tokens take, from 0 to 1.</summary>
     public double TokenUsage => View is null ? 0 : Math.Max((double)_tokens.Count / Limits.MaxTokens, Terms is null ? 0 : (double)_tokens.Bytes / Terms.MaxTokenBytes);
@@ -148,6 +148,7 @@ internal sealed class Applier
         }
 
         _isDeleted = Level >= GroupLevel.Deletions && _space.GetFull(DeletedKey) is not null;
+        _hold = Level >= GroupLevel.Backups ? _space.GetFull(HoldKey) : null;
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         FlushedIndex = Position.Index;
@@ -178,6 +179,8 @@ internal sealed class Applier
         InvariantViolation.Require(entry.Index == Position.Index + 1, $"entry {entry.Position} applied after {Position}");
         (Position, Hash, Timestamp) = (entry.Position, entry.Hash, entry.Timestamp);
         EntryBytes += entry.Bytes;
+        if (_hold is not null)
+            EndHoldBefore(entry);
         switch (entry.Kind)
         {
             case EntryKind.View:
@@ -226,6 +229,8 @@ internal sealed class Applier
             return new Applied(Outcome.Failed, default, Revision, Deleted);
         if (Restoring is { } restoring)
             return new Applied(Outcome.Unavailable, default, 0, restoring.Line);
+        if (WhyClosed() is { } closed)
+            return new Applied(Outcome.Unavailable, default, 0, closed);
         _reply.Truncate(0);
         try
         {
@@ -363,6 +368,12 @@ internal sealed class Applier
         {
             if (Restoring is { } restoring)
                 throw new CommandRejectedException(restoring.Line);
+            return;
+        }
+
+        if (operation.Kind >= OperationKind.Describe)
+        {
+            OperateForBackup(operation);
             return;
         }
 

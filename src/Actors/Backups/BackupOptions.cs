@@ -1,0 +1,67 @@
+using System.Globalization;
+
+namespace Actors.Backups;
+
+/// <summary>What a backup or a restore takes.</summary>
+public enum BackupScope
+{
+    /// <summary>All durable groups and keyspaces, with the journals and the distributions.</summary>
+    All,
+
+    /// <summary>One group.</summary>
+    Group,
+
+    /// <summary>One keyspace.</summary>
+    Keyspace,
+
+    /// <summary>The groups of one journal: <c>NAME</c>, <c>NAME-2</c> and so on.</summary>
+    Journal,
+}
+
+/// <summary>The whole cluster, or one named part of it.</summary>
+/// <param name="Scope">The kind of the part.</param>
+/// <param name="Name">Empty for the whole cluster.</param>
+public sealed record BackupSelection(BackupScope Scope = BackupScope.All, string Name = "")
+{
+    /// <inheritdoc/>
+    public override string ToString() => Scope is BackupScope.All ? "everything" : $"{Scope.ToString().ToLowerInvariant()} '{Name}'";
+
+    internal static BackupSelection Of(string name, bool isKeyspace) => new(isKeyspace ? BackupScope.Keyspace : BackupScope.Group, name);
+
+    internal bool Includes(string name, bool isKeyspace) => Scope is BackupScope.All
+        || (isKeyspace == (Scope is BackupScope.Keyspace) && (name == Name || (Scope is BackupScope.Journal && IsFurtherGroup(name))));
+
+    private bool IsFurtherGroup(string name) => name.StartsWith($"{Name}-", StringComparison.Ordinal)
+        && byte.TryParse(name.AsSpan(Name.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 1;
+}
+
+/// <summary>How to make a backup.</summary>
+public sealed record BackupOptions
+{
+    /// <summary>By default the whole cluster.</summary>
+    public BackupSelection Selection { get; init; } = new();
+
+    /// <summary>True to leave out the groups and shards that are down. Otherwise they fail the backup.</summary>
+    public bool SkipUnavailable { get; init; }
+
+    /// <summary>How fast the data is read; 0 for no limit. By default <c>actors.backup.bytes-per-second</c>.</summary>
+    public long? BytesPerSecond { get; init; }
+
+    /// <summary>After a backup of everything, this cluster's backups are removed that are older than this. By default none are.</summary>
+    public TimeSpan? Keep { get; init; }
+}
+
+/// <summary>What to restore.</summary>
+public sealed record RestoreOptions
+{
+    /// <summary>By default all that the backup has.</summary>
+    public BackupSelection Selection { get; init; } = new();
+
+    /// <summary>
+    /// The id of the backup. By default the newest one that has the selection, if only one cluster has made such backups.
+    /// </summary>
+    public string? Backup { get; init; }
+
+    /// <summary>Another name for the selected group, keyspace or journal.</summary>
+    public string? As { get; init; }
+}

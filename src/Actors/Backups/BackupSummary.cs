@@ -1,0 +1,64 @@
+namespace Actors.Backups;
+
+/// <summary>The description of a backup in a <see cref="BackupRepository"/>.</summary>
+/// <param name="Id">Its time in UTC, and a random part.</param>
+/// <param name="ClusterId">The id of the cluster, which is also the name of its folder.</param>
+/// <param name="Time">The moment of the backup, by the clock of the node that made it.</param>
+public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset Time)
+{
+    /// <summary>What was asked for.</summary>
+    public BackupSelection Selection { get; init; } = new();
+
+    /// <summary>The groups and keyspaces in the backup.</summary>
+    public IReadOnlyList<BackupSelection> Parts { get; init; } = [];
+
+    /// <summary>The groups and shards that were down.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
+
+    /// <summary>The number of stored keys.</summary>
+    public long Keys { get; init; }
+
+    /// <summary>The size of the keys and values.</summary>
+    public long Bytes { get; init; }
+
+    /// <summary>The size of the chunks that this backup has added to the target.</summary>
+    public long UploadedBytes { get; init; }
+
+    /// <summary>True when it needs a key.</summary>
+    public bool IsEncrypted { get; init; }
+
+    /// <summary>Why the backup cannot be restored, as far as it was read; usually empty.</summary>
+    public string Damage { get; init; } = "";
+
+    /// <summary>Lines that the operator should read after this backup or restore.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
+
+/// <summary>How far a step has come.</summary>
+/// <param name="Step">"saving", "checking" or "restoring".</param>
+/// <param name="Bytes">The keys and values that are done.</param>
+/// <param name="TotalBytes">All of them. While saving, it is an estimate.</param>
+/// <param name="TimeLeft">For this step, at its pace so far.</param>
+public sealed record BackupProgress(string Step, long Bytes, long TotalBytes, TimeSpan TimeLeft);
+
+/// <summary>What the cluster has recorded about its backups.</summary>
+public sealed record BackupStatus
+{
+    /// <summary>The id of the last backup of everything that left nothing out; empty for none.</summary>
+    public string LastGoodId { get; init; } = "";
+
+    /// <summary>The moment of that backup.</summary>
+    public DateTimeOffset? LastGoodTime { get; init; }
+
+    /// <summary><c>actors.backup.every</c> of this node; null without a schedule.</summary>
+    public TimeSpan? Every { get; init; }
+
+    /// <summary>Why the last scheduled backup has failed; usually empty.</summary>
+    public string Failure { get; init; } = "";
+
+    /// <summary>Such as "a backup on n1"; empty when nothing runs.</summary>
+    public string Running { get; init; } = "";
+
+    /// <summary>Why the groups serve nothing, until <c>actors.restore-from</c> is done; usually empty.</summary>
+    public string AwaitedRestore { get; init; } = "";
+}

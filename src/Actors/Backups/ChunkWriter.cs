@@ -1,0 +1,90 @@
+using System.IO.Hashing;
+using Actors.Replication.Operations;
+using Actors.Replication.StateTransfer;
+using Actors.Wire;
+
+namespace Actors.Backups;
+
+/// <summary>Cuts the pairs of a backup into chunks, and uploads those that the target lacks.</summary>
+/// <remarks>The hash of a key decides whether a chunk ends there. So a change moves no ends, except those near it.</remarks>
+internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, CancellationToken cancellation)
+{
+    private const int MostUploads = 4;
+
+    private readonly Queue<(Task Upload, ByteWriter File)> _uploads = [];
+    private readonly ByteWriter _chunk = new();
+    private readonly List<SavedPart> _parts = [];
+    private HashSet<string>? _present;
+    private List<string> _names = [];
+    private long _keys;
+    private long _bytes;
+    private long _uploaded;
+
+    /// <summary>Adds the next pieces of the present part. Returns the size of their keys and values.</summary>
+    public async Task<long> AddAsync(IReadOnlyList<StatePiece> pieces)
+    {
+        var before = _bytes;
+        foreach (var piece in pieces)
+        {
+            if (piece.Offset == 0)
+            {
+                _chunk.Block(piece.Key.Span);
+                _chunk.Int32(piece.Total);
+                (_keys, _bytes) = (_keys + 1, _bytes + piece.Key.Length);
+            }
+
+            _chunk.Raw(piece.Bytes.Span);
+            _bytes += piece.Bytes.Length;
+            if (piece.EndsValue && EndsChunk(piece))
+                await EndChunkAsync().ConfigureAwait(false);
+        }
+
+        return _bytes - before;
+    }
+
+    /// <summary>The pieces since the last call belong to this part.</summary>
+    public async Task EndPartAsync(SavedPart part)
+    {
+        if (_chunk.Length > 0)
+            await EndChunkAsync().ConfigureAwait(false);
+        _parts.Add(part with { Keys = _keys, Bytes = _bytes, Chunks = _names });
+        (_keys, _bytes, _names) = (0, 0, []);
+    }
+
+    /// <summary>Waits until the target has all chunks. Returns the manifest, which is not written yet.</summary>
+    public async Task<Manifest> EndAsync()
+    {
+        await Task.WhenAll(_uploads.Select(each => each.Upload)).ConfigureAwait(false);
+        var manifest = begun with { Parts = _parts, UploadedBytes = _uploaded };
+        return (await ListAsync().ConfigureAwait(false)).IsSupersetOf(manifest.Chunks)
+            ? manifest
+            : throw GroupOperator.Refused($"{repository.Name} has lost chunks during the backup: check the target, and back up again");
+    }
+
+    private bool EndsChunk(in StatePiece last)
+    {
+        var usual = repository.ChunkBytes;
+        return _chunk.Length >= 4 * usual || (_chunk.Length >= usual / 4
+            && (long)(XxHash3.HashToUInt64(last.Key.Span) % (ulong)(usual - (usual / 4))) < last.Key.Length + last.Total);
+    }
+
+    private async Task EndChunkAsync()
+    {
+        _present ??= await ListAsync().ConfigureAwait(false);
+        var name = repository.Cipher.NameOf(_chunk.Written);
+        _names.Add(name);
+        if (_present.Add(name))
+        {
+            var (earlier, file) = _uploads.Count == MostUploads ? _uploads.Dequeue() : (Task.CompletedTask, new ByteWriter());
+            await earlier.ConfigureAwait(false);
+            repository.Cipher.Seal(_chunk.Written, file);
+            _uploaded += file.Length;
+            _uploads.Enqueue((repository.Target.WriteAsync($"{begun.ChunkFolder}/{name}", file.Memory, cancellation), file));
+        }
+
+        _chunk.Truncate(0);
+    }
+
+    private async Task<HashSet<string>> ListAsync() =>
+        [.. await repository.Target.ListAsync(begun.ChunkFolder, cancellation).ConfigureAwait(false)];
+}

@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Actors.Membership;
+using Actors.Sharding;
+using static Actors.Replication.Operations.GroupOperator;
+
+namespace Actors.Backups;
+
+/// <summary>A group or keyspace in a backup. Its chunks have all its keys in order, whichever shards held them.</summary>
+/// <param name="StateMachine">The type of the user's state machine.</param>
+/// <param name="Revision">The highest revision of its groups.</param>
+internal sealed record SavedPart(string Name, string StateMachine, int MachineLevel, long Revision)
+{
+    /// <summary>Null for a group.</summary>
+    public PlaceOrder? Order { get; init; }
+
+    /// <summary>The regions in which keys are at home.</summary>
+    public IReadOnlyList<string> Homes { get; init; } = [];
+
+    /// <summary>As <c>actors create</c> takes them.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>False when it came from a configuration, so that <see cref="Settings"/> has only the main ones.</summary>
+    public bool IsCreated { get; init; }
+
+    public long Keys { get; init; }
+
+    public long Bytes { get; init; }
+
+    public IReadOnlyList<string> Chunks { get; init; } = [];
+
+    internal bool IsKeyspace => Order is not null;
+}
+
+/// <summary>The file that makes a backup exist. It is written last.</summary>
+/// <param name="Generation">The folder of its chunks.</param>
+/// <param name="KeyId">See <see cref="BackupCipher.KeyId"/>.</param>
+internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time, long Generation, string KeyId)
+{
+    public const int MaxBytes = 256 << 20;
+
+    private const int Format = 1;
+
+    private static readonly JsonSerializerOptions Json = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
+        WriteIndented = true,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+    };
+
+    public BackupSelection Selection { get; init; } = new();
+
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
+
+    public long UploadedBytes { get; init; }
+
+    public IReadOnlyList<SavedPart> Parts { get; init; } = [];
+
+    internal bool IsWhole => Selection.Scope is BackupScope.All && LeftOut.Count == 0;
+
+    internal string Path => PathOf(ClusterId, Id);
+
+    internal string ChunkFolder => FormattableString.Invariant($"{ClusterId}/chunks/{Generation}");
+
+    internal IEnumerable<string> Chunks => Parts.SelectMany(part => part.Chunks);
+
+    internal BackupSummary Summary => new(Id, ClusterId, Time)
+    {
+        Selection = Selection,
+        Parts = [.. Parts.Select(part => BackupSelection.Of(part.Name, part.IsKeyspace))],
+        LeftOut = LeftOut,
+        Keys = Parts.Sum(part => part.Keys),
+        Bytes = Parts.Sum(part => part.Bytes),
+        UploadedBytes = UploadedBytes,
+        IsEncrypted = KeyId.Length > 0,
+    };
+
+    /// <summary>Ids sort by their time.</summary>
+    public static string IdOf(DateTimeOffset time, int random) =>
+        string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyyMMdd-HHmmss-fff}{random & 0xffff:x4}");
+
+    public static string PathOf(string cluster, string id) => $"{cluster}/backups/{id}.json";
+
+    public static bool IsHex(string? name, int length) => name?.Length == length && name.All(char.IsAsciiHexDigitLower);
+
+    /// <summary>Reads a file. The signature counts only if <paramref name="cipher"/> has the key of the backup.</summary>
+    public static Manifest Decode(string path, byte[] file, BackupCipher cipher)
+    {
+        try
+        {
+            var signed = JsonSerializer.Deserialize<Signed>(file, Json) ?? throw new JsonException();
+            if (signed.Format != Format)
+                throw Refused($"{path} has format {signed.Format}, and this program reads format {Format}: use a later version");
+            var content = JsonMarshal.GetRawUtf8Value(signed.Backup);
+            var plain = new BackupCipher([]);
+            if (plain.SignatureOf(content) == signed.Checksum && signed.Backup.Deserialize<Manifest>(Json) is { } read && read.Path == path
+                && (read.KeyId != cipher.KeyId || cipher.SignatureOf(content) == signed.Signature)
+                && read.Parts.All(part => part is not null && Name.IsValid(part.Name)) && read.Chunks.All(name => IsHex(name, 64)))
+            {
+                return read;
+            }
+        }
+        catch (JsonException)
+        {
+            // The line below says it.
+        }
+
+        throw Refused($"the manifest {path} is altered: use another backup, and delete that file");
+    }
+
+    public byte[] Encode(BackupCipher cipher)
+    {
+        var content = JsonSerializer.SerializeToUtf8Bytes(this, Json);
+        if (content.Length > MaxBytes - 1024)
+            throw Refused($"the manifest would be over its limit of {MaxBytes >> 20} MiB: back up the keyspaces one by one");
+        var (checksum, signature) = (new BackupCipher([]).SignatureOf(content), cipher.SignatureOf(content));
+        var head = $"{{\"format\": {Format}, \"checksum\": \"{checksum}\", \"signature\": \"{signature}\", \"backup\":\n";
+        return [.. Encoding.UTF8.GetBytes(head), .. content, .. "}\n"u8];
+    }
+
+    internal sealed record Signed(int Format, string Checksum, string Signature, JsonElement Backup);
+}

@@ -1,0 +1,16 @@
+namespace Actors.Backups;
+
+/// <summary>Counts the bytes of a step, and reports its progress.</summary>
+internal sealed class StepMeter(string step, long total, IProgress<BackupProgress>? progress, TimeProvider time)
+{
+    private readonly long _start = time.GetTimestamp();
+    private long _bytes;
+
+    public void Add(long bytes)
+    {
+        _bytes += bytes;
+        var all = Math.Max(total, _bytes);
+        var seconds = time.GetElapsedTime(_start).TotalSeconds * (all - _bytes) / Math.Max(_bytes, 1);
+        progress?.Report(new BackupProgress(step, _bytes, all, TimeSpan.FromSeconds(Math.Min(seconds, int.MaxValue))));
+    }
+}

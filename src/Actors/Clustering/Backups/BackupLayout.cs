@@ -1,0 +1,93 @@
+using Actors.Backups;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Sharding;
+
+namespace Actors.Clustering;
+
+/// <summary>A group or keyspace, with the groups that own its keys.</summary>
+/// <param name="Id">The name with its generation.</param>
+/// <param name="Map">Null for a group.</param>
+internal sealed record DataSet(GroupId Id, ShardMap? Map)
+{
+    public string Name => Id.Name.Value;
+
+    /// <summary>In the order of their ranges.</summary>
+    public IReadOnlyList<GroupId> Owners => Map is null ? [Id] : [.. Map.Shards.Select(shard => shard.Group)];
+
+    public static GroupId IdOf(RootCopy copy, string name, bool isKeyspace) => copy.DefinitionOf(name, isKeyspace)?.Group ?? new(name);
+
+    public static ShardMapTable TableOf(ClusterNode self, GroupId id) => new(self.ClientOf(ShardMaps.Group), id.Name.Value, id.Generation);
+
+    /// <summary>True when no range has changed its owner since an earlier reading, not even there and back.</summary>
+    public bool IsUnchangedSince(DataSet earlier) => Id == earlier.Id && Owners.SequenceEqual(earlier.Owners)
+        && (Map is null || (Map.TakenAfter(earlier.Map!.Version) is null && Map.Forgotten <= earlier.Map.Version
+            && Map.LossAt == earlier.Map.LossAt));
+
+    /// <summary>The type of the user's state machine.</summary>
+    public string MachineOf(StateFacts owner) => Map is null ? owner.StateMachine : ShardMachine.InnerNameOf(owner.StateMachine);
+
+    public override string ToString() => $"{BackupSelection.Of(Name, Map is not null)}";
+}
+
+/// <summary>What the root and the maps say about the data of a backup.</summary>
+/// <param name="Unknown">The keyspaces whose maps cannot be read, with the reason.</param>
+internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, IReadOnlyList<(string Name, string Why)> Unknown)
+{
+    public static async Task<BackupLayout> ReadAsync(ClusterNode self, BackupSelection selection)
+    {
+        var root = await self.Root!.Table.ReadAsync().ConfigureAwait(false);
+        Catalog.RequireSettled(root, self.Root.Local);
+        var keyspaces = KeyspacesIn(root);
+        List<DataSet> sets =
+        [
+            .. from record in root.Groups.Values
+               where record.Origin is not GroupOrigin.None && ReservedGroups.HasUserData(record.Group)
+               where !keyspaces.Contains(ShardNames.OwnerOf(record.Group).Keyspace) && IsWanted(record.Group.Name.Value, isKeyspace: false)
+               select new DataSet(record.Group, null),
+        ];
+        List<(string, string)> unknown = [];
+        foreach (var name in keyspaces.Where(name => IsWanted(name, isKeyspace: true)))
+        {
+            try
+            {
+                var id = DataSet.IdOf(root, name, isKeyspace: true);
+                sets.Add(new DataSet(id, await MapOfAsync(self, root, id).ConfigureAwait(false)));
+            }
+            catch (OperationFailedException e)
+            {
+                unknown.Add((name, $"the map of keyspace '{name}' cannot be read ({e.Message})"));
+            }
+        }
+
+        return sets.Count + unknown.Count == 0 && selection.Scope is not BackupScope.All
+            ? throw GroupOperator.Refused($"the cluster has no durable {selection}: see 'actors status'")
+            : new BackupLayout(root, sets, unknown);
+
+        bool IsWanted(string name, bool isKeyspace) =>
+            selection.Includes(name, isKeyspace) && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live };
+    }
+
+    /// <summary>The keyspaces of which a shard has begun.</summary>
+    public static SortedSet<string> KeyspacesIn(RootCopy root)
+    {
+        // The root learns the placing of an adopted group only from its leader.
+        var named = root.Nodes.Values.SelectMany(node => node.Card.Keyspaces).Select(keyspace => keyspace.Name).ToHashSet();
+        var shards = root.Groups.Values.Select(group => (group.Placing, ShardNames.OwnerOf(group.Group).Keyspace))
+            .Where(each => each.Placing is Placing.Shard || named.Contains(each.Keyspace));
+        return new(shards.Select(each => each.Keyspace), StringComparer.Ordinal);
+    }
+
+    /// <summary>The present map, unless an accepted loss may have set it back.</summary>
+    public static async Task<ShardMap> MapOfAsync(ClusterNode self, RootCopy root, GroupId keyspace)
+    {
+        var table = DataSet.TableOf(self, keyspace);
+        var loss = root.Group(ShardMaps.Group)?.LostAt > Epoch.Zero ? await table.LossAsync().ConfigureAwait(false) : 0;
+        var map = await table.ReadAsync().ConfigureAwait(false);
+        return map.LossAt < loss ? throw new OperationFailedException(Outcome.Unavailable, "the map is not confirmed after a loss") : map;
+    }
+
+    public bool IsUnchangedSince(BackupLayout earlier) =>
+        Sets.Count == earlier.Sets.Count && Sets.Zip(earlier.Sets).All(pair => pair.First.IsUnchangedSince(pair.Second));
+}

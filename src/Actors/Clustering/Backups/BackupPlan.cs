@@ -1,0 +1,26 @@
+using Actors.Backups;
+
+namespace Actors.Clustering;
+
+/// <summary>The checked settings <c>actors.backup</c> and <c>actors.restore-from</c> of a node.</summary>
+internal sealed record BackupPlan
+{
+    public BackupRepository? To { get; init; }
+
+    /// <summary>Null without a schedule. It needs <see cref="To"/>.</summary>
+    public TimeSpan? Every { get; init; }
+
+    /// <summary>Null keeps all backups.</summary>
+    public TimeSpan? Keep { get; init; }
+
+    /// <summary>0 for no limit.</summary>
+    public long BytesPerSecond { get; init; } = 32 << 20;
+
+    /// <summary>After this time, a leader continues without its release.</summary>
+    public TimeSpan HoldLimit { get; init; } = TimeSpan.FromSeconds(1);
+
+    public BackupRepository? RestoreFrom { get; init; }
+
+    /// <summary>See <see cref="RestoreOptions.Backup"/>.</summary>
+    public string? RestoreBackup { get; init; }
+}

@@ -1,0 +1,109 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Clustering;
+
+/// <summary>The root's record of the backups: who works on them, and how the last ones went.</summary>
+internal sealed record BackupRecord
+{
+    public const string Key = "backup";
+
+    /// <summary>The random number of a <see cref="BackupLock"/>; 0 when there is none.</summary>
+    public long Holder { get; init; }
+
+    public NodeId Node { get; init; }
+
+    /// <summary>The start of <see cref="Node"/>. The lock ends with it.</summary>
+    public long Start { get; init; }
+
+    /// <summary>Such as "a backup".</summary>
+    public string Work { get; init; } = "";
+
+    /// <summary>True from the first request to delete a chunk, until all such requests are answered.</summary>
+    public bool IsRemoving { get; init; }
+
+    /// <summary>The folder for chunks. It changes after a removal was broken off, because its requests may still arrive.</summary>
+    public long Generation { get; init; } = 1;
+
+    public string LastGoodId { get; init; } = "";
+
+    public DateTimeOffset LastGoodTime { get; init; }
+
+    /// <summary>When the last scheduled backup began, or failed.</summary>
+    public DateTimeOffset ScheduledAt { get; init; }
+
+    public string Failure { get; init; } = "";
+
+    public static BackupRecord In(RootCopy copy) => copy.Rows.TryGetValue(Key, out var row) ? RootFields.Decode(row.Value, Read) : new();
+
+    public bool IsHeldIn(RootCopy copy) => Holder != 0 && copy.Node(Node)?.Card.Start == Start && !copy.IsGone(Node);
+
+    public RootRow ToRow() => new(Key, RootFields.Encode(w =>
+    {
+        w.Int64(Holder);
+        w.Text(Node.Value);
+        w.Int64(Start);
+        w.Text(Work);
+        w.Bool(IsRemoving);
+        w.Int64(Generation);
+        w.Text(LastGoodId);
+        w.Int64(LastGoodTime.UtcTicks);
+        w.Int64(ScheduledAt.UtcTicks);
+        w.Text(Failure[..Math.Min(Failure.Length, 1024)]);
+    }));
+
+    private static BackupRecord Read(ref ByteReader r) => new()
+    {
+        Holder = r.Int64(),
+        Node = Fields.ReadNode(ref r),
+        Start = r.Int64(),
+        Work = r.Text(),
+        IsRemoving = r.Bool(),
+        Generation = r.Int64(),
+        LastGoodId = r.Text(),
+        LastGoodTime = new DateTimeOffset(r.Int64(), TimeSpan.Zero),
+        ScheduledAt = new DateTimeOffset(r.Int64(), TimeSpan.Zero),
+        Failure = r.Text(),
+    };
+}
+
+/// <summary>How far a restore has come.</summary>
+internal enum RestorePhase : byte
+{
+    Filling,
+
+    /// <summary>All groups have their data, and some may serve already.</summary>
+    Ending,
+    Done,
+}
+
+/// <summary>The root's record of a restore. With it, any node can continue.</summary>
+/// <param name="Id">Names the restore in the logs of the groups; 0 before it has begun.</param>
+internal sealed record RestoreRecord(string Key, RestorePhase Phase = RestorePhase.Filling, string Backup = "", UInt128 Id = default)
+{
+    public const string Prefix = "restore/";
+
+    /// <summary>The key for <c>actors.restore-from</c>.</summary>
+    public const string First = Prefix + "first";
+
+    public const string Awaited = "the cluster serves nothing until the backup of actors.restore-from is restored";
+
+    public static RestoreRecord? In(RootCopy copy, string key) => copy.Rows.TryGetValue(key, out var row)
+        ? RootFields.Decode(row.Value, (ref r) => new RestoreRecord(key, r.Word<RestorePhase>(), r.Text(), r.UInt128()))
+        : null;
+
+    /// <summary>The row that closes the groups of a new cluster, if a node asks for that. It comes before the first group.</summary>
+    public static IEnumerable<RootRow> AtFirstStart(RootCopy copy) =>
+        copy.Cluster == ClusterRecord.First && copy.Nodes.Values.Any(node => node.Card.Restores)
+        && copy.Groups.Values.All(group => group.Group == ReservedGroups.Root || group.Origin is GroupOrigin.None)
+            ? [new RestoreRecord(First).ToRow()]
+            : [];
+
+    public RootRow ToRow() => new(Key, RootFields.Encode(w =>
+    {
+        w.Byte((byte)Phase);
+        w.Text(Backup);
+        w.UInt128(Id);
+    }));
+}

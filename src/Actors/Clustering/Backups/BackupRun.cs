@@ -1,0 +1,123 @@
+using Actors.Backups;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Replication.StateTransfer;
+using Actors.Sharding;
+
+namespace Actors.Clustering;
+
+/// <summary>One backup under the lock: the cut, the chunks, the manifest, and then the removal of old backups.</summary>
+internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock held, Jobs jobs, BackupRepository repository)
+{
+    private const int MostDeletions = 8;
+
+    /// <summary>A slow target saves up no more time for a later burst.</summary>
+    private static readonly TimeSpan LongestBurst = TimeSpan.FromMilliseconds(100);
+
+    private TimeSpan _dueAt;
+
+    private CancellationToken Stop => jobs.Stopping;
+
+    public async Task<BackupSummary> RunAsync(BackupOptions options, IProgress<BackupProgress>? progress)
+    {
+        var cluster = ClusterIdentity.TextOf(self.Root!.Local.Identity!.Id);
+        await repository.IdsAsync(cluster, Stop).ConfigureAwait(false);     // no client waits for a target that does not answer
+        var manifest = await CutAndSaveAsync(cluster, options, progress).ConfigureAwait(false);
+        await PublishAsync(manifest).ConfigureAwait(false);
+        if (manifest.LeftOut.Count > 0)
+            return manifest.Summary with { Warnings = [$"the backup lacks {string.Join(", ", manifest.LeftOut)}"] };
+        try
+        {
+            if (options.Keep is { } keep && manifest.IsWhole)
+                await RemoveOldAsync(manifest, keep).ConfigureAwait(false);
+            return manifest.Summary;
+        }
+        catch (OperationFailedException e)
+        {
+            return manifest.Summary with { Warnings = [$"the backup is good, but old ones were not removed: {e.Message}"] };
+        }
+    }
+
+    private async Task<Manifest> CutAndSaveAsync(string cluster, BackupOptions options, IProgress<BackupProgress>? progress)
+    {
+        var (clients, keeping, reader) = (new BackupClients(self, parts), jobs.Part(), (CutReader?)null);
+        try
+        {
+            var cut = await new Cutter(self, clients, options, parts.Backups.HoldLimit, parts.Random).CutAsync(Stop).ConfigureAwait(false);
+            reader = new CutReader(self, clients, cut, Stop);
+            keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
+            var id = Manifest.IdOf(cut.Time, (int)(cut.Id & 0xffff));
+            var begun = new Manifest(id, cluster, cut.Time, held.Record.Generation, repository.Cipher.KeyId);
+            var writer = new ChunkWriter(repository, begun with { Selection = options.Selection, LeftOut = [.. cut.LeftOut] }, Stop);
+            var meter = new StepMeter("saving", progress is null ? 0 : await EstimateAsync(cut).ConfigureAwait(false), progress, self.Time);
+            foreach (var set in cut.Layout.Sets.Where(set => set.Owners.Any(cut.Marks.ContainsKey)))
+            {
+                foreach (var (number, group) in set.Owners.Index().Where(each => cut.Marks.GetValueOrDefault(each.Item)?.SavesKeys is true))
+                    await reader.ReadAsync(group, set.Map?.RangeOf(number) ?? PlaceRange.All, AddAsync).ConfigureAwait(false);
+                await writer.EndPartAsync(SavedDefinitions.PartOf(self, cut, set)).ConfigureAwait(false);
+            }
+
+            return await writer.EndAsync().ConfigureAwait(false);
+
+            async Task AddAsync(StatePiece[] pieces)
+            {
+                var bytes = await writer.AddAsync(pieces).ConfigureAwait(false);
+                meter.Add(bytes);
+                await PaceAsync(bytes, options.BytesPerSecond ?? parts.Backups.BytesPerSecond).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            keeping.Stop();
+            self.Jobs.Start("drop the frozen states", async _ =>
+            {
+                await (reader?.TellAsync(FrozenRequest.Drop) ?? Task.CompletedTask).ConfigureAwait(false);
+                clients.End();
+            });
+        }
+    }
+
+    private async Task<long> EstimateAsync(Cut cut)
+    {
+        var asked = cut.Marks.Keys.Select(group => self.ClientOf(group).StatusAsync(ClusterAdmin.StatusLimit));
+        return (await Task.WhenAll(asked).WaitAsync(Stop).ConfigureAwait(false))
+            .Sum(replicas => replicas.Select(replica => replica.StateBytes).DefaultIfEmpty().Max());
+    }
+
+    private Task PaceAsync(long bytes, long perSecond)
+    {
+        if (perSecond == 0)
+            return Task.CompletedTask;
+        var now = self.Time.GetElapsedTime(0);
+        _dueAt = (_dueAt > now - LongestBurst ? _dueAt : now - LongestBurst) + TimeSpan.FromSeconds((double)bytes / perSecond);
+        return _dueAt - now > LongestBurst / 10 ? Task.Delay(_dueAt - now, self.Time, Stop) : Task.CompletedTask;
+    }
+
+    // Without the lock, another node may have removed the chunks.
+    private async Task PublishAsync(Manifest manifest)
+    {
+        await held.ChangeAsync(same => same).ConfigureAwait(false);
+        await repository.WriteAsync(manifest, self.Jobs.Stopping).ConfigureAwait(false);
+        try
+        {
+            await held.ChangeAsync(
+                record => manifest.IsWhole ? record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time } : record)
+                .ConfigureAwait(false);
+        }
+        catch (OperationFailedException) when (held.IsLost)
+        {
+            await repository.Target.DeleteAsync(manifest.Path, self.Jobs.Stopping).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async Task RemoveOldAsync(Manifest last, TimeSpan keep)
+    {
+        if (await Retention.ExpireAsync(repository, last, keep, Stop).ConfigureAwait(false) is not [_, ..] unused)
+            return;
+        await held.ChangeAsync(record => record with { IsRemoving = true }).ConfigureAwait(false);
+        foreach (var paths in unused.Chunk(MostDeletions))
+            await Task.WhenAll(paths.Select(path => repository.Target.DeleteAsync(path, Stop))).ConfigureAwait(false);
+        await held.ChangeAsync(record => record with { IsRemoving = false }).ConfigureAwait(false);
+    }
+}

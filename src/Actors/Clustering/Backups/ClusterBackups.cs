@@ -1,0 +1,155 @@
+using Actors.Backups;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Akka.Event;
+
+namespace Actors.Clustering;
+
+/// <summary>Starts backups and restores on this node: for an operator, by the schedule, and at the cluster's first start.</summary>
+/// <remarks>Every node with the settings tries, and the <see cref="BackupLock"/> lets one of them work.</remarks>
+internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RestorePause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(5);
+
+    private string _whyNotRestored = "";
+
+    public BackupPlan Plan => parts.Backups;
+
+    public BackupStatus Status => BackupRecord.In(Copy) is var record && record.LastGoodId.Length > 0
+        ? StatusOf(record) with { LastGoodId = record.LastGoodId, LastGoodTime = record.LastGoodTime }
+        : StatusOf(record);
+
+    private RootCopy Copy => self.Root!.Local.Copy;
+
+    private bool AwaitsRestore => RestoreRecord.In(Copy, RestoreRecord.First) is { Phase: not RestorePhase.Done };
+
+    public void Start()
+    {
+        if (Plan.Every is not null)
+            self.Jobs.Repeat("make the scheduled backups", Pause, BackUpIfDueAsync);
+        if (Plan.RestoreFrom is not null)
+            self.Jobs.Repeat("restore at the first start", Pause, stop => AwaitsRestore ? RestoreFirstAsync(stop) : Task.CompletedTask);
+    }
+
+    public Task<BackupSummary> BackupAsync(
+        BackupRepository to, BackupOptions options, IProgress<BackupProgress>? progress, CancellationToken cancellation)
+    {
+        RequireValid(options.Selection);
+        Require(options.BytesPerSecond is null or >= 0, "the bytes per second must be above 0, or 0 for no limit");
+        Require(options.Keep is null or { Ticks: > 0 }, "keep must be above 0");
+        Require(options.Keep is null || options.Selection.Scope is BackupScope.All, "only a backup of everything removes old backups");
+        return LockedAsync(
+            "a backup",
+            (held, jobs) => AwaitsRestore
+                ? throw new OperationFailedException(Outcome.Unavailable, RestoreRecord.Awaited)
+                : new BackupRun(self, parts, held, jobs, to).RunAsync(options, progress),
+            cancellation);
+    }
+
+    /// <summary>A restore of everything also takes the place of <c>actors.restore-from</c>, while the cluster waits for that.</summary>
+    public Task<BackupSummary> RestoreAsync(
+        BackupRepository from, RestoreOptions options, IProgress<BackupProgress>? progress, CancellationToken cancellation)
+    {
+        RequireValid(options.Selection);
+        var isAll = options.Selection.Scope is BackupScope.All;
+        Require(options.As is null || !isAll, "only a group, keyspace or journal can get another name");
+        if (options.As is not null)
+            RequireValid(options.Selection with { Name = options.As });
+        return LockedAsync(
+            "a restore",
+            (held, jobs) => new RestoreRun(self, parts.Random, held, from, progress, jobs.Stopping).RunAsync(options, KeyOf()),
+            cancellation);
+
+        string KeyOf() => !AwaitsRestore ? $"{RestoreRecord.Prefix}{options.Selection}/{options.As}"
+            : isAll ? RestoreRecord.First
+            : throw new OperationFailedException(Outcome.Unavailable, RestoreRecord.Awaited);
+    }
+
+    private static void RequireValid(BackupSelection selection) => Require(
+        selection.Scope is BackupScope.All ? selection.Name is "" : Enum.IsDefined(selection.Scope) && Name.IsValid(selection.Name),
+        $"'{selection.Name}' is no name of a group, keyspace or journal: use a-z, 0-9, '-', '_' and '.'");
+
+    private static void Require(bool condition, string rule)
+    {
+        if (!condition)
+            throw new OperationFailedException(Outcome.Failed, rule) { IsMisuse = true };
+    }
+
+    private BackupStatus StatusOf(BackupRecord record) => new()
+    {
+        Every = Plan.Every,
+        Failure = Plan.Every is null ? "" : record.Failure,
+        Running = record.IsHeldIn(Copy) ? $"{record.Work} on {record.Node}" : "",
+        AwaitedRestore = !AwaitsRestore ? "" : RestoreRecord.Awaited + (_whyNotRestored is [_, ..] why ? $": {why}" : ""),
+    };
+
+    private Task<T> LockedAsync<T>(string name, Func<BackupLock, Jobs, Task<T>> work, CancellationToken cancellation)
+    {
+        var held = new BackupLock(self, parts.Random.NextInt64(1, long.MaxValue));
+        return held.RunAsync(name, jobs => work(held, jobs), cancellation);
+    }
+
+    // A time far ahead comes from a wrong clock, and must not stop the schedule.
+    private bool IsDue(BackupRecord record) => Copy.Groups.Keys.Any(ReservedGroups.HasUserData) && !AwaitsRestore
+        && (self.Time.GetUtcNow() - record.ScheduledAt).Duration() is var since
+        && (since >= Plan.Every || (record.Failure.Length > 0 && since >= RetryAfter));
+
+    private Task BackUpIfDueAsync(CancellationToken stop) =>
+        IsDue(BackupRecord.In(Copy)) ? LockedAsync("a backup", BackUpIfDueAsync, stop) : Task.CompletedTask;
+
+    private async Task<bool> BackUpIfDueAsync(BackupLock held, Jobs jobs)
+    {
+        if (!IsDue(held.Record))
+            return false;
+        var (at, failure) = (self.Time.GetUtcNow(), "");
+        try
+        {
+            var made = await new BackupRun(self, parts, held, jobs, Plan.To!).RunAsync(new() { Keep = Plan.Keep }, null)
+                .ConfigureAwait(false);
+            Log($"backup {made.Id} is in {Plan.To!.Name}: {made.Bytes} bytes, {made.UploadedBytes} uploaded", made);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            (at, failure) = (self.Time.GetUtcNow(), e.Message);
+            parts.Log.Error(e is OperationFailedException ? null : e, "the scheduled backup has failed: {0}", failure);
+        }
+
+        await held.ChangeAsync(record => record with { ScheduledAt = at, Failure = failure }).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task RestoreFirstAsync(CancellationToken stop)
+    {
+        if (!await LockedAsync("a restore", TryRestoreFirstAsync, stop).ConfigureAwait(false))
+            await Task.Delay(RestorePause, self.Time, stop).ConfigureAwait(false);
+    }
+
+    private async Task<bool> TryRestoreFirstAsync(BackupLock held, Jobs jobs)
+    {
+        if (!AwaitsRestore)
+            return true;
+        try
+        {
+            var run = new RestoreRun(self, parts.Random, held, Plan.RestoreFrom!, null, jobs.Stopping);
+            var restored = await run.RunAsync(new() { Backup = Plan.RestoreBackup }, RestoreRecord.First).ConfigureAwait(false);
+            Log($"backup {restored.Id} is restored: actors.restore-from is ignored from now on", restored);
+            return true;
+        }
+        catch (OperationFailedException e)
+        {
+            if (Interlocked.Exchange(ref _whyNotRestored, e.Message) != e.Message)
+                parts.Log.Error("actors.restore-from: {0}", e.Message);
+            return false;
+        }
+    }
+
+    private void Log(string line, BackupSummary summary)
+    {
+        parts.Log.Info("{0}", line);
+        foreach (var warning in summary.Warnings)
+            parts.Log.Warning("{0}", warning);
+    }
+}

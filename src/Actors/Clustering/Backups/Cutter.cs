@@ -1,0 +1,109 @@
+using Actors.Backups;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+
+namespace Actors.Clustering;
+
+/// <summary>The groups as they were at one real moment. Their replicas keep these states under <paramref name="Id"/>.</summary>
+/// <param name="Marks">For each group that is not left out.</param>
+internal sealed record Cut(UInt128 Id, DateTimeOffset Time, BackupLayout Layout, IReadOnlyDictionary<GroupId, StateFacts> Marks)
+{
+    public IEnumerable<string> LeftOut => Layout.Sets.SelectMany(set => set.Owners).Where(group => !Marks.ContainsKey(group))
+        .Select(group => group.Name.Value).Concat(Layout.Unknown.Select(keyspace => keyspace.Name));
+}
+
+/// <summary>Holds all groups, and releases them when all holds are committed. No clock decides whether that was a cut.</summary>
+internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOptions options, TimeSpan holdLimit, Random random)
+{
+    private const int Tries = 5;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    public async Task<Cut> CutAsync(CancellationToken stop)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var (cut, why) = await TryAsync(stop).WaitAsync(stop).ConfigureAwait(false);
+            if (cut is not null)
+                return cut;
+            if (attempt == Tries)
+                throw new OperationFailedException(Outcome.Unavailable, $"the groups did not stand still in {Tries} tries: {why}");
+            await Task.Delay(holdLimit, self.Time, stop).ConfigureAwait(false);      // the commands that waited get their turn
+        }
+    }
+
+    // The root and the maps need no hold. What they say before and after the holds was also true between them.
+    private async Task<(Cut? Cut, string Why)> TryAsync(CancellationToken stop)
+    {
+        var down = await WakeAsync(await ReadLayoutAsync().ConfigureAwait(false), stop).ConfigureAwait(false);
+        var layout = await ReadLayoutAsync().ConfigureAwait(false);
+        var id = Incarnation.Draw(random).Value;
+        var groups = layout.Sets.SelectMany(set => set.Owners).Except(down);
+        var holds = await Task.WhenAll(groups.Select(group => HoldAsync(group, id))).ConfigureAwait(false);
+        var time = self.Time.GetUtcNow();
+        var releases = await Task.WhenAll(holds.Select(hold => ReleaseAsync(hold, id))).ConfigureAwait(false);
+        if (holds.Concat(releases).Any(step => step.Reply.Outcome is not Outcome.Ok))
+        {
+            var slowest = holds.Concat(releases).MaxBy(step => step.Took)!;
+            return (null, $"the slowest was '{slowest.Group.Name}' with {slowest.Took.TotalMilliseconds:f0} ms, "
+                + $"and actors.backup.hold-limit is {holdLimit.TotalMilliseconds:f0} ms");
+        }
+
+        return (await ReadLayoutAsync().ConfigureAwait(false)).IsUnchangedSince(layout)
+            ? (new Cut(id, time, layout, holds.ToDictionary(hold => hold.Group, hold => StateFacts.Of(hold.Reply))), "")
+            : (null, "groups began or shards changed meanwhile");
+    }
+
+    private async Task<BackupLayout> ReadLayoutAsync()
+    {
+        var layout = await BackupLayout.ReadAsync(self, options.Selection).ConfigureAwait(false);
+        RequireSkipped([.. layout.Unknown.Select(keyspace => keyspace.Why)]);
+        return layout;
+    }
+
+    /// <summary>Finds the leaders and opens the sessions, so that the holds are short. Returns the groups that are down.</summary>
+    private async Task<List<GroupId>> WakeAsync(BackupLayout layout, CancellationToken stop)
+    {
+        var answers = await Task.WhenAll(layout.Sets.SelectMany(set => set.Owners).Select(AskAsync)).ConfigureAwait(false);
+        var down = answers.Where(answer => answer.Why is not null).ToList();
+        RequireSkipped(down.ConvertAll(answer => answer.Why!));
+        return down.ConvertAll(answer => answer.Group);
+
+        async Task<(GroupId Group, string? Why)> AskAsync(GroupId group)
+        {
+            try
+            {
+                var facts = await clients.Of(group).Operations.DescribeAsync(looksForKeys: false, stop).ConfigureAwait(false);
+                return (group, facts.Restoring is null ? null : $"group '{group.Name}' holds only a part of a backup");
+            }
+            catch (OperationFailedException e)
+            {
+                return (group, e.Message);
+            }
+        }
+    }
+
+    private void RequireSkipped(List<string> troubles)
+    {
+        if (troubles.Count == 0 || options.SkipUnavailable)
+            return;
+        var others = troubles.Count > 1 ? $", and {troubles.Count - 1} more cannot be saved" : "";
+        throw new OperationFailedException(Outcome.Unavailable, $"{troubles[0]}{others}: see 'actors status', or add --skip-unavailable");
+    }
+
+    private Task<Step> HoldAsync(GroupId group, UInt128 id) =>
+        SubmitAsync(group, new Operation(OperationKind.Hold, id, (long)holdLimit.TotalMilliseconds, default));
+
+    private Task<Step> ReleaseAsync(Step hold, UInt128 id) =>
+        SubmitAsync(hold.Group, new Operation(OperationKind.Release, id, hold.Reply.Index, default));
+
+    private async Task<Step> SubmitAsync(GroupId group, Operation operation)
+    {
+        var start = self.Time.GetTimestamp();
+        var reply = await clients.Of(group).Operations.SubmitAsync(operation, Patience).ConfigureAwait(false);
+        return new Step(group, reply, self.Time.GetElapsedTime(start));
+    }
+
+    private sealed record Step(GroupId Group, GroupReply Reply, TimeSpan Took);
+}

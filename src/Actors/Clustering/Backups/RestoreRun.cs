@@ -1,0 +1,126 @@
+using Actors.Backups;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using static Actors.Replication.Operations.GroupOperator;
+
+namespace Actors.Clustering;
+
+/// <summary>One restore under the lock. It checks everything, closes all its groups, fills them, and only then opens them.</summary>
+internal sealed class RestoreRun(
+    ClusterNode self, Random random, BackupLock held, BackupRepository repository, IProgress<BackupProgress>? progress,
+        CancellationToken stop)
+{
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
+    private readonly List<string> _warnings = [];
+    private Manifest _manifest = null!;
+    private List<RestoreTarget> _targets = [];
+
+    /// <param name="key">The key of its <see cref="RestoreRecord"/>.</param>
+    public async Task<BackupSummary> RunAsync(RestoreOptions options, string key)
+    {
+        var record = RestoreRecord.In(self.Root!.Local.Copy, key) is { Phase: not RestorePhase.Done } open ? open : new RestoreRecord(key);
+        var backup = options.Backup ?? (record.Phase is RestorePhase.Ending ? record.Backup : null);
+        _manifest = await repository.ChooseAsync(backup, options.Selection, stop).ConfigureAwait(false);
+        if (record.Phase is RestorePhase.Ending && key == RestoreRecord.First && record.Backup != _manifest.Id)
+            throw Refused($"the cluster has the data of backup {record.Backup} already: name that one");
+        if (record.Backup != _manifest.Id)
+            record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value);
+        Select(options);
+        if (record.Phase is RestorePhase.Filling)
+        {
+            await PrepareAsync().ConfigureAwait(false);
+            await RecordAsync(record).ConfigureAwait(false);
+            await BeginAsync(record).ConfigureAwait(false);
+        }
+
+        await ResumablyAsync(CompleteAsync(record)).ConfigureAwait(false);
+        return (_manifest with { Parts = _targets.ConvertAll(each => each.Part with { Name = each.Name }) }).Summary with
+        {
+            Warnings = [.. _warnings, .. _targets.Select(WarningOf).Where(line => line.Length > 0)],
+        };
+    }
+
+    private static async Task ResumablyAsync(Task step)
+    {
+        try
+        {
+            await step.ConfigureAwait(false);
+        }
+        catch (OperationFailedException e)
+        {
+            throw new OperationFailedException(Outcome.Unknown, $"{e.Message}; run the same restore again, and it continues");
+        }
+    }
+
+    private void Select(RestoreOptions options)
+    {
+        _targets =
+        [
+            .. from part in _manifest.Parts
+               where options.Selection.Includes(part.Name, part.IsKeyspace)
+               let name = options.As is null ? part.Name : options.As + part.Name[options.Selection.Name.Length..]
+               select new RestoreTarget(self, part, name, stop),
+        ];
+        foreach (var order in _targets.FindAll(target => ReservedGroups.Contains(new GroupId(target.Part.Name)) && !target.Exists))
+        {
+            _targets.Remove(order);
+            _warnings.Add($"group '{order.Name}' is not restored, because the cluster lacks its broadcast group");
+        }
+
+        if (_manifest.LeftOut.Count > 0)
+            _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
+    }
+
+    private async Task PrepareAsync()
+    {
+        if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClockTolerance)
+            throw Refused($"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions");
+        var missing = _targets.FindAll(target => !target.Exists);
+        var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, target.Part, target.Name));
+        missing.ForEach(target => target.RequireHomes(self.Root!.Local.Copy.Usable.Select(node => node.Zone.Split('/')[0])));
+        await Task.WhenAll(_targets.Except(missing).Select(target => target.CheckAsync())).ConfigureAwait(false);
+        await ReaderFor("checking").ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
+        foreach (var (target, definition) in missing.Zip(definitions))
+        {
+            await self.Catalog!.Creations.CreateAsync(definition).WaitAsync(stop).ConfigureAwait(false);
+            await target.CheckAsync().ConfigureAwait(false);
+            if (!target.Part.IsCreated)
+                _warnings.Add($"{definition} was created with the default nodes and limits, because its own were in a configuration");
+        }
+    }
+
+    private async Task BeginAsync(RestoreRecord record)
+    {
+        var begun = Task.WhenAll(_targets.Select(target => target.BeginAsync(record.Id)));
+        await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (begun.Exception?.InnerException is OperationFailedException { Outcome: Outcome.Failed } refusal)
+        {
+            // A client has written since the check. The groups that are closed already must serve again.
+            await RecordAsync(new RestoreRecord(record.Key)).ConfigureAwait(false);
+            await Task.WhenAll(_targets.Select(target => target.EndAsync(record.Id, isFilled: false))).ConfigureAwait(false);
+            throw refusal;
+        }
+
+        await ResumablyAsync(begun).ConfigureAwait(false);
+    }
+
+    private async Task CompleteAsync(RestoreRecord record)
+    {
+        var reader = ReaderFor("restoring");
+        foreach (var target in record.Phase is RestorePhase.Filling ? _targets : [])
+            await target.FillAsync(reader, record.Id).ConfigureAwait(false);
+        await RecordAsync(record with { Phase = RestorePhase.Ending }).ConfigureAwait(false);
+        await Task.WhenAll(_targets.Select(target => target.EndAsync(record.Id, isFilled: true))).ConfigureAwait(false);
+        await RecordAsync(record with { Phase = RestorePhase.Done }).ConfigureAwait(false);
+    }
+
+    private ChunkReader ReaderFor(string step) =>
+        new(repository, _manifest, new StepMeter(step, _targets.Sum(target => target.Part.Bytes), progress, self.Time), stop);
+
+    private Task RecordAsync(RestoreRecord record) => held.ChangeAsync(same => same, record.ToRow());
+
+    private string WarningOf(RestoreTarget target) =>
+        (self.SettingsOf(new GroupId(target.Name))?.StateMachine() as IBackupAware)?.RestoreWarning ?? "";
+}

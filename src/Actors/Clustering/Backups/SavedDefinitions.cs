@@ -1,0 +1,63 @@
+using System.Globalization;
+using Actors.Backups;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Sharding;
+
+namespace Actors.Clustering;
+
+/// <summary>Writes the definitions of groups and keyspaces into a backup, and fits them to the cluster of a restore.</summary>
+internal static class SavedDefinitions
+{
+    public static SavedPart PartOf(ClusterNode self, Cut cut, DataSet set)
+    {
+        var marks = set.Owners.Where(cut.Marks.ContainsKey).Select(group => cut.Marks[group]).ToList();
+        var created = cut.Layout.Root.DefinitionOf(set.Name, set.Map is not null);
+        return new SavedPart(set.Name, set.MachineOf(marks[0]), marks.Max(mark => mark.MachineLevel), marks.Max(mark => mark.Revision))
+        {
+            Order = set.Map?.Order,
+            Homes = [.. set.Map?.Shards.Select(shard => shard.Home).Where(home => home.Length > 0).Distinct() ?? []],
+            Settings = created?.Settings ?? MainSettingsOf(set.Map is null ? self.SettingsOf(set.Id) : null),
+            IsCreated = created is not null,
+        };
+    }
+
+    /// <summary>A checked definition for a part that the cluster lacks.</summary>
+    public static Definition For(ClusterNode self, SavedPart part, string name)
+    {
+        var settings = part.Settings.ToDictionary();
+        var definition = new Definition(name, part.IsKeyspace, settings);
+        try
+        {
+            settings["state-machine"] = self.Catalog?.Reader.NameOf(part.StateMachine)
+                ?? throw new ArgumentException($"{self.Id} has no name for the state machine {part.StateMachine}");
+            foreach (var (key, value) in part.Order is { } order ? SettingsOf(order) : [])
+                settings[key] = value;
+            var members = settings.GetValueOrDefault("members")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+            if (members.Except(self.Nodes.Select(node => node.Value)).Any() && settings.Remove("members"))
+                settings.Remove("min-in-view");
+            self.Catalog.Creations.Check(definition);
+            return definition;
+        }
+        catch (ArgumentException e)
+        {
+            throw GroupOperator.Refused($"the cluster lacks {definition}, and cannot create it ({e.Message}): add it first");
+        }
+    }
+
+    public static IEnumerable<(string Key, string Value)> SettingsOf(PlaceOrder order)
+    {
+        yield return ("shard-key", order.Parts.ToString(CultureInfo.InvariantCulture));
+        yield return ("by", order.IsSorted ? "range" : "hash");
+        if (order.HasHomes)
+            yield return ("home", "key");
+    }
+
+    private static Dictionary<string, string> MainSettingsOf(GroupSettings? group) => group switch
+    {
+        { Protocol: Protocol.Chain } => new() { ["protocol"] = "chain" },
+        { Authority: ViewAuthority.Directory } => new() { ["authority"] = "directory" },
+        { Commit: CommitRule.Majority } => new() { ["commit"] = "majority" },
+        _ => [],
+    };
+}

@@ -1,0 +1,158 @@
+using Actors.Membership;
+using Actors.Replication.StateTransfer;
+using Actors.Wire;
+using Akka.Actor;
+
+namespace Actors.Replication.Operations;
+
+/// <summary>Replica → node: the state of a group at the release of a backup.</summary>
+internal sealed record Frozen(UInt128 Cut, GroupId Group, FrozenState State) : INoSerializationVerificationNeeded;
+
+/// <summary>What the coordinator of a backup wants of <see cref="FrozenStates"/>.</summary>
+internal enum FrozenRequest : byte
+{
+    Keep = 1,
+    Drop = 2,
+    Read = 3,
+}
+
+/// <summary>Keeps the frozen states of a node's replicas, and answers with their pages. A state outlives its replica.</summary>
+internal sealed class FrozenStates(ReplicationEnvironment environment) : UntypedActor, IWithTimers
+{
+    /// <summary>The requests are stale reads of this name.</summary>
+    public static readonly GroupId Group = new(ReservedGroups.Prefix + "backups");
+
+    /// <summary>The states of a cut are dropped when its coordinator is silent for so long.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<UInt128, Dictionary<GroupId, Pages>> _cuts = [];
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static ByteWriter Request(FrozenRequest kind, UInt128 cut)
+    {
+        var w = new ByteWriter();
+        w.Byte((byte)kind);
+        w.UInt128(cut);
+        return w;
+    }
+
+    /// <summary>Asks for the next page before the full key <paramref name="to"/>.</summary>
+    public static byte[] PageRequest(UInt128 cut, GroupId group, StateCursor from, byte[] to)
+    {
+        var w = Request(FrozenRequest.Read, cut);
+        w.Text(group.Value);
+        w.Block(from.Key.Span);
+        w.Int32(from.Offset);
+        w.Block(to);
+        return w.ToArray();
+    }
+
+    public static (StatePiece[] Pieces, StateCursor? Next) ReadPage(ReadOnlyMemory<byte> page)
+    {
+        var r = new ByteReader(page);
+        return (StateRange.Read(ref r), r.Remaining > 0 ? new StateCursor(r.Block(), r.Int32()) : null);
+    }
+
+    protected override void PostStop() => _cuts.Keys.ToList().ForEach(Drop);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Frozen m: OnFrozen(m); break;
+            case Requests m: OnRequests(m); break;
+            case Silence m: Drop(m.Cut); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    private void OnFrozen(Frozen m)
+    {
+        _cuts.TryAdd(m.Cut, []);
+        if (!_cuts[m.Cut].TryAdd(m.Group, new Pages(m.State)))
+            m.State.Dispose();
+        Keep(m.Cut);
+    }
+
+    private void OnRequests(Requests m)
+    {
+        foreach (var request in m.Items)
+        {
+            var reply = new Reply(request.Kind, request.Sequence, default, 0, Answer(request.Payload));
+            environment.Peers.Client(m.ReplyTo).Tell(new Replies(Group, environment.Node, m.Number, [reply]), ActorRefs.NoSender);
+        }
+    }
+
+    private Applied Answer(ReadOnlyMemory<byte> request)
+    {
+        try
+        {
+            var r = new ByteReader(request);
+            var (kind, cut) = ((FrozenRequest)r.Byte(), r.UInt128());
+            if (kind is FrozenRequest.Read)
+            {
+                return _cuts.GetValueOrDefault(cut)?.GetValueOrDefault(Fields.ReadGroup(ref r)) is { } pages
+                    ? new Applied(Outcome.Ok, pages.Read(new StateCursor(r.Block(), r.Int32()), r.Block().ToArray()), 0, "")
+                    : new Applied(Outcome.Failed, default, 0, "it has restarted, or is behind");
+            }
+
+            if (kind is FrozenRequest.Drop)
+                Drop(cut);
+            else if (_cuts.ContainsKey(cut))
+                Keep(cut);
+            return new Applied(Outcome.Ok, default, 0, "");
+        }
+        catch (Exception e) when (e is MalformedException or ArgumentException or Storage.StoreFailedException)
+        {
+            return new Applied(Outcome.Failed, default, 0, e.Message);
+        }
+    }
+
+    private void Keep(UInt128 cut) => Timers.StartSingleTimer(cut, new Silence(cut), Patience);
+
+    private void Drop(UInt128 cut)
+    {
+        Timers.Cancel(cut);
+        if (_cuts.Remove(cut, out var states))
+            states.Values.ToList().ForEach(pages => pages.Close());
+    }
+
+    private sealed record Silence(UInt128 Cut) : INoSerializationVerificationNeeded;
+
+    /// <summary>Continues one scan while the pages are asked for in order.</summary>
+    private sealed class Pages(FrozenState state)
+    {
+        private IEnumerator<KeyValuePair<byte[], byte[]>>? _pairs;
+        private StateCursor? _next;
+
+        public ReadOnlyMemory<byte> Read(StateCursor from, byte[] to)
+        {
+            var (continues, pieces) = (_next?.Is(from) is true, new List<StatePiece>());
+            _next = null;       // a scan that has failed must not continue
+            if (!continues)
+            {
+                _pairs?.Dispose();
+                _pairs = state.Scan(from.Key.ToArray(), to).GetEnumerator();
+            }
+
+            if (continues || _pairs!.MoveNext())
+                _next = StateRange.Take(_pairs!, from, BackupFile.ChunkBytes, pieces);
+            var w = new ByteWriter(BackupFile.ChunkBytes + 1024);
+            StateRange.Write(w, pieces);
+            if (_next is { } next)
+            {
+                w.Block(next.Key.Span);
+                w.Int32(next.Offset);
+            }
+
+            return w.Memory;
+        }
+
+        public void Close()
+        {
+            _pairs?.Dispose();
+            state.Dispose();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Actors.Wire;
+
+namespace Actors.Replication.Operations;
+
+/// <summary>What a backup or a restore must know of a group. It is the reply to <see cref="OperationKind.Describe"/>.</summary>
+/// <param name="SavesKeys">See <see cref="IBackupAware.SavesKeys"/>.</param>
+/// <param name="Restoring">The restore that is under way; usually null.</param>
+internal sealed record StateFacts(string StateMachine, int MachineLevel, bool IsEmpty, bool SavesKeys, Restore? Restoring)
+{
+    /// <summary>The index of the reply.</summary>
+    public long Revision { get; private init; }
+
+    public static StateFacts Of(in GroupReply reply)
+    {
+        var r = new ByteReader(reply.Payload);
+        return new(r.Text(), r.Byte(), r.Bool(), r.Bool(), r.Bool() ? new Restore(r.UInt128(), r.Int64(), 0) : null)
+        {
+            Revision = reply.Index,
+        };
+    }
+
+    public void Write(ByteWriter w)
+    {
+        w.Text(StateMachine);
+        w.Byte((byte)MachineLevel);
+        w.Bool(IsEmpty);
+        w.Bool(SavesKeys);
+        w.Bool(Restoring is not null);
+        if (Restoring is null)
+            return;
+        w.UInt128(Restoring.Backup);
+        w.Int64(Restoring.Next);
+    }
+}
+
+/// <summary>A state machine with rules of its own for the backups of a cluster.</summary>
+internal interface IBackupAware
+{
+    /// <summary>False when only the revision is saved. A restore then changes no key, so the group need not be empty.</summary>
+    bool SavesKeys => true;
+
+    /// <summary>What an operator should know after a restore, in one line; usually nothing.</summary>
+    string RestoreWarning => "";
+}

@@ -17,6 +17,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [Theory]
     [InlineData("Actors", "lib/net10.0/Actors.xml")]
     [InlineData("Actors.Storage.RocksDb", "lib/net10.0/Actors.Storage.RocksDb.xml")]
+    [InlineData("Actors.Backups.S3", "lib/net10.0/Actors.Backups.S3.xml")]
     [InlineData("Actors.Hosting", "lib/net10.0/Actors.Hosting.xml")]
     [InlineData("Actors.Hosting.Http", "lib/net10.0/Actors.Hosting.Http.xml")]
     [InlineData("Actors.Persistence", "lib/net10.0/Actors.Persistence.xml")]

@@ -52,6 +52,11 @@ internal sealed record NodeSettings(
 
     public TimeSpan ReplaceAfter { get; init; }
 
+    public BackupPlan Backups { get; init; } = new();
+
+    /// <summary>The targets that the node closes at its end. They hold nothing before their first use.</summary>
+    public ImmutableList<IDisposable> BackupConnections { get; init; } = [];
+
     /// <summary>As of <see cref="ReplicationOptions.Zones"/>.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = ImmutableDictionary<string, string>.Empty;
 

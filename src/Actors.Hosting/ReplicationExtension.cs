@@ -71,6 +71,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
         if (Settings.Tls is { } tls)
             system.ActorOf(CertificateWatch.Props(Settings.Node, tls, _labels), "replication-certificates");
+        foreach (var target in Settings.BackupConnections)
+            system.RegisterOnTermination(target.Dispose);
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "replication-hand-over", () => HandOver(system));
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopJobs);
@@ -171,6 +173,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         ActorOf = system.ActorOf,
         Log = Logging.GetLogger(system, typeof(ClusterNode)),
         Client = Settings.Client,
+        Backups = Settings.Backups,
         ReplaceAfter = Settings.ReplaceAfter,
         Environment = replicas => replicas with { LevelBegins = store.LevelBegins, Reclaimer = store.Reclaimer, Labels = _labels },
     };

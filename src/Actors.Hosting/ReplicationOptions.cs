@@ -208,7 +208,7 @@ public sealed partial class ReplicationOptions
     {
         try
         {
-            return Settings() with
+            return WithBackups(Settings()) with
             {
                 Memory = new MemoryBudget(Memory),
                 HasOwnTls = HasOwnTls,

@@ -18,7 +18,8 @@ internal static class ActorsBlock
         var actors = SettingsBlock.Of(
             config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
             "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
-            "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher");
+            "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
+            "backup", "restore-from", "restore-backup");
         var notes = new List<string>();
         var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions
@@ -60,6 +61,8 @@ internal static class ActorsBlock
             options.AddGroup(name, make, with);
         }
 
+        if (!isClient)
+            BackupBlock.ReadTo(options, actors, notes);
         RegionsBlock.ReadTo(options, actors);
         KeyspaceBlock.AddAll(options, actors, stateMachines);
         var broadcast = actors.Block("broadcast");

@@ -1,0 +1,24 @@
+namespace Actors.Hosting.Configuration;
+
+/// <summary>Reads the HOCON block <c>actors.backup</c>, and the two settings of a restore.</summary>
+internal static class BackupBlock
+{
+    public static void ReadTo(ReplicationOptions options, SettingsBlock actors, ICollection<string> notes)
+    {
+        var block = actors.Block("backup", "to", "every", "keep", "key-file", "endpoint", "bytes-per-second", "hold-limit");
+        var to = Text(block, "to");
+        options.Backup = new BackupSettings
+        {
+            To = to.Length == 0 || BackupTargets.IsUrl(to) ? to : FolderName.Read(block, "to", "", Directory.Exists, notes),
+            Every = block.Has("every") ? block.Duration("every", default) : null,
+            Keep = block.Has("keep") ? block.Duration("keep", default) : null,
+            KeyFile = Text(block, "key-file"),
+            Endpoint = Text(block, "endpoint"),
+            BytesPerSecond = block.Bytes("bytes-per-second", options.Backup.BytesPerSecond),
+            HoldLimit = block.Duration("hold-limit", options.Backup.HoldLimit),
+        };
+        (options.RestoreFrom, options.RestoreBackup) = (Text(actors, "restore-from"), Text(actors, "restore-backup"));
+    }
+
+    private static string Text(SettingsBlock block, string key) => block.Has(key) ? block.Text(key, "") : "";
+}

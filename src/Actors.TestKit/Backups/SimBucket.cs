@@ -1,0 +1,93 @@
+using System.Text;
+using Actors.Backups;
+using Actors.Replication.KeyValue;
+
+namespace Actors.TestKit;
+
+/// <summary>A target for backups in memory. It answers at once, and may outlive a simulation.</summary>
+internal sealed class SimBucket : IBackupTarget
+{
+    public string Name => "bucket";
+
+    public SortedDictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
+
+    public byte[] Key { get; set; } = [];
+
+    public int ChunkBytes { get; init; } = 256;
+
+    /// <summary>Gets "write", "read", "list" or "delete" and a path from a node. Returns the time until the effect, or throws.</summary>
+    public Func<string, string, TimeSpan> OnRequest { get; set; } = (_, _) => TimeSpan.Zero;
+
+    /// <summary>For checks. All its tasks have ended when it returns them.</summary>
+    public BackupRepository Direct => new(this, Key) { ChunkBytes = ChunkBytes };
+
+    public IReadOnlyList<BackupSummary> Backups => Direct.ListAsync().GetAwaiter().GetResult();
+
+    /// <summary>For the node with this time. A request takes effect even if the node has died or given up by then.</summary>
+    public BackupRepository From(Simulation simulation, TimeProvider time) =>
+        new(new Remote(this, simulation, time), Key, time) { ChunkBytes = ChunkBytes };
+
+    /// <summary>The entries in a backup of key-value groups and keyspaces.</summary>
+    public List<(string Part, string Key, long Revision)> EntriesOf(string backup)
+    {
+        var (repository, entries) = (Direct, new List<(string, string, long)>());
+        var manifest = repository.ChooseAsync(backup, new(), default).GetAwaiter().GetResult();
+        var reader = new ChunkReader(repository, manifest, new StepMeter("", 0, null, repository.Time), default);
+        foreach (var part in manifest.Parts)
+        {
+            reader.ReadAsync(part.Chunks, pairs =>
+            {
+                foreach (var (key, record) in pairs)
+                {
+                    KeyValueCodec.ReadRecord(record, out var revision);
+                    entries.Add((part.Name, Encoding.UTF8.GetString(key.AsSpan(1 + (part.Order?.LengthIn(key.AsSpan(1)) ?? 0))), revision));
+                }
+
+                return Task.CompletedTask;
+            }).GetAwaiter().GetResult();
+        }
+
+        return entries;
+    }
+
+    public Task WriteAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        Task.FromResult(Files[path] = content.ToArray());
+
+    public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation) =>
+        Task.FromResult(Files.GetValueOrDefault(path)?.ToArray());
+
+    public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
+    {
+        var prefix = folder.Length == 0 ? "" : $"{folder}/";
+        var below = Files.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
+        return Task.FromResult<IReadOnlyList<string>>([.. below.Select(path => path[prefix.Length..].Split('/')[0]).Distinct()]);
+    }
+
+    public Task DeleteAsync(string path, CancellationToken cancellation) => Task.FromResult(Files.Remove(path));
+
+    private sealed class Remote(SimBucket bucket, Simulation simulation, TimeProvider time) : IBackupTarget
+    {
+        public string Name => bucket.Name;
+
+        public Task WriteAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+            SendAsync("write", path, () => bucket.WriteAsync(path, content, cancellation));
+
+        public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation) =>
+            SendAsync("read", path, () => bucket.ReadAsync(path, maxBytes, cancellation)).Unwrap();
+
+        public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+            SendAsync("list", folder, () => bucket.ListAsync(folder, cancellation)).Unwrap();
+
+        public Task DeleteAsync(string path, CancellationToken cancellation) =>
+            SendAsync("delete", path, () => bucket.DeleteAsync(path, cancellation));
+
+        private async Task<T> SendAsync<T>(string verb, string path, Func<T> effect)
+        {
+            var done = new TaskCompletionSource<T>();
+            simulation.After(bucket.OnRequest(verb, path), () => done.SetResult(effect()));
+            var result = await done.Task.ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(1), time).ConfigureAwait(false);     // only a running node gets the answer
+            return result;
+        }
+    }
+}

@@ -87,7 +87,7 @@ internal sealed class ClusterSwarm
             ReplaceAfter = TimeSpan.FromSeconds(4 + _random.Next(12)),
         };
         if (_random.Chance(0.85))
-            settings = settings with { Parts = parts => parts with { Between = send => message => send(WithPatientRoot(message)) } };
+            settings = settings with { Parts = SimSettings.WithPatientRoot };
         var commit = _random.Chance(0.5) ? CommitRule.All : CommitRule.Majority;
         if (_random.Chance(0.4))
             settings = settings.WithMembers("members", [.. settings.InitialNodes.TakeLast(3)], Change);
@@ -98,10 +98,6 @@ internal sealed class ClusterSwarm
         return settings.Groups.Count == 0 || _random.Chance(0.5) ? settings.WithCopies("copies", Change) : settings;
 
         GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 2_000 };
-
-        static object WithPatientRoot(object message) => message is StartGroup { Settings: var group } && group.Id == ReservedGroups.Root
-            ? new StartGroup(SimSettings.Patient(group) with { LogLimitBytes = 4_000 })
-            : message;
     }
 
     private void Run(FaultPlan plan)

@@ -89,6 +89,14 @@ internal sealed record SimSettings
         return [.. Groups, .. system.Select(group => Patient(group) with { HasDefaultMembers = true })];
     }
 
+    /// <summary>Makes the root <see cref="Patient"/>, and gives it a short log.</summary>
+    public static NodeParts WithPatientRoot(NodeParts parts) => parts with
+    {
+        Between = send => message => send(message is StartGroup { Settings: var group } && group.Id == ReservedGroups.Root
+            ? new StartGroup(Patient(group) with { LogLimitBytes = 4_000 })
+            : message),
+    };
+
     /// <summary>Gives a group longer time-outs, because heartbeats are most of the work of a run.</summary>
     public static GroupSettings Patient(GroupSettings group) => group with
     {

@@ -42,9 +42,12 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>A cluster whose machines come and go; see <see cref="ClusterSwarm"/>.</summary>
     public static readonly Swarm Cluster = new("cluster", ClusterSwarm.Run) { HasMembers = false };
 
+    /// <summary>Backups and restores of a whole cluster; see <see cref="BackupSwarm"/>.</summary>
+    internal static readonly Swarm Backup = new("backup", BackupSwarm.Run) { HasMembers = false };
+
     /// <summary>All protocols, the default one first.</summary>
     public static readonly IReadOnlyList<Swarm> All =
-        [PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster];
+        [PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster, Backup];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>
     public bool HasMembers { get; init; } = true;

@@ -1,0 +1,289 @@
+using Actors.Backups;
+using Actors.Clustering;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+
+namespace Actors.TestKit;
+
+/// <summary>
+/// A cluster backs itself up by a schedule, while clients write <see cref="CauseChains"/> and shards split, merge and move.
+/// <see cref="BackupRules"/> must hold. A part of one backup is then restored under another name. Faults last through both.
+/// </summary>
+internal sealed class BackupSwarm
+{
+    private const string Orders = "orders";
+    private const string Stock = "stock";
+    private const string Again = "again";
+    private const string HeldInMove = "a backup met a hand-over";
+    private const string ClosedInMove = "a restore met a hand-over";
+    private const string LateDeletion = "a deletion outlived its coordinator";
+    private const string LateManifest = "a manifest outlived its coordinator";
+    private const string Continued = "a restore was continued";
+
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
+
+    private readonly SimCluster _cluster;
+    private readonly Simulation _simulation;
+    private readonly SeededRandom _random;
+    private readonly SimBucket _bucket = new() { ChunkBytes = 128 };
+    private readonly CauseChains _chains;
+    private readonly BackupRules _rules;
+    private double _accidents;
+    private bool _isRestoring;
+
+    private BackupSwarm(SimCluster cluster)
+    {
+        (_cluster, _simulation, _random) = (cluster, cluster.Simulation, cluster.Simulation.RandomFor("swarm"));
+        var plan = new BackupPlan { Every = Seconds(2, 5), Keep = Seconds(1, _random.Chance(0.5) ? 4 : 20), HoldLimit = Seconds(0.2, 2) };
+        cluster.Settings = DrawSettings(plan);
+        _chains = new CauseChains(_simulation, [Orders, Orders, .. cluster.Settings.Groups.Select(group => group.Id.Value)]);
+        _rules = new BackupRules(cluster, _bucket, _chains, plan.Keep.Value);
+        (_bucket.Key, _bucket.OnRequest) = (new byte[_random.Chance(0.2) ? BackupCipher.LeastKeyBytes : 0], OnRequest);
+        _simulation.Network.Arrived += (_, _, message) => OnMessage(message);
+        SimDefinitions.AddTo(cluster);
+        foreach (var name in (string[])[BackupRules.Checked, HeldInMove, ClosedInMove, LateDeletion, LateManifest, Continued])
+            _simulation.Sometimes(name);
+    }
+
+    /// <summary>Runs one seed; see <see cref="Swarm.Run"/>.</summary>
+    /// <exception cref="ArgumentException">The options have members, but a cluster has many groups.</exception>
+    public static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions simulation)
+    {
+        if (options.Nodes is not null || options.Down > 0)
+            throw new ArgumentException("Nodes and Down are for groups; a backup has many of them");
+        using var cluster = new SimCluster(seed, new SimSettings(), simulation);
+        var swarm = new BackupSwarm(cluster);
+        var mix = new FaultMix { Nodes = cluster.Settings.InitialNodes, Duration = 1.5 * Duration, MaxDamaged = 0 };
+        plan ??= options.Change(mix.Draw(cluster.Simulation.RandomFor("plan")));
+
+        // With the context of a test, a task that ends between two steps would continue on another thread.
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            swarm.Restore(swarm.BackUp(plan));
+            return SwarmRun.Of(cluster.Simulation, swarm._chains.Answers, null, plan);
+        }
+        catch (SimulationFailedException failure)
+        {
+            return SwarmRun.Of(cluster.Simulation, swarm._chains.Answers, failure, plan);
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
+    }
+
+    private SimSettings DrawSettings(BackupPlan plan)
+    {
+        var commit = _random.Chance(0.5) ? CommitRule.All : CommitRule.Majority;
+        var settings = SimSettings.Of(3 + _random.Next(2)).WithCopies(Stock, Change).WithKeyspace(Orders, 1 + _random.Next(2), Change) with
+        {
+            Parts = parts => SimSettings.WithPatientRoot(parts) with
+            {
+                Backups = _isRestoring ? new() : plan with { To = _bucket.From(_simulation, parts.Time) },
+            },
+        };
+        return _random.Chance(0.4) ? settings.WithCopies("chain", group => group with { Protocol = Protocol.Chain }) : settings;
+
+        GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 4_000 };
+    }
+
+    /// <summary>Returns a backup to restore.</summary>
+    private Manifest BackUp(FaultPlan plan)
+    {
+        foreach (var name in _cluster.Settings.InitialNodes)
+            _cluster.Add(name.Value);
+        _cluster.Require("The Cluster Begins", () => _cluster.Running.All(each => MapOf(each.Node, Orders) is not null) ? null : "no map");
+        _simulation.Execute(plan);
+        _accidents = _random.Chance(0.4) ? 0 : 0.4 * _random.NextDouble();
+        for (var end = _simulation.Now + Duration; _simulation.Now < end; _rules.Check())
+        {
+            Start(node => _chains.WriteAsync(node, 2));
+            if (_random.Chance(0.3))
+                Start(ToggleAsync);
+            _simulation.RunFor(Seconds(0, 2));
+        }
+
+        if (!_rules.Kept.Any())
+            Heal();
+        _cluster.Require("A Backup Succeeds", () =>
+        {
+            _rules.Check();
+            return _rules.Kept.Any() ? null : $"{BackupRecord.In(_cluster.Root)}";
+        });
+        return Any([.. _rules.Kept]);
+    }
+
+    // When the key is gone again, a backup needs a chunk that an earlier one had.
+    private static async Task ToggleAsync(ClusterNode node)
+    {
+        var keys = CauseChains.KeysOf(node, Stock);
+        if (await keys.DeleteAsync("a").ConfigureAwait(false) is { Changed: false })
+            await keys.PutAsync("a", "").ConfigureAwait(false);
+    }
+
+    private void Restore(Manifest backup)
+    {
+        if (backup.Parts.Count == 0)
+            return;     // it is from before the first group
+        var part = _random.Chance(0.7) ? backup.Parts[^1] : Any(backup.Parts);
+        var options = new RestoreOptions { Backup = backup.Id, Selection = BackupSelection.Of(part.Name, part.IsKeyspace), As = Again };
+        var source = new SimBucket { Key = _bucket.Key, OnRequest = OnRequest };
+        _bucket.Files.ToList().ForEach(file => source.Files.Add(file.Key, file.Value));
+        _isRestoring = true;
+        _cluster.Running.ToList().ForEach(member => member.Start());
+        if (part.IsKeyspace && _random.Chance(0.7))
+        {
+            _simulation.RunFor(Seconds(3, 4));
+            Start(node => node.Catalog!.Creations.CreateAsync(Definition.Named(Again, isKeyspace: true)));
+            _simulation.RunFor(Seconds(1, 3));
+        }
+
+        RunRestore(source, options, backup.Time);
+        Heal();
+        var wanted = source.EntriesOf(backup.Id).Where(entry => entry.Part == part.Name).Select(entry => (entry.Key, entry.Revision));
+        _cluster.Require("Hand-Overs End", () => IsMoving(Again) ? "a range of the restored keyspace still moves" : null);
+        _cluster.Require("A Restored Group Serves", () => Compare([.. wanted], part.Revision));
+        _rules.Check();
+        if (_simulation.Failures.FirstOrDefault(each => each.Exception.GetBaseException() is not Storage.StoreFailedException) is { } thrown)
+            _simulation.Fail("No Actor Throws", $"{thrown}");
+    }
+
+    private void RunRestore(SimBucket source, RestoreOptions options, DateTimeOffset made)
+    {
+        var (key, calm) = ($"{RestoreRecord.Prefix}{options.Selection}/{Again}", _simulation.Now + Duration);
+        var (running, why) = ((ClusterNode?)null, "it has not ended");
+        _cluster.Require("A Restore Ends", () =>
+        {
+            if (RestoreRecord.In(_cluster.Root, key)?.Phase is RestorePhase.Done)
+                return null;
+            if (_simulation.Now > calm)
+                Heal();
+            if (!_cluster.Running.Any(member => member.Node == running && !member.Machine.IsPaused))
+                Start(TryAsync);
+            return why;
+        });
+
+        async Task TryAsync(ClusterNode node)
+        {
+            // The backup may come from a clock that had jumped ahead.
+            if (made - node.Time.GetUtcNow() is { Ticks: > 0 } ahead)
+                _cluster[node.Id.Value].Machine.Clock.WallOffset += ahead + (10 * Duration);
+            if (RestoreRecord.In(_cluster.Root, key) is not null)
+                _simulation.Reached(Continued);
+            try
+            {
+                await (running = node).Admin.RestoreAsync(source.From(_simulation, node.Time), options).ConfigureAwait(false);
+            }
+            catch (OperationFailedException e)
+            {
+                _simulation.Note(why = e.Message);
+                running = running == node ? null : running;
+            }
+        }
+    }
+
+    /// <summary>Returns why the restored part does not answer, or null.</summary>
+    private string? Compare(List<(string Key, long Revision)> wanted, long revision)
+    {
+        var (keys, found) = (CauseChains.KeysOf(_cluster.Running.First().Node, Again), new List<(string Key, long Revision)>());
+        for (ScanPage? page = null; page?.More is not false; found.AddRange(page.Entries.Select(each => (each.Key.ToText(), each.Revision))))
+        {
+            page = _cluster.Await(keys.ScanAsync("", found.LastOrDefault().Key ?? ""));
+            if (page.Outcome is not Outcome.Ok)
+                return page.Error;
+        }
+
+        found.RemoveAll(entry => entry.Key == "new");
+        if (!found.SequenceEqual(wanted))
+            _simulation.Fail("A Restore Gives The Backup", $"{found.Count} of {wanted.Count}; lost: {string.Concat(wanted.Except(found))}");
+        var written = _cluster.Await(keys.PutAsync("new", ""));
+        if (written.Outcome is Outcome.Ok && written.Revision <= revision)
+            _simulation.Fail("Revisions Are Not Used Again", $"{written.Revision} comes after {revision}");
+        return written.Outcome is Outcome.Ok ? null : written.Error;
+    }
+
+    // Writes matter most around the holds, so most of them happen there.
+    private void OnMessage(object message)
+    {
+        foreach (var request in (message as Requests)?.Items.Where(request => request.Kind is RequestKind.Operation) ?? [])
+        {
+            var operation = Operation.Decode(request.Payload);
+            if (operation.Kind is OperationKind.Hold && _rules.OnHold(operation.Backup))
+                Start(node => _chains.WriteAsync(node, 6));
+            if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore && IsMoving(_isRestoring ? Again : Orders))
+                _simulation.Reached(_isRestoring ? ClosedInMove : HeldInMove);
+            if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore or OperationKind.EndRestore)
+                MayStrike(_isRestoring ? 0.4 : 0.05);
+        }
+    }
+
+    private TimeSpan OnRequest(string verb, string path)
+    {
+        if (verb is "list" && path.EndsWith("/backups", StringComparison.Ordinal) && _random.Chance(_isRestoring ? 0.8 : 0.3))
+        {
+            Start(ReshapeAsync);
+            return Seconds(0, _random.Chance(0.5) ? 0.2 : 1.5);
+        }
+
+        var isDeletion = verb is "delete" && path.Contains("/chunks/", StringComparison.Ordinal);
+        var isManifest = verb is "write" && path.EndsWith(".json", StringComparison.Ordinal);
+        if (!MayStrike(isDeletion || isManifest ? 0.5 : 0.02))
+            return _random.Chance(_accidents / 50) ? throw new IOException("the target is away") : Seconds(0, 0.01);
+        if (isDeletion || isManifest)
+            _simulation.Reached(isDeletion ? LateDeletion : LateManifest);
+        return Seconds(1, 20);
+    }
+
+    /// <summary>Sometimes kills the coordinator, or pauses it until it has lost its lock.</summary>
+    private bool MayStrike(double weight)
+    {
+        if (!_random.Chance(weight * _accidents))
+            return false;
+        _simulation.After(Seconds(0, 0.01), () =>
+        {
+            var member = _cluster.Running.FirstOrDefault(each => each.Name == BackupRecord.In(_cluster.Root).Node && !each.Machine.IsPaused);
+            if (_random.Chance(0.85))
+                member?.Start();
+            else
+                member?.Machine.Pause(BackupLock.Patience + Seconds(0, 8), clockStops: _random.Chance(0.5));
+        });
+        return true;
+    }
+
+    private Task ReshapeAsync(ClusterNode node)
+    {
+        if (MapOf(node, _isRestoring ? Again : Orders) is not { Shards: var shards })
+            return Task.CompletedTask;
+        var shard = Any(shards).Group;
+        if (_cluster.Root.Group(shard)?.Nodes is [_, ..] holders && node.Nodes.Except(holders).ToList() is [var free] && _random.Chance(0.3))
+            return node.Admin.MoveAsync(shard, Any(holders), free);
+        return shards.Count > 1 + _random.Next(2) ? node.Admin.MergeAsync(shard) : node.Admin.SplitAsync(shard);
+    }
+
+    private static Sharding.ShardMap? MapOf(ClusterNode node, string keyspace) =>
+        node.Balancers.FirstOrDefault(each => each.Keyspace.Name == keyspace)?.Keyspace.Map;
+
+    private bool IsMoving(string keyspace) =>
+        _cluster.Running.Select(member => MapOf(member.Node, keyspace)).MaxBy(map => map?.Version)?.Moves.Any(move => move.IsUnderWay) is true;
+
+    /// <summary>Starts work on a node that runs, after the present step.</summary>
+    private void Start(Func<ClusterNode, Task> work) => _simulation.After(TimeSpan.Zero, () =>
+    {
+        if (_cluster.Running.Where(member => !member.Machine.IsPaused).ToList() is [_, ..] members && Any(members).Node is var node)
+            node.Jobs.Start("use the cluster", _ => work(node));
+    });
+
+    private void Heal()
+    {
+        _accidents = 0;
+        _simulation.Heal();
+    }
+
+    private T Any<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+
+    private TimeSpan Seconds(double least, double most) => _random.Between(TimeSpan.FromSeconds(least), TimeSpan.FromSeconds(most));
+}

@@ -28,7 +28,7 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
             if (!fresh.Contains(manifest.Path))
                 continue;
             var entries = bucket.EntriesOf(manifest.Id).Select(entry => (entry.Part, entry.Key));
-            chains.RequireOneMoment(manifest.Id, _begun[manifest.Id[^4..]], entries);
+            chains.RequireOneMoment(manifest.Id, _begun.GetValueOrDefault(manifest.Id[^4..]), entries);
             cluster.Simulation.Reached(Checked);
         }
     }

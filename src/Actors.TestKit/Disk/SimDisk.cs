@@ -142,7 +142,14 @@ public sealed class SimDisk
 
     internal IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => _tables[(int)table].Scan(from, to);
 
-    internal IStoreSnapshot Snapshot() => new View(Image());
+    /// <summary>The snapshots that were not disposed, also those from before a crash.</summary>
+    internal int OpenSnapshots { get; private set; }
+
+    internal IStoreSnapshot Snapshot()
+    {
+        OpenSnapshots++;
+        return new View(this, Image());
+    }
 
     internal SortedTable[] Image() => [.. _tables.Select(table => table.Copy())];
 
@@ -259,13 +266,11 @@ public sealed class SimDisk
 
     private void Note(string what) => _node.World.Trace.Note(_node.World.Now, "*", _node.Id.Value, what);
 
-    private sealed class View(SortedTable[] tables) : IStoreSnapshot
+    private sealed class View(SimDisk disk, SortedTable[] tables) : IStoreSnapshot
     {
         public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => tables[(int)table].Scan(from, to);
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() => disk.OpenSnapshots--;
     }
 
     private readonly record struct Undo(Table Table, byte[] Key, byte[]? Before);

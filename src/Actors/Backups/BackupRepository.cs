@@ -96,19 +96,16 @@ public sealed class BackupRepository
         IEnumerable<SavedPart> Selected(Manifest manifest) => manifest.Parts.Where(part => selection.Includes(part.Name, part.IsKeyspace));
     }
 
-    internal Task WriteAsync(Manifest manifest, CancellationToken cancellation) =>
-        Target.WriteAsync(manifest.Path, manifest.Encode(Cipher), cancellation);
-
     /// <summary>Null when the backup was removed meanwhile.</summary>
     internal async Task<Manifest?> ReadAsync(string cluster, string id, CancellationToken cancellation) =>
         await Target.ReadAsync(Manifest.PathOf(cluster, id), Manifest.MaxBytes, cancellation).ConfigureAwait(false) is { } file
             ? Manifest.Decode(Manifest.PathOf(cluster, id), file, Cipher)
             : null;
 
-    internal async Task<IEnumerable<string>> IdsAsync(string cluster, CancellationToken cancellation) =>
+    internal async Task<IEnumerable<string>> IdsAsync(string cluster, CancellationToken cancellation, string extension = Extension) =>
         from file in await Target.ListAsync($"{cluster}/backups", cancellation).ConfigureAwait(false)
-        where file.EndsWith(Extension, StringComparison.Ordinal)
-        let id = file[..^Extension.Length]
+        where file.EndsWith(extension, StringComparison.Ordinal)
+        let id = file[..^extension.Length]
         where id.Length > 0 && id.All(c => c == '-' || char.IsAsciiHexDigitLower(c))
         select id;
 

@@ -42,6 +42,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 {
     public const int MaxBytes = 256 << 20;
 
+    public const string DraftExtension = ".draft";
+
     private const int Format = 1;
 
     private static readonly JsonSerializerOptions Json = new()
@@ -65,6 +67,9 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     internal string Path => PathOf(ClusterId, Id);
 
+    /// <summary>A copy that is written first. It only keeps the chunks from being removed.</summary>
+    internal string DraftPath => DraftPathOf(ClusterId, Id);
+
     internal string ChunkFolder => FormattableString.Invariant($"{ClusterId}/chunks/{Generation}");
 
     internal IEnumerable<string> Chunks => Parts.SelectMany(part => part.Chunks);
@@ -86,6 +91,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     public static string PathOf(string cluster, string id) => $"{cluster}/backups/{id}.json";
 
+    public static string DraftPathOf(string cluster, string id) => $"{cluster}/backups/{id}{DraftExtension}";
+
     public static bool IsHex(string? name, int length) => name?.Length == length && name.All(char.IsAsciiHexDigitLower);
 
     /// <summary>Reads a file. The signature counts only if <paramref name="cipher"/> has the key of the backup.</summary>
@@ -98,7 +105,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
                 throw Refused($"{path} has format {signed.Format}, and this program reads format {Format}: use a later version");
             var content = JsonMarshal.GetRawUtf8Value(signed.Backup);
             var plain = new BackupCipher([]);
-            if (plain.SignatureOf(content) == signed.Checksum && signed.Backup.Deserialize<Manifest>(Json) is { } read && read.Path == path
+            if (plain.SignatureOf(content) == signed.Checksum && signed.Backup.Deserialize<Manifest>(Json) is { } read
+                && (read.Path == path || read.DraftPath == path)
                 && (read.KeyId != cipher.KeyId || cipher.SignatureOf(content) == signed.Signature)
                 && read.Parts.All(part => part is not null && Name.IsValid(part.Name)) && read.Chunks.All(name => IsHex(name, 64)))
             {

@@ -3,23 +3,27 @@ namespace Actors.Backups;
 /// <summary>Finds what one cluster may remove from its own folder. No backup of that cluster may run meanwhile.</summary>
 internal static class Retention
 {
-    /// <summary>Removes the manifests that are too old. Returns the paths of the chunks that no other manifest names.</summary>
+    /// <summary>The paths of the manifests and drafts that are too old, and of the chunks that no other one names.</summary>
     /// <param name="last">A whole backup that was just made. It stays.</param>
-    public static async Task<List<string>> ExpireAsync(
+    public static async Task<(List<string> Expired, List<string> Unused)> FindAsync(
         BackupRepository repository, Manifest last, TimeSpan keep, CancellationToken cancellation)
     {
-        var (target, used) = (repository.Target, PathsOf(last).ToHashSet());
-        foreach (var id in (await repository.IdsAsync(last.ClusterId, cancellation).ConfigureAwait(false)).Where(id => id != last.Id))
+        var (target, cluster, used, expired) = (repository.Target, last.ClusterId, PathsOf(last).ToHashSet(), new List<string>());
+        var drafts = await repository.IdsAsync(cluster, cancellation, Manifest.DraftExtension).ConfigureAwait(false);
+        var backups = await repository.IdsAsync(cluster, cancellation).ConfigureAwait(false);
+        var files = backups.Where(id => id != last.Id).Select(id => Manifest.PathOf(cluster, id));
+        foreach (var path in files.Concat(drafts.Select(id => Manifest.DraftPathOf(cluster, id))))
         {
-            if (await repository.ReadAsync(last.ClusterId, id, cancellation).ConfigureAwait(false) is not { } manifest)
+            if (await target.ReadAsync(path, Manifest.MaxBytes, cancellation).ConfigureAwait(false) is not { } file)
                 continue;
+            var manifest = Manifest.Decode(path, file, repository.Cipher);
             if (last.Time - manifest.Time > keep)
-                await target.DeleteAsync(manifest.Path, cancellation).ConfigureAwait(false);
+                expired.Add(path);
             else
                 used.UnionWith(PathsOf(manifest));
         }
 
-        var (chunks, unused) = ($"{last.ClusterId}/chunks", new List<string>());
+        var (chunks, unused) = ($"{cluster}/chunks", new List<string>());
         var generations = await target.ListAsync(chunks, cancellation).ConfigureAwait(false);
         foreach (var folder in generations.Where(name => name.All(char.IsAsciiDigit)).Select(name => $"{chunks}/{name}"))
         {
@@ -27,7 +31,7 @@ internal static class Retention
             unused.AddRange(names.Where(name => Manifest.IsHex(name, 64)).Select(name => $"{folder}/{name}").Except(used));
         }
 
-        return unused;
+        return (expired, unused);
     }
 
     private static IEnumerable<string> PathsOf(Manifest manifest) => manifest.Chunks.Select(name => $"{manifest.ChunkFolder}/{name}");

@@ -36,7 +36,7 @@ public abstract class BackupStory : IDisposable
         settings ??= ClusterStory.Shop(3);
         Cluster = new SimCluster(++_clusters, settings with
         {
-            Parts = parts => settings.Parts(parts) with { Backups = plan?.Invoke(Bucket.From(Cluster.Simulation, parts.Time)) ?? new() },
+            Parts = parts => settings.Parts(parts) with { Backups = plan?.Invoke(Bucket.From(Cluster!.Simulation, parts.Time)) ?? new() },
         });
         SimDefinitions.AddTo(Cluster);
         before?.Invoke();

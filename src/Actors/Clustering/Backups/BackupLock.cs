@@ -1,5 +1,6 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 
 namespace Actors.Clustering;
 
@@ -17,8 +18,6 @@ internal sealed class BackupLock(ClusterNode self, long holder)
 
     /// <summary>The record when the lock was taken.</summary>
     public BackupRecord Record { get; private set; } = new();
-
-    public bool IsLost => _isLost;
 
     private RootTable Table => self.Root!.Table;
 
@@ -54,6 +53,9 @@ internal sealed class BackupLock(ClusterNode self, long holder)
         }
     }
 
+    /// <summary>Throws unless this is still the holder.</summary>
+    public Task ConfirmAsync() => ChangeAsync(same => same);
+
     /// <summary>Changes the record and writes further rows, but only while this is the holder.</summary>
     public async Task ChangeAsync(Func<BackupRecord, BackupRecord> change, params RootRow[] rows)
     {
@@ -76,7 +78,7 @@ internal sealed class BackupLock(ClusterNode self, long holder)
     private async Task TakeAsync(string name, CancellationToken stop)
     {
         var local = self.Root!.Local;
-        for (var (start, seen) = (self.Time.GetTimestamp(), (long?)null); ; await Task.Delay(Pause, self.Time, stop).ConfigureAwait(false))
+        for (var (start, seen) = (self.Time.GetTimestamp(), (long?)null); ; await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false))
         {
             var copy = await Table.ReadAsync().WaitAsync(stop).ConfigureAwait(false);
             Catalog.RequireSettled(copy, local);

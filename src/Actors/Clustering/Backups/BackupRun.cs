@@ -3,6 +3,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
+using Actors.Timing;
 
 namespace Actors.Clustering;
 
@@ -90,34 +91,36 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
             return Task.CompletedTask;
         var now = self.Time.GetElapsedTime(0);
         _dueAt = (_dueAt > now - LongestBurst ? _dueAt : now - LongestBurst) + TimeSpan.FromSeconds((double)bytes / perSecond);
-        return _dueAt - now > LongestBurst / 10 ? Task.Delay(_dueAt - now, self.Time, Stop) : Task.CompletedTask;
+        return _dueAt - now > LongestBurst / 10 ? self.Time.PauseAsync(_dueAt - now, Stop) : Task.CompletedTask;
     }
 
-    // Without the lock, another node may have removed the chunks.
+    // The manifest may arrive after the lock is lost. Each later holder finds the draft, and spares its chunks.
     private async Task PublishAsync(Manifest manifest)
     {
-        await held.ChangeAsync(same => same).ConfigureAwait(false);
-        await repository.WriteAsync(manifest, self.Jobs.Stopping).ConfigureAwait(false);
-        try
-        {
-            await held.ChangeAsync(
-                record => manifest.IsWhole ? record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time } : record)
-                .ConfigureAwait(false);
-        }
-        catch (OperationFailedException) when (held.IsLost)
-        {
-            await repository.Target.DeleteAsync(manifest.Path, self.Jobs.Stopping).ConfigureAwait(false);
-            throw;
-        }
+        var (target, file) = (repository.Target, manifest.Encode(repository.Cipher));
+        await target.WriteAsync(manifest.DraftPath, file, Stop).ConfigureAwait(false);
+        await held.ConfirmAsync().ConfigureAwait(false);
+        await target.WriteAsync(manifest.Path, file, self.Jobs.Stopping).ConfigureAwait(false);
+        await held.ChangeAsync(record => manifest.IsWhole ? record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time } : record)
+            .ConfigureAwait(false);
+        await target.DeleteAsync(manifest.DraftPath, Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task RemoveOldAsync(Manifest last, TimeSpan keep)
     {
-        if (await Retention.ExpireAsync(repository, last, keep, Stop).ConfigureAwait(false) is not [_, ..] unused)
+        var (expired, unused) = await Retention.FindAsync(repository, last, keep, Stop).ConfigureAwait(false);
+        await held.ConfirmAsync().ConfigureAwait(false);
+        await DeleteAsync(expired).ConfigureAwait(false);
+        if (unused.Count == 0)
             return;
         await held.ChangeAsync(record => record with { IsRemoving = true }).ConfigureAwait(false);
-        foreach (var paths in unused.Chunk(MostDeletions))
-            await Task.WhenAll(paths.Select(path => repository.Target.DeleteAsync(path, Stop))).ConfigureAwait(false);
+        await DeleteAsync(unused).ConfigureAwait(false);
         await held.ChangeAsync(record => record with { IsRemoving = false }).ConfigureAwait(false);
+    }
+
+    private async Task DeleteAsync(List<string> paths)
+    {
+        foreach (var some in paths.Chunk(MostDeletions))
+            await Task.WhenAll(some.Select(path => repository.Target.DeleteAsync(path, Stop))).ConfigureAwait(false);
     }
 }

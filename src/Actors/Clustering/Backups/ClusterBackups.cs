@@ -2,6 +2,7 @@ using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 using Akka.Event;
 
 namespace Actors.Clustering;
@@ -124,7 +125,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
     private async Task RestoreFirstAsync(CancellationToken stop)
     {
         if (!await LockedAsync("a restore", TryRestoreFirstAsync, stop).ConfigureAwait(false))
-            await Task.Delay(RestorePause, self.Time, stop).ConfigureAwait(false);
+            await self.Time.PauseAsync(RestorePause, stop).ConfigureAwait(false);
     }
 
     private async Task<bool> TryRestoreFirstAsync(BackupLock held, Jobs jobs)

@@ -3,6 +3,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
+using Actors.Timing;
 using Actors.Wire;
 
 namespace Actors.Clustering;
@@ -65,7 +66,7 @@ internal sealed class CutReader(ClusterNode self, BackupClients clients, Cut cut
             if (!waits)
                 nodes.Enqueue(nodes.Dequeue());
             if (waits || tries % nodes.Count == 0)
-                await Task.Delay(Pause, self.Time, stop).ConfigureAwait(false);
+                await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false);
         }
     }
 }

@@ -2,6 +2,7 @@ using Actors.Backups;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 
 namespace Actors.Clustering;
 
@@ -29,7 +30,7 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
                 return cut;
             if (attempt == Tries)
                 throw new OperationFailedException(Outcome.Unavailable, $"the groups did not stand still in {Tries} tries: {why}");
-            await Task.Delay(holdLimit, self.Time, stop).ConfigureAwait(false);      // the commands that waited get their turn
+            await self.Time.PauseAsync(holdLimit, stop).ConfigureAwait(false);      // the commands that waited get their turn
         }
     }
 

@@ -25,12 +25,13 @@ internal sealed class RestoreRun(
         _manifest = await repository.ChooseAsync(backup, options.Selection, stop).ConfigureAwait(false);
         if (record.Phase is RestorePhase.Ending && key == RestoreRecord.First && record.Backup != _manifest.Id)
             throw Refused($"the cluster has the data of backup {record.Backup} already: name that one");
+        Select(options);
+        var earlier = record;
         if (record.Backup != _manifest.Id)
             record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value);
-        Select(options);
         if (record.Phase is RestorePhase.Filling)
         {
-            await PrepareAsync().ConfigureAwait(false);
+            await PrepareAsync(earlier).ConfigureAwait(false);
             await RecordAsync(record).ConfigureAwait(false);
             await BeginAsync(record).ConfigureAwait(false);
         }
@@ -73,6 +74,21 @@ internal sealed class RestoreRun(
             _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
     }
 
+    // An earlier try may have closed only some groups, and clients may have written to the others.
+    private async Task PrepareAsync(RestoreRecord earlier)
+    {
+        try
+        {
+            await PrepareAsync().ConfigureAwait(false);
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed && earlier.Phase is RestorePhase.Filling && earlier.Id != 0)
+        {
+            if (!await HasDataAsync().ConfigureAwait(false))
+                await GiveUpAsync(earlier).ConfigureAwait(false);
+            throw;
+        }
+    }
+
     private async Task PrepareAsync()
     {
         if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClockTolerance)
@@ -97,13 +113,22 @@ internal sealed class RestoreRun(
         await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (begun.Exception?.InnerException is OperationFailedException { Outcome: Outcome.Failed } refusal)
         {
-            // A client has written since the check. The groups that are closed already must serve again.
-            await RecordAsync(new RestoreRecord(record.Key)).ConfigureAwait(false);
-            await Task.WhenAll(_targets.Select(target => target.EndAsync(record.Id, isFilled: false))).ConfigureAwait(false);
+            await GiveUpAsync(record).ConfigureAwait(false);        // a client has written since the check
             throw refusal;
         }
 
         await ResumablyAsync(begun).ConfigureAwait(false);
+    }
+
+    private async Task<bool> HasDataAsync() =>
+        (await Task.WhenAll(_targets.Where(each => each.Exists).Select(each => each.HasDataAsync())).ConfigureAwait(false)).Contains(true);
+
+    /// <summary>Opens the groups that have got no data. The record comes first, so that no node fills them under the same id.</summary>
+    private async Task GiveUpAsync(RestoreRecord record)
+    {
+        await RecordAsync(record with { Backup = "" }).ConfigureAwait(false);
+        await Task.WhenAll(_targets.Where(each => each.Exists).Select(each => each.EndAsync(record.Id, isFilled: false)))
+            .ConfigureAwait(false);
     }
 
     private async Task CompleteAsync(RestoreRecord record)

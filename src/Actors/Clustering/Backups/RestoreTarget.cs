@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
+using Actors.Timing;
 using Actors.Wire;
 using static Actors.Replication.Operations.GroupOperator;
 
@@ -55,6 +56,13 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
             if (facts is { SavesKeys: true, IsEmpty: false, Restoring: null })
                 throw Refused($"{set} has keys: restore it under another name with --as, or into a new cluster with actors.restore-from");
         }
+    }
+
+    /// <summary>True when a restore under way has put keys into an owner.</summary>
+    public async Task<bool> HasDataAsync()
+    {
+        var owners = (await FindAsync().ConfigureAwait(false)).Owners;
+        return (await Task.WhenAll(owners.Select(DescribeAsync)).ConfigureAwait(false)).Any(facts => facts.Restoring is { Next: not 0 });
     }
 
     public void RequireHomes(IEnumerable<string> regions)
@@ -167,7 +175,7 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
     // A new keyspace gets its map within moments, and the balancer may be confirming the same shard.
     private async Task RepeatAsync(Func<Task> step)
     {
-        for (var start = self.Time.GetTimestamp(); ; await Task.Delay(Pause, self.Time, stop).ConfigureAwait(false))
+        for (var start = self.Time.GetTimestamp(); ; await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false))
         {
             try
             {

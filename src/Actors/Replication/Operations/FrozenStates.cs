@@ -26,6 +26,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<UInt128, Dictionary<GroupId, Pages>> _cuts = [];
+    private UInt128 _dropped;       // a short backup ends before all replicas have heard of its release
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -69,6 +70,12 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
 
     private void OnFrozen(Frozen m)
     {
+        if (m.Cut == _dropped)
+        {
+            m.State.Dispose();
+            return;
+        }
+
         _cuts.TryAdd(m.Cut, []);
         if (!_cuts[m.Cut].TryAdd(m.Group, new Pages(m.State)))
             m.State.Dispose();
@@ -98,7 +105,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
             }
 
             if (kind is FrozenRequest.Drop)
-                Drop(cut);
+                Drop(_dropped = cut);
             else if (_cuts.ContainsKey(cut))
                 Keep(cut);
             return new Applied(Outcome.Ok, default, 0, "");

@@ -1,4 +1,5 @@
 using Actors.Replication.Client;
+using Actors.Timing;
 
 namespace Actors.Replication.Operations;
 
@@ -29,7 +30,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
                 state.Dispose();
         })
         { Refuse = why => frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, why)) });
-        if (await Task.WhenAny(frozen.Task, Task.Delay(Patience, Time, cancellation)).ConfigureAwait(false) != frozen.Task)
+        if (await Task.WhenAny(frozen.Task, Time.PauseAsync(Patience, cancellation)).ConfigureAwait(false) != frozen.Task)
             frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, $"the replica on this node has not reached index {point} of group '{group.Id}'; ask another node"));
         var (state, info) = await frozen.Task.ConfigureAwait(false);
         using (state)
@@ -73,7 +74,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     public async Task<GroupCheck> CheckAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         var index = (await OperateAsync(new Operation(OperationKind.Check, 0, 0, default), cancellation).ConfigureAwait(false)).Index;
-        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); ; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var all = await group.StatusAsync(TimeSpan.FromMilliseconds(500)).ConfigureAwait(false);
             List<ReplicaStatus> replicas = [.. all.Where(r => r.Role is not ReplicaRole.Outside)];
@@ -110,7 +111,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var reply = await SubmitAsync(new Operation(kind, 0, generation, default), left).ConfigureAwait(false);
             if (reply is { Outcome: Outcome.Ok } or { Error: Applier.Deleted })
                 return reply.Index;
-            await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false);
+            await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false);
         }
 
         return null;
@@ -120,7 +121,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     public async Task<StateFacts> DescribeAsync(bool looksForKeys, CancellationToken cancellation)
     {
         var (describe, limit) = (new Operation(OperationKind.Describe, 0, looksForKeys ? 1 : 0, default), 2 * AbsenceLimit);
-        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); ; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var reply = await SubmitAsync(describe, limit).WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
@@ -141,7 +142,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     // A step may be repeated without harm, so a step with an unknown result is sent again.
     public async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
     {
-        for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); ; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var reply = await SubmitAsync(operation, null).WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)

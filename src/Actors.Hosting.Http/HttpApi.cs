@@ -40,6 +40,7 @@ internal static class HttpApi
             .AddSingleton<MembersEndpoint>()
             .AddSingleton<WatchEndpoint>()
             .AddSingleton<OperationEndpoints>()
+            .AddSingleton<BackupEndpoints>()
             .AddSingleton<BroadcastEndpoint>()
             .AddSingleton(provider => RecorderOf(provider.GetRequiredService<NodeInfo>()))
             .AddSingleton<RecordingEndpoint>()

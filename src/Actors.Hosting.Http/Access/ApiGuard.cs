@@ -92,7 +92,7 @@ internal sealed class ApiGuard(
 
     private void Log(ApiRequest request, ApiRoute route)
     {
-        var level = route.Right is Right.Operate ? LogLevel.Information : LogLevel.Debug;
+        var level = route is { Right: Right.Operate, IsRoutine: false } ? LogLevel.Information : LogLevel.Debug;
         if (!log.IsEnabled(level))
             return;
         var (http, address) = (request.Context.Request, request.Context.Connection.RemoteIpAddress);

@@ -90,7 +90,7 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
         }
     };
 
-    private static Problem ProblemOf(Exception e) => e switch
+    public static Problem ProblemOf(Exception e) => e switch
     {
         ProblemException refused => refused.Problem,
         OperationFailedException { IsMisuse: true } wrong => new Problem(400, "bad-request", wrong.Message),

@@ -29,6 +29,9 @@ internal sealed record ApiRoute(string Method, string Path, Right Right, string 
     /// <summary>True for a health check. It needs no login, and is answered under any host name.</summary>
     public bool IsHealthCheck { get; init; }
 
+    /// <summary>True for the many requests within one operation. They are logged like reads.</summary>
+    public bool IsRoutine { get; init; }
+
     /// <summary>True when every method is answered as <see cref="Method"/> is.</summary>
     public bool TakesAnyMethod { get; init; }
 }

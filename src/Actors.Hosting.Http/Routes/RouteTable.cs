@@ -16,7 +16,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
     public IReadOnlyList<ApiRoute> Routes { get; } =
     [
         .. Keys(Group, ""), .. Keys(Keyspace, "InKeyspace"), .. Groups(), .. Operations(), .. Shards(), .. Broadcasts(), .. Node(),
-        .. JournalEndpoints.Routes(), .. NodesEndpoints.Routes(),
+        .. JournalEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
         .. features.SelectMany(feature => feature.Routes),
     ];
 

@@ -1,49 +1,88 @@
 using System.CommandLine;
 using System.Globalization;
+using Actors.Node.Backups;
 using Actors.Replication.Operations;
 using Actors.Storage;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors backup FILE</c>: writes the state of a group at one index to a file.</summary>
+/// <summary><c>actors backup</c>: saves a cluster or a part of it in a target, or one group in a file.</summary>
 internal static class BackupCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var file = new Argument<string>("FILE") { Description = "The file to write; it must not exist yet" };
-        return ClientCommand.Create(terminal, "backup", "Writes the state of a group at one index to a file, while the group continues to work", [file], async context =>
+        var file = new Argument<string?>("FILE")
         {
-            var path = context.Parsed.GetValue(file)!;
-            ArgumentException.ThrowIfNullOrEmpty(path);
-            if (Directory.Exists(path))
-                throw new CommandException(ExitCode.Usage, $"{path} is a folder: name a file in it");
-            if (File.Exists(path))
-                throw new CommandException(ExitCode.Usage, $"{path} already exists; name a new file");
-            if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder && !Directory.Exists(folder))
-                throw new CommandException(ExitCode.Usage, $"{path}: the folder {folder} does not exist");
-            var unfinished = path + ".part";
-            try
+            Description = "Writes one group to this new file, instead of a target",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var skip = new Option<bool>("--skip-unavailable") { Description = "Leaves out the groups and shards that are down" };
+        var keep = new Option<string?>("--keep")
+        {
+            Description = "With --all: then removes this cluster's backups that are older, such as 14d",
+            HelpName = "DURATION",
+        };
+        var rate = NumberOption.Create<long>(
+            "--bytes-per-second", "How fast to read; 0 for no limit [default: actors.backup.bytes-per-second]", null, 0, long.MaxValue);
+        var options = new RunOptions("backup", "--to", skip, keep, rate);
+        var description = "Saves the cluster, or a part of it, as it is at one moment, while it serves. Prints the id of the backup";
+        return ClientCommand.Create(terminal, "backup", description, [file, .. options.All], async context =>
+        {
+            var parsed = context.Parsed;
+            if (parsed.GetValue(file) is { } path)
             {
-                var info = await FetchAsync(context, unfinished);
-                File.Move(unfinished, path);
-                Durable.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-                await terminal.Error.WriteLineAsync(string.Create(
-                    CultureInfo.InvariantCulture, $"{path}: group '{info.Group}' of cluster '{info.Cluster}' at index {info.Index}, {info.Keys} keys, {info.Bytes} bytes"));
-                return ExitCode.Ok;
+                options.RefuseWith(path, parsed);
+                return await WriteFileAsync(context, path);
             }
-            catch (UnauthorizedAccessException e)
+
+            var made = await options.RunAsync(context, options.OrderOf(parsed) with
             {
-                throw new CommandException(ExitCode.Usage, $"{path}: {e.Message}");
-            }
-            catch (Exception e) when (e is IOException or HttpRequestException or InvalidDataException)
-            {
-                throw new CommandException(ExitCode.Unavailable, $"the backup was not written: {e.Message}");
-            }
-            finally
-            {
-                File.Delete(unfinished);
-            }
+                SkipUnavailable = parsed.GetValue(skip),
+                BytesPerSecond = parsed.GetValue(rate),
+                KeepSeconds = parsed.GetValue(keep) is { } duration ? SecondsToKeep(duration) : null,
+            });
+            await terminal.Error.WriteLineAsync($"saved {BackupLines.Content(made)}; uploaded {Sizes.Size(made.UploadedBytes)}");
+            return terminal.Print(made.Id);
         });
+    }
+
+    private static double SecondsToKeep(string text) =>
+        text is [.. var number, var unit] && double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out var count)
+            && count * unit switch { 's' => 1, 'm' => 60, 'h' => 3600, 'd' => 86_400, _ => 0 } is > 0 and <= uint.MaxValue and var seconds
+            ? seconds
+            : throw new CommandException(ExitCode.Usage, $"--keep '{text}' is not a duration: write a number above 0 and s, m, h or d");
+
+    private static async Task<int> WriteFileAsync(ClientContext context, string path)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        if (Directory.Exists(path))
+            throw new CommandException(ExitCode.Usage, $"{path} is a folder: name a file in it");
+        if (File.Exists(path))
+            throw new CommandException(ExitCode.Usage, $"{path} already exists; name a new file");
+        if (Path.GetDirectoryName(Path.GetFullPath(path)) is { } folder && !Directory.Exists(folder))
+            throw new CommandException(ExitCode.Usage, $"{path}: the folder {folder} does not exist");
+        var unfinished = path + ".part";
+        try
+        {
+            var info = await FetchAsync(context, unfinished);
+            File.Move(unfinished, path);
+            Durable.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+            await context.Terminal.Error.WriteLineAsync(string.Create(
+                CultureInfo.InvariantCulture, $"{path}: group '{info.Group}' of cluster '{info.Cluster}' at index {info.Index}, {info.Keys} keys, {info.Bytes} bytes"));
+            return ExitCode.Ok;
+        }
+        catch (UnauthorizedAccessException e)
+        {
+            throw new CommandException(ExitCode.Usage, $"{path}: {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException or InvalidDataException)
+        {
+            throw new CommandException(ExitCode.Unavailable, $"the backup was not written: {e.Message}");
+        }
+        finally
+        {
+            File.Delete(unfinished);
+        }
     }
 
     private static async Task<BackupInfo> FetchAsync(ClientContext context, string path)

@@ -113,6 +113,7 @@ internal static class Cli
         BalanceCommand.Create(terminal),
         JournalCommand.Create(terminal),
         BackupCommand.Create(terminal),
+        BackupsCommand.Create(terminal),
         RestoreCommand.Create(terminal),
         VerifyCommand.Create(terminal),
         PurgeCommand.Create(terminal),

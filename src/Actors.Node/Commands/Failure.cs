@@ -1,3 +1,5 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Storage;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Connections;
@@ -33,6 +35,8 @@ internal static class Failure
     public static CommandException? Of(Exception e) => e switch
     {
         CommandException known => known,
+        OperationFailedException { Outcome: Outcome.Failed } => new CommandException(ExitCode.Negative, e.Message),
+        OperationFailedException => new CommandException(ExitCode.Unavailable, e.Message),
         ConfigurationException or DataFolderException => new CommandException(ExitCode.Usage, e.Message),
         UnauthorizedAccessException or FileNotFoundException or DirectoryNotFoundException or DriveNotFoundException or PathTooLongException => new CommandException(ExitCode.Usage, e.Message),
         ArgumentException { ParamName: "path" } => new CommandException(ExitCode.Usage, "the name of a file or folder is empty"),

@@ -32,6 +32,9 @@ internal sealed class NodeClient : IDisposable
     /// <summary>A client with the same settings for one node only.</summary>
     public NodeClient At(Uri node) => new([node], _timeout, _identity);
 
+    /// <summary>A client with the same nodes and another time limit.</summary>
+    public NodeClient With(TimeSpan timeout) => new(_nodes, timeout, _identity);
+
     /// <summary>True when a request may be sent more than once, so that writes need a token.</summary>
     public bool MayRepeat => _nodes.Count > 1;
 

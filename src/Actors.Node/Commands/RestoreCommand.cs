@@ -1,24 +1,48 @@
 using System.CommandLine;
 using System.IO.Compression;
+using Actors.Node.Backups;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors restore FILE</c>: loads a backup into an empty group.</summary>
+/// <summary><c>actors restore</c>: loads a backup from a target or from files into empty groups and keyspaces.</summary>
 internal static class RestoreCommand
 {
     private const double DaySeconds = 86_400;
 
     public static Command Create(Terminal terminal)
     {
-        var file = new Argument<string>("FILE") { Description = "A backup file, also from another cluster; may be compressed with gzip" };
-        var description = "Loads a backup into a group without keys. The group serves no requests until the restore is complete. If it was interrupted, run it again";
-        return ClientCommand.Create(terminal, "restore", description, [file], async context =>
+        var files = new Argument<string[]>("FILE")
         {
-            var path = context.Parsed.GetValue(file)!;
-            var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/restore", () => new StreamContent(Unpacked(UserPath.Open(path)), 1 << 16));
-            await terminal.Error.WriteLineAsync($"restored {answer.Member("keys")} keys, {answer.Member("bytes")} bytes of group '{answer.Member("group")}' of cluster '{answer.Member("cluster")}' as of {answer.Member("time")}");
+            Description = "The backup file of a group, or with --keyspace those of all shards; may be compressed with gzip",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var backup = new Option<string?>("--backup") { Description = "The backup to restore [default: the newest]", HelpName = "ID" };
+        var name = new Option<string?>("--as") { Description = "Another name for the keyspace, group or journal", HelpName = "NAME" };
+        var options = new RunOptions("restore", "--from", backup, name);
+        var description = "Loads a backup into groups and keyspaces without keys. They serve no requests until the restore is complete. "
+            + "If it was interrupted, run it again";
+        return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
+        {
+            var parsed = context.Parsed;
+            if (parsed.GetValue(files) is [var first, ..] paths)
+            {
+                options.RefuseWith(first, parsed);
+                return paths.Length == 1 ? await RestoreFileAsync(context, first)
+                    : throw new CommandException(ExitCode.Usage, $"'{paths[1]}' is one argument too many: several files need --keyspace");
+            }
+
+            var order = options.OrderOf(parsed) with { Backup = parsed.GetValue(backup), As = parsed.GetValue(name) };
+            var restored = await options.RunAsync(context, order);
+            await terminal.Error.WriteLineAsync($"restored {BackupLines.Content(restored)} from {restored.Id}, as of {restored.Time:u}");
             return ExitCode.Ok;
         }, timeoutSeconds: DaySeconds);
+    }
+
+    private static async Task<int> RestoreFileAsync(ClientContext context, string path)
+    {
+        var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/restore", () => new StreamContent(Unpacked(UserPath.Open(path)), 1 << 16));
+        await context.Terminal.Error.WriteLineAsync($"restored {answer.Member("keys")} keys, {answer.Member("bytes")} bytes of group '{answer.Member("group")}' of cluster '{answer.Member("cluster")}' as of {answer.Member("time")}");
+        return ExitCode.Ok;
     }
 
     /// <summary>The content of a backup that was compressed with gzip. Other files are returned unchanged.</summary>

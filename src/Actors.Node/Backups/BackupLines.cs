@@ -1,0 +1,53 @@
+using Actors.Hosting.Http;
+using Actors.Node.Commands;
+using static Actors.Node.Commands.Sizes;
+
+namespace Actors.Node.Backups;
+
+/// <summary>Backups in words.</summary>
+internal static class BackupLines
+{
+    public static string Duration(long seconds) => seconds switch
+    {
+        < 120 => $"{seconds} s",
+        < 7200 => $"{seconds / 60} min",
+        < 172_800 => $"{seconds / 3600} h",
+        _ => $"{seconds / 86_400} d",
+    };
+
+    public static string Content(BackupEntry backup) => $"{backup.Keys} keys, {Size(backup.Bytes)} of "
+        + (backup.Parts.Count is > 0 and <= 4 ? string.Join(", ", backup.Parts) : $"{backup.Parts.Count} groups and keyspaces");
+
+    public static IEnumerable<string> Table(IEnumerable<BackupEntry> backups) => TextTable.Lines(
+    [
+        ["backup", "time", "cluster", "of", "keys", "size", "uploaded", "notes"],
+        .. backups.Select(string[] (each) => each.Time == default ? [each.Id, "", each.ClusterId, "", "", "", "", each.Damage] :
+        [
+            each.Id, $"{each.Time:u}", each.ClusterId, $"{each.Selection}", TextTable.Number(each.Keys), Size(each.Bytes),
+            Size(each.UploadedBytes), string.Join("; ", Notes(each)),
+        ]),
+    ]);
+
+    /// <summary>The lines of <c>actors status</c>. A cluster that knows nothing of backups has none.</summary>
+    public static IEnumerable<string> Status(BackupState? state)
+    {
+        if (state?.AgeSeconds is { } age)
+            yield return $"the last good backup, {state.LastGoodId}, is {Duration(age)} old";
+        else if (state?.EverySeconds is not null)
+            yield return "the schedule has made no good backup yet";
+        if (state?.Failure is [_, ..])
+            yield return $"the last scheduled backup has failed: {state.Failure}";
+        if (state?.Running is [_, ..])
+            yield return $"{state.Running} is running";
+        if (state?.AwaitedRestore is [_, ..])
+            yield return state.AwaitedRestore;
+    }
+
+    private static IEnumerable<string> Notes(BackupEntry backup)
+    {
+        if (backup.Encrypted)
+            yield return "encrypted";
+        if (backup.LeftOut.Count > 0)
+            yield return $"lacks {string.Join(", ", backup.LeftOut)}";
+    }
+}

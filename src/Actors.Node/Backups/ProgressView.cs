@@ -1,0 +1,47 @@
+using Actors.Hosting.Http;
+using Actors.Node.Commands;
+using Spectre.Console;
+using static Actors.Node.Commands.Sizes;
+
+namespace Actors.Node.Backups;
+
+/// <summary>Shows the progress and the time left: as a bar for each step on a terminal, and otherwise as lines on standard error.</summary>
+internal static class ProgressView
+{
+    private static readonly TimeSpan LineInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(100);
+
+    public static async Task<T> ShowAsync<T>(Terminal terminal, Task<T> work, LatestProgress progress)
+    {
+        while (await RunsAfterAsync(work, terminal.IsInteractive ? Glance : LineInterval))
+        {
+            if (progress.Value is not { } now)
+                continue;
+            await (terminal.IsInteractive
+                ? ShowStepAsync(terminal, work, progress, now)
+                : terminal.Error.WriteLineAsync($"{TextOf(now)}, {BackupLines.Duration(now.SecondsLeft)} left"));
+        }
+
+        return await work;
+    }
+
+    private static async Task<bool> RunsAfterAsync(Task work, TimeSpan time) => await Task.WhenAny(work, Task.Delay(time)) != work;
+
+    private static string TextOf(RunProgress now) => $"{now.Step}: {Size(now.Bytes)} of {Size(now.TotalBytes)}";
+
+    private static Task ShowStepAsync(Terminal terminal, Task work, LatestProgress progress, RunProgress shown)
+    {
+        return terminal.ShowBarAsync(Title(), 1, FollowAsync(), () => (shown.Bytes / (shown.TotalBytes + 1.0), Title()));
+
+        string Title() => Markup.Escape(Terminal.Visible(TextOf(shown)));
+
+        async Task FollowAsync()
+        {
+            while (await RunsAfterAsync(work, Glance) && progress.Value is { } now && now.Step == shown.Step && now.Bytes >= shown.Bytes)
+                shown = now;
+            if (work.IsCompleted)
+                await work;
+            shown = shown with { Bytes = shown.TotalBytes };
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using System.CommandLine;
+using Actors.Backups;
+using Actors.Backups.S3;
+using Actors.Hosting;
+using Actors.Node.Commands;
+
+namespace Actors.Node.Backups;
+
+/// <summary>A target that a command has opened on its own machine.</summary>
+/// <param name="Target">The files.</param>
+/// <param name="Key">Null for no encryption.</param>
+internal sealed record LocalTarget(IBackupTarget Target, byte[]? Key = null) : IDisposable
+{
+    public BackupRepository Repository => new(Target, Key);
+
+    public void Dispose() => (Target as IDisposable)?.Dispose();
+}
+
+/// <summary>The options that belong to the address of a target.</summary>
+internal sealed class TargetOptions
+{
+    public const string Description = "A folder on this machine, or s3://BUCKET/FOLDER [default: the node's actors.backup.to]";
+
+    public Option<string?> KeyFile { get; } =
+        new("--key-file") { Description = "A file with at least 32 random bytes that encrypt the backups", HelpName = "FILE" };
+
+    public Option<string?> Endpoint { get; } = new("--endpoint") { Description = "Another S3 server than Amazon's", HelpName = "URL" };
+
+    /// <summary>Opens the target that the option or argument <paramref name="name"/> names. Null when it is not given.</summary>
+    public LocalTarget? Open(ParseResult parsed, string name)
+    {
+        var (address, keyFile, endpoint) = (parsed.GetValue<string?>(name), parsed.GetValue(KeyFile), parsed.GetValue(Endpoint));
+        if (address is null)
+            return (keyFile ?? endpoint) is null ? null : throw Wrong($"--key-file and --endpoint need {name}: a node uses its settings");
+        var isS3 = address.StartsWith("s3:", StringComparison.OrdinalIgnoreCase);
+        if (!isS3 && (address is "" or ['-', ..] || address.Contains("://", StringComparison.Ordinal)))
+            throw Wrong($"{name} must be a folder or s3://BUCKET/FOLDER");
+        if (!isS3 && endpoint is not null)
+            throw Wrong($"--endpoint is only for s3://, but {name} is a folder");
+        try
+        {
+            var key = keyFile is null ? null : BackupKeys.Read(keyFile);
+            return new LocalTarget(isS3 ? new S3Target(address, endpoint) : new FolderTarget(UserPath.Folder(address)), key);
+        }
+        catch (Exception e) when (e is ArgumentException or IOException)
+        {
+            throw Wrong(e.Message);
+        }
+    }
+
+    private static CommandException Wrong(string line) => new(ExitCode.Usage, line);
+}

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using Actors.Benchmarks.Backups;
 using Actors.Benchmarks.Broadcast;
 using Actors.Benchmarks.Caches;
 using Actors.Benchmarks.Delivery;
@@ -40,6 +41,8 @@ internal static class Program
             ChangeCommand(args),
             NodesCommand(args),
             ClientsCommand(args),
+            BackupCommand(args),
+            RestoreCommand(args),
             StartCommand(args),
             PersistenceCommand(args),
             GrowthCommand(args),
@@ -208,6 +211,20 @@ internal static class Program
         var seconds = Number("--seconds", "Length of each measurement in seconds, and of the load before it", 15);
         return Run(new Command("clients", "The journal from a client node: its start, its rate, and a roll-out") { seconds }, args,
             (parsed, report, cancellation) => ClientsRun.RunAsync(parsed.GetRequiredValue(seconds), report, cancellation));
+    }
+
+    private static Command BackupCommand(string[] args)
+    {
+        var megabytes = Number("--megabytes", "Size of the keyspace", 2_000);
+        return Run(new Command("backup", "Writes during the backup of 24 shards, and the size of a second backup") { megabytes }, args,
+            (parsed, report, cancellation) => BackupRuns.UnderLoadAsync(parsed.GetRequiredValue(megabytes), report, cancellation));
+    }
+
+    private static Command RestoreCommand(string[] args)
+    {
+        var megabytes = Number("--megabytes", "Size of the group; a tenth of it is measured too", 1_000);
+        return Run(new Command("restore", "Backup and restore of one group, beside etcd's snapshot") { megabytes }, args,
+            (parsed, report, cancellation) => BackupRuns.RoundTripAsync(parsed.GetRequiredValue(megabytes), report, cancellation));
     }
 
     private static Command TransferCommand(string[] args)

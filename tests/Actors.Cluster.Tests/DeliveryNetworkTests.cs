@@ -33,6 +33,31 @@ public sealed class DeliveryNetworkTests(ITestOutputHelper output)
     });
 
     [LongFact]
+    public Task After_a_restore_an_edge_drops_its_copies_and_refuses_the_keys_until_they_are_confirmed() =>
+        RealEdges.WithAsync(output, 2, Patient, async (network, folder) =>
+        {
+            using var key = RSA.Create(2048);
+            await File.WriteAllTextAsync(folder.File("key.pem"), key.ExportRSAPrivateKeyPem());
+            var host = await network.RunAsync("distribution", "create", "--origin", network.Origin, "signed-by=readers");
+            var id = await network.RunAsync("distribution", "key", "add", "readers", "key.pem");
+            var signed = await NodeProgram.RunAsync(folder.Path, "sign", $"http://{host}/news/a", "--key", "key.pem", "--until", "1h");
+            var url = signed.Output.Trim();
+            var copy = await network.GetAsync(1, url);
+            await network.RunAsync("backup", "--all", "--to", "backups");
+            await network.ReplaceClusterAsync(folder);
+            Assert.Equal(copy, await network.GetAsync(1, url));
+
+            var restored = await network.Up.CommandAsync("restore", "--all", "--from", "backups").SucceedsAsync();
+            await network.RunAsync("invalidate", host, "/other", "--wait");
+
+            Assert.Contains("as public as they were", restored.Error + restored.Output, StringComparison.Ordinal);
+            Assert.Equal("403", await network.GetAsync(1, url));
+            Assert.Contains("unconfirmed", await network.RunAsync("distribution", "key", "list"), StringComparison.Ordinal);
+            await network.RunAsync("distribution", "key", "confirm", id);
+            Assert.DoesNotContain(await network.GetAsync(1, url), (string[])[copy, "403"]);
+        });
+
+    [LongFact]
     public Task Signatures_certificates_guards_budgets_and_DNS_work_from_outside()
     {
         Needs.Aws();

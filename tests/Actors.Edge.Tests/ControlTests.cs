@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Actors.Edge.Control;
 using Actors.Edge.Following;
 using Actors.Edge.Settings;
@@ -93,6 +94,27 @@ public sealed class ControlTests
         await CreateAsync(Control, "");
 
         Assert.True(ahead.Accepts(await Control.NewsAsync(ahead.Revision)));
+    }
+
+    [Fact]
+    public async Task After_a_restore_no_key_is_valid_until_it_is_confirmed_and_no_withdrawn_key_can_be_confirmed()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        foreach (var id in (string[])["kept", "earlier", "later"])
+            await Control.AddKeyAsync(id, "readers", key.ExportSubjectPublicKeyInfoPem());
+        await Control.WithdrawKeyAsync("earlier");
+
+        new ControlMachine().OnClusterRestored(new TestContext(_group.Space, 0));
+        Assert.Empty(await ValidAsync());
+        await Control.WithdrawKeyAsync("later");
+        await Control.ConfirmKeyAsync("kept");
+
+        await Assert.ThrowsAsync<OperationFailedException>(() => Control.ConfirmKeyAsync("earlier"));
+        await Assert.ThrowsAsync<OperationFailedException>(() => Control.ConfirmKeyAsync("later"));
+        Assert.Equal(["kept"], await ValidAsync());
+
+        async Task<IEnumerable<string>> ValidAsync() =>
+            (await Control.NewsAsync(0)).Changes.Where(change => change.Key!.PublicKey is not null).Select(change => change.Key!.Id);
     }
 
     private static Task<Change> CreateAsync(ControlClient control, string settings, string name = "") => control.CreateAsync(SettingsDocument.Parse($"origin = \"http://first\"\n{settings}"), name);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Actors.Edge.Control;
 
 /// <summary>One change of the network. Exactly one of its three parts is set.</summary>
@@ -34,8 +36,15 @@ internal sealed record DistributionRecord(string Id, Edition? Current, Edition? 
     public IEnumerable<Edition> Editions() => new[] { Current, Staged }.OfType<Edition>();
 }
 
-/// <param name="PublicKey">In PEM. Null when the key is withdrawn.</param>
-internal sealed record SigningKey(string Id, string Group, string? PublicKey);
+/// <param name="PublicKey">In PEM. Null when the key is withdrawn or unconfirmed.</param>
+internal sealed record SigningKey(string Id, string Group, string? PublicKey)
+{
+    /// <summary>The public key from a backup, until an operator confirms it. It may have been withdrawn after the backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Unconfirmed { get; init; }
+
+    public SigningKey Suspended() => this with { PublicKey = null, Unconfirmed = PublicKey ?? Unconfirmed };
+}
 
 /// <param name="Targets">Paths, paths with <c>*</c> at the end, and <c>tag:NAME</c>.</param>
 internal sealed record Invalidation(string Distribution, IReadOnlyList<string> Targets);

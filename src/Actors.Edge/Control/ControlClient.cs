@@ -54,6 +54,15 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
         return SubmitAsync<Change>(new(ControlOperation.AddKey) { Key = new SigningKey(id, group, key.PublicPem) });
     }
 
+    /// <summary>Adds a key of a restored backup again. The group refuses that if the key was withdrawn meanwhile.</summary>
+    public async Task<Change> ConfirmKeyAsync(string id)
+    {
+        var key = (await NewsAsync(0)).Changes.Select(change => change.Key).FirstOrDefault(key => key?.Id == id);
+        return key?.Suspended().Unconfirmed is { } pem
+            ? await AddKeyAsync(id, key.Group, pem)
+            : throw GroupOperator.Refused($"{ControlMachine.Missing}key '{id}' to confirm: 'actors distribution key list' names all");
+    }
+
     public Task<Change> WithdrawKeyAsync(string id) => SubmitAsync<Change>(new(ControlOperation.WithdrawKey, id));
 
     public Task<Grant> DrawAsync(string origin, Draw draw) => SubmitAsync<Grant>(new(ControlOperation.Draw, origin) { Draw = draw }, Network.PeerTimeout);

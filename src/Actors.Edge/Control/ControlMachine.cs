@@ -1,15 +1,20 @@
 using System.Buffers;
 using Actors.Edge.Settings;
 using Actors.Replication;
+using Actors.Replication.Operations;
 
 namespace Actors.Edge.Control;
 
 /// <summary>The state machine of the control group: distributions, signing keys, invalidations and budgets.</summary>
 /// <remarks>It reads no settings itself. During an upgrade its replicas would not agree on which settings exist.</remarks>
-internal sealed class ControlMachine : IStateMachine, ILossAware
+internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
 {
     /// <summary>A refusal begins so when its subject does not exist.</summary>
     public const string Missing = "there is no ";
+
+    public string RestoreWarning =>
+        "the paths of all distributions are as public as they were at the backup: check them. "
+        + "Edges refuse each signing key until 'actors distribution key confirm KEY'";
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
@@ -34,6 +39,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware
 
     public void OnRestored(ApplyContext context) => context.BeginHistory();
 
+    public void OnClusterRestored(ApplyContext context) => context.State.SuspendKeys();
+
     private static ControlRequest Read(ReadOnlySpan<byte> bytes) => bytes is [(byte)'{', ..]
         ? Json.Read<ControlRequest>(bytes)
         : throw new CommandRejectedException("this group controls the delivery network and has no keys: see 'actors distribution'");
@@ -53,12 +60,13 @@ internal sealed class ControlMachine : IStateMachine, ILossAware
             case ControlOperation.Invalidate:
                 return context.Append(new Change(revision, Invalidation: new Invalidation(Find(state, request.Name).Distribution!.Id, request.Targets)));
             case ControlOperation.AddKey:
-                return state.Latest($"key {request.Key!.Id}") is not { } same ? context.Append(new Change(revision, Key: request.Key))
+                return state.Latest($"key {request.Key!.Id}") is not { } same || same.Key == request.Key.Suspended()
+                    ? context.Append(new Change(revision, Key: request.Key))
                     : same.Key == request.Key ? same
                     : throw new CommandRejectedException($"key {request.Key.Id} {(same.Key!.PublicKey is null ? "was withdrawn" : "exists already")}: an id is used once, so choose another id");
             case ControlOperation.WithdrawKey:
                 var key = state.Latest($"key {request.Name}")?.Key ?? throw new CommandRejectedException($"{Missing}key '{request.Name}': 'actors distribution key list' names all");
-                return context.Append(new Change(revision, Key: key with { PublicKey = null }));
+                return context.Append(new Change(revision, Key: key with { PublicKey = null, Unconfirmed = null }));
             default:
                 var latest = Find(state, request.Name);
                 if (request.Operation is not ControlOperation.Delete && request.Revision != latest.Revision)

@@ -58,6 +58,13 @@ internal static class ControlState
         context.State.Write(RevisionsKey, new Revisions(revision, revision, revision));
     }
 
+    /// <summary>Only for the beginning of a history, because the changes keep their revisions.</summary>
+    public static void SuspendKeys(this IStateSpace state)
+    {
+        foreach (var change in state.ReadAll<long>(Subjects + "key ").Select(revision => state.Read<Change>(KeyOf(revision))!).ToList())
+            state.Write(KeyOf(change.Revision), change with { Key = change.Key!.Suspended() });
+    }
+
     /// <summary>One page of news.</summary>
     /// <param name="isWhole">The page continues the whole state.</param>
     public static News NewsAfter(this IStateReader state, long after, bool isWhole)

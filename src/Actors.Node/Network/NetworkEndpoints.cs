@@ -67,6 +67,8 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
             request => request.InvalidateAsync()) with { Right = Right.Write, Body = ApiContent.Text },
         Change("PUT", "/v1/signing-keys/{id}", "addSigningKey", "Adds a public key.", request => request.AddKeyAsync(), "group")
             with { Body = ApiContent.Text },
+        Change("POST", "/v1/signing-keys/{id}/confirmation", "confirmSigningKey", "Makes a key of a restored backup valid again.",
+            request => request.Control.ConfirmKeyAsync(request.Id)),
         Change("DELETE", "/v1/signing-keys/{id}", "withdrawSigningKey", "Withdraws a signing key.",
             request => request.Control.WithdrawKeyAsync(request.Id)),
     ];

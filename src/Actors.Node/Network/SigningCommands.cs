@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Actors.Edge;
+using Actors.Edge.Control;
 using Actors.Edge.Signing;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Configuration.Hocon;
@@ -8,10 +9,13 @@ using Actors.Node.Commands;
 
 namespace Actors.Node.Network;
 
-/// <summary><c>actors sign</c> and <c>actors distribution key add|list|withdraw</c>.</summary>
+/// <summary><c>actors sign</c> and <c>actors distribution key add|list|confirm|withdraw</c>.</summary>
 internal static class SigningCommands
 {
-    public static Command Key(Terminal terminal) => new("key", "The public keys for signed URLs: add, list, withdraw") { Add(terminal), List(terminal), Withdraw(terminal) };
+    public static Command Key(Terminal terminal) => new("key", "The public keys for signed URLs: add, list, confirm, withdraw")
+    {
+        Add(terminal), List(terminal), Confirm(terminal), Withdraw(terminal),
+    };
 
     public static Command Sign(Terminal terminal)
     {
@@ -63,7 +67,20 @@ internal static class SigningCommands
     }
 
     private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints all keys with their groups", [], async context => terminal.Print(TextTable.Lines(
-        [["key", "group", "state"], .. (await context.ReadAsync("/v1/signing-keys")).As<KeyList>().Keys.Select(key => (string[])[key.Id, key.Group, key.PublicKey is null ? "withdrawn" : "valid"])])), hasGroup: false);
+        [["key", "group", "state"], .. (await context.ReadAsync("/v1/signing-keys")).As<KeyList>().Keys.Select(RowOf)])), hasGroup: false);
+
+    private static string[] RowOf(SigningKey key) =>
+        [key.Id, key.Group, key.PublicKey is not null ? "valid" : key.Unconfirmed is not null ? "unconfirmed" : "withdrawn"];
+
+    private static Command Confirm(Terminal terminal)
+    {
+        var id = new Argument<string>("KEY") { Description = "The id of the key" };
+        return ClientCommand.Create(terminal, "confirm", "Makes a key of a restored backup valid again", [id], async context =>
+        {
+            await DistributionCommand.ChangeAsync(context, HttpMethod.Post, $"{PathOf(context.Parsed.GetValue(id)!)}/confirmation");
+            return ExitCode.Ok;
+        }, hasGroup: false);
+    }
 
     private static Command Withdraw(Terminal terminal)
     {

@@ -42,9 +42,9 @@ internal sealed class ActorsLoadClient : ILoadClient
     public Task WriteAsync(int key) => PutAsync(_keys[key]);
 
     /// <summary>As <see cref="WriteAsync"/>, under any key.</summary>
-    public async Task PutAsync(byte[] key)
+    public async Task PutAsync(byte[] key, byte[]? value = null)
     {
-        var result = await _client.PutAsync(key, _value);
+        var result = await _client.PutAsync(key, value ?? _value);
         if (result.Outcome is not Outcome.Ok)
             throw new InvalidDataException($"actors: {result.Outcome}: {result.Error}");
     }

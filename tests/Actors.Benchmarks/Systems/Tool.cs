@@ -8,6 +8,7 @@ internal sealed partial record Tool(string Executable, string Package)
 {
     public static readonly Tool Chromium = new("chromium", "chromium");
     public static readonly Tool Etcd = new("etcd", "etcd-server");
+    public static readonly Tool Etcdctl = new("etcdctl", "etcd-client");
     public static readonly Tool Redis = new("redis-server", "redis-server");
     public static readonly Tool Nginx = new("nginx", "nginx");
     public static readonly Tool Varnish = new("varnishd", "varnish");

@@ -42,6 +42,18 @@ internal sealed class RealEdges(RealUp up, int port, int count, HttpClient http)
         return result.Output.Trim();
     }
 
+    /// <summary>Begins a new cluster on the same addresses. The edges keep their own state and their copies.</summary>
+    public async Task ReplaceClusterAsync(Scratch folder)
+    {
+        List<string> nodes = ["n1", .. Edges.Select(edge => $"e{edge}")];
+        foreach (var node in nodes)
+            await RunAsync("stop", node);
+        var data = nodes.SelectMany(node => new DirectoryInfo(folder.Path).GetDirectories(node, SearchOption.AllDirectories)).ToList();
+        foreach (var entry in data.SelectMany(each => each.GetFileSystemInfos()).Where(entry => entry.Name != "edge"))
+            Directory.Move(entry.FullName, folder.File(Path.GetRandomFileName()));
+        await Task.WhenAll(nodes.Select(node => RunAsync("start", node)));
+    }
+
     /// <summary>Sends a request to the HTTP API of n1.</summary>
     public async Task<JsonNode> PostAsync(string path, string body = "")
     {

@@ -41,4 +41,9 @@ internal interface IBackupAware
 
     /// <summary>What an operator should know after a restore, in one line; usually nothing.</summary>
     string RestoreWarning => "";
+
+    /// <summary>Called after <see cref="ILossAware.OnRestored"/>, but not for the backup file of a single group.</summary>
+    void OnClusterRestored(ApplyContext context)
+    {
+    }
 }

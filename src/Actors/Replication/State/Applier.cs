@@ -397,6 +397,8 @@ internal sealed partial class Applier
         _revisionsAhead = Math.Max(_revisionsAhead, revision - Position.Index);
         Events.StartAfter(Revision);        // the restored changes were published in another cluster
         (_machine as ILossAware)?.OnRestored(_context);
+        if (_restore.Revision == 0 && Level >= GroupLevel.Backups)      // only the restore of a cluster begins without a revision
+            (_machine as IBackupAware)?.OnClusterRestored(_context);
     }
 
     private void Delete(in Operation operation)

@@ -12,8 +12,25 @@ groups:
         expr: increase(actors_broadcast_missed_total{group!="edges"}[5m]) > 0 or (actors_broadcast_missed_total{group!="edges"} > 0 unless actors_broadcast_missed_total offset 5m)
         labels: { severity: critical }
         annotations: { summary: "A member of broadcast group {{ $labels.group }} at {{ $labels.instance }} lacks messages for good" }
+      - alert: ActorsBackupOverdue    # the second part sees a schedule that has never succeeded; raise 'for' if a backup takes longer
+        expr: >
+          min by (job) (actors_backup_age_seconds >= 0) > 2 * max by (job) (actors_backup_interval_seconds > 0)
+          or (max by (job) (actors_backup_age_seconds) < 0 and max by (job) (actors_backup_interval_seconds) > 0)
+        for: 30m
+        labels: { severity: critical }
+        annotations: { summary: "The cluster has no good backup from the last two intervals; see 'actors status'" }
+      - alert: ActorsBackupFails      # a failed backup is tried again after 5 minutes
+        expr: max by (job) (actors_backup_failed) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "The scheduled backups fail; 'actors status' says why" }
 
       # Service
+      - alert: ActorsRestoreAwaited
+        expr: max by (job) (actors_restore_awaited) > 0
+        for: 30m
+        labels: { severity: critical }
+        annotations: { summary: "The cluster serves nothing until actors.restore-from is done; see 'actors status'" }
       - alert: ActorsOutOfService
         expr: actors_replica_role == 5
         labels: { severity: critical }

@@ -113,3 +113,33 @@ tests:
       - { expr: *firing, eval_time: 11m, exp_samples: [{ labels: '{alertname="ActorsNoSpareMember"}', value: 1 }] }
       - { expr: *firing, eval_time: 15m, exp_samples: [&stuck { labels: '{alertname="ActorsGroupStuck"}', value: 1 }] }
       - { expr: *firing, eval_time: 23m, exp_samples: [*stuck, { labels: '{alertname="ActorsClusterWaits"}', value: 1 }] }
+
+  - name: A backup is overdue after two intervals, but not without a schedule or at one node that is behind
+    interval: 1m
+    input_series:
+      - { series: 'actors_backup_age_seconds{job="a",node="n1"}', values: '0+60x200' }
+      - { series: 'actors_backup_age_seconds{job="a",node="n2"}', values: '-1x200' }
+      - { series: 'actors_backup_interval_seconds{job="a",node="n1"}', values: '3600x200' }
+      - { series: 'actors_backup_age_seconds{job="b",node="n1"}', values: '-1x50 9000x150' }
+      - { series: 'actors_backup_interval_seconds{job="b",node="n1"}', values: '0x200' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 45m }
+      - { expr: *firing, eval_time: 145m }
+      - { expr: *firing, eval_time: 155m, exp_samples: [&overdue { labels: '{alertname="ActorsBackupOverdue"}', value: 1 }] }
+
+  - name: A schedule that has never succeeded, a failed backup and an awaited restore are seen when they last
+    interval: 1m
+    input_series:
+      - { series: 'actors_backup_age_seconds{node="n1"}', values: '-1x100' }
+      - { series: 'actors_backup_interval_seconds{node="n1"}', values: '86400x100' }
+      - { series: 'actors_backup_failed{node="n1"}', values: '0x40 1x60' }
+      - { series: 'actors_restore_awaited{node="n1"}', values: '0x40 1x60' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 25m }
+      - { expr: *firing, eval_time: 35m, exp_samples: [*overdue] }
+      - expr: *firing
+        eval_time: 75m
+        exp_samples:
+          - *overdue
+          - { labels: '{alertname="ActorsBackupFails"}', value: 1 }
+          - { labels: '{alertname="ActorsRestoreAwaited"}', value: 1 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -105,6 +106,10 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     /// <summary>Left out while nothing is stuck.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
+
+    /// <summary>Left out while there is nothing to say, and for one group, whose token may not know of others.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BackupState? Backup { get; init; }
 }
 
 /// <summary><c>GET /v1/status</c>: the nodes and groups, as far as this node knows them.</summary>
@@ -136,6 +141,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         {
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
             Stuck = stuck.Count > 0 ? stuck : null,
+            Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
         };
     }
 

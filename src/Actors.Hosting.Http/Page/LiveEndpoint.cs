@@ -68,7 +68,7 @@ internal sealed class LiveEndpoint(
             events.Add("nodes", document.Nodes);
             events.Add("groups", document.Groups.Select(group => group.Name));
             events.AddChanged("group", document.Groups, group => group.Name);
-            events.Add("health", new { document.Weakest, Stuck = document.Stuck ?? [] });
+            events.Add("health", new { document.Weakest, Stuck = document.Stuck ?? [], document.Backup });
         }
 
         async Task SendAsync()

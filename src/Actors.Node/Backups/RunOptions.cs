@@ -41,9 +41,9 @@ internal sealed class RunOptions(string kind, string place, params Option[] own)
     }
 
     /// <summary>Refuses the options that mean nothing for a backup file.</summary>
-    public void RefuseWith(string file, ParseResult parsed, string? except = null)
+    public void RefuseWith(string file, ParseResult parsed, params string[] except)
     {
-        if (All.FirstOrDefault(option => option.Name != except && IsGiven(parsed, option.Name)) is not { } given)
+        if (All.FirstOrDefault(option => !except.Contains(option.Name) && IsGiven(parsed, option.Name)) is not { } given)
             return;
         throw new CommandException(ExitCode.Usage, file.StartsWith('-')
             ? $"'{file}' is not an option here. See: actors {kind} --help"

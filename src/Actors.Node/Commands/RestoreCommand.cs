@@ -24,15 +24,17 @@ internal static class RestoreCommand
         return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
         {
             var parsed = context.Parsed;
-            if (parsed.GetValue(files) is [var first, ..] paths)
+            var (paths, isKeyspace) = (parsed.GetValue(files) ?? [], parsed.GetValue<string?>("--keyspace") is not null);
+            if (paths.Length > 0)
+                options.RefuseWith(paths[0], parsed, except: isKeyspace ? ["--keyspace", "--as"] : []);
+            if (paths.Length > 0 && !isKeyspace)
             {
-                options.RefuseWith(first, parsed);
-                return paths.Length == 1 ? await RestoreFileAsync(context, first)
+                return paths.Length == 1 ? await RestoreFileAsync(context, paths[0])
                     : throw new CommandException(ExitCode.Usage, $"'{paths[1]}' is one argument too many: several files need --keyspace");
             }
 
             var order = options.OrderOf(parsed) with { Backup = parsed.GetValue(backup), As = parsed.GetValue(name) };
-            var restored = await options.RunAsync(context, order);
+            var restored = await (paths.Length > 0 ? ShardRestore.RunAsync(context, order, paths) : options.RunAsync(context, order));
             await terminal.Error.WriteLineAsync($"restored {BackupLines.Content(restored)} from {restored.Id}, as of {restored.Time:u}");
             return ExitCode.Ok;
         }, timeoutSeconds: DaySeconds);
@@ -46,7 +48,7 @@ internal static class RestoreCommand
     }
 
     /// <summary>The content of a backup that was compressed with gzip. Other files are returned unchanged.</summary>
-    private static Stream Unpacked(FileStream file)
+    public static Stream Unpacked(FileStream file)
     {
         if (!file.CanSeek)
             return file;

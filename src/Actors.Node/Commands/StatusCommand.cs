@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Actors.Hosting;
 using Actors.Hosting.Http;
+using Actors.Node.Backups;
 
 namespace Actors.Node.Commands;
 
@@ -30,7 +31,7 @@ internal static class StatusCommand
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
                 await terminal.Text.WriteLineAsync($"{node.Name} sends its messages by Akka.Remote, which is slower, to {node.Detours}");
-            foreach (var line in Verdict(status))
+            foreach (var line in Verdict(status).Concat(BackupLines.Status(status.Backup)))
                 await terminal.Error.WriteLineAsync(line);      // scripts read the table
             return ExitCode.Ok;
         });

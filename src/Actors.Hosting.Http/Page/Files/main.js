@@ -5,7 +5,7 @@ import { chosenOf, shardsOf, showGroups, spaces } from "./groups.js";
 import { live } from "./live.js";
 import { cluster, conditionOf, healthOf, healthOfBroadcast, healthOfEdge, leads, present, writesOf } from "./model.js";
 import { COPIES, Picture } from "./picture.js";
-import { bytes, count, duration, hitRatio, list, rate, several } from "./words.js";
+import { age, bytes, count, duration, hitRatio, list, rate, several } from "./words.js";
 
 const picture = new Picture(byId("picture"));
 const STUCK_SHOWN = 6;
@@ -18,6 +18,7 @@ function show() {
   const chosen = chosenOf(all);
   showHealth(all);
   showMargin();
+  showBackup();
   if (chosen) {
     showGroups(all, chosen);
     showChosen(chosen);
@@ -60,7 +61,8 @@ function showHealth(all) {
   const broken = cluster.all.find(group => healthOf(group)[0] === "bad");
   const off = cluster.nodes.filter(node => conditionOf(node)[1] !== "good");
   const edges = (cluster.network?.edges ?? []).map(healthOfEdge).filter(([tone]) => tone !== "good");
-  const [tone, text] = without.length > 0 ? ["bad", cluster.all.length === 1 ? "Nobody leads the group, so writes wait" : `${count(without.length)} of ${count(cluster.all.length)} groups cannot take writes`]
+  const [tone, text] = cluster.backup?.awaitedRestore ? ["bad", "The cluster waits for its restore"]
+    : without.length > 0 ? ["bad", cluster.all.length === 1 ? "Nobody leads the group, so writes wait" : `${count(without.length)} of ${count(cluster.all.length)} groups cannot take writes`]
     : broken ? ["bad", `In ${broken.name}, ${healthOf(broken)[1]}`]
     : cluster.weakest?.survives < 0 ? ["bad", `Group ${cluster.weakest.group} cannot take writes`]
     : off.length > 0 ? ["warn", `${list(off.map(said))}. Writes continue.`]
@@ -93,7 +95,22 @@ function showMargin() {
     lines.push(`and ${count(cluster.stuck.length - STUCK_SHOWN)} more, which 'actors status' lists`);
   if (lines.length === 0)
     wholeAt = performance.now();
-  keyed(byId("stuck"), performance.now() - wholeAt < STUCK_AFTER_MS ? [] : lines, (_, i) => i, () => html("li", {}), say);
+  const { failure, awaitedRestore } = cluster.backup ?? {};
+  const lasting = [awaitedRestore, failure && `the last scheduled backup has failed: ${failure}`].filter(Boolean);
+  const shown = performance.now() - wholeAt < STUCK_AFTER_MS ? lasting : [...lasting, ...lines];
+  keyed(byId("stuck"), shown, (_, i) => i, () => html("li", {}), say);
+}
+
+/**
+ * Shows the age of the last good backup.
+ * @returns {void}
+ */
+function showBackup() {
+  const { ageSeconds = null, everySeconds = null } = cluster.backup ?? {};
+  const isOverdue = everySeconds !== null && (ageSeconds ?? Infinity) > 2 * everySeconds;
+  set(byId("backup"), { "data-tone": isOverdue ? "warn" : null });
+  say(byId("backup"), ageSeconds !== null ? `The last good backup is ${age(ageSeconds)} old.`
+    : isOverdue ? "The schedule has made no good backup yet." : "");
 }
 
 /** Several events come together, and the page is drawn once. */

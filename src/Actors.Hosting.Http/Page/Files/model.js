@@ -19,6 +19,8 @@ export const cluster = {
   weakest: null,
   /** @type {{group: string, kind: string, line: string}[]} */
   stuck: [],
+  /** @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string}} */
+  backup: null,
 
   /** Takes an event of /v1/live. */
   take(name, data) {

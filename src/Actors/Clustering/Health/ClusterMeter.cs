@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Text.Json;
+using Actors.Backups;
 
 namespace Actors.Clustering;
 
@@ -24,6 +25,15 @@ internal sealed class ClusterMeter
         Meter.CreateObservableGauge(
             "actors.cluster.stuck", () => Living.Keys.SelectMany(node => node.Stuck()), "{trouble}",
             "Stuck groups, hand-overs and decommissions, by kind");
+        BackupGauge(
+            "actors.backup.age", "s", "The age of the last good backup; -1 without one",
+            (status, now) => now - status.LastGoodTime is { } age ? Math.Max(0, age.TotalSeconds) : -1);
+        BackupGauge(
+            "actors.backup.interval", "s", "actors.backup.every; 0 without a schedule", (status, _) => status.Every?.TotalSeconds ?? 0);
+        BackupGauge(
+            "actors.backup.failed", null, "1 when the last scheduled backup has failed", (status, _) => status.Failure is "" ? 0 : 1);
+        BackupGauge(
+            "actors.restore.awaited", null, "1 until actors.restore-from is done", (status, _) => status.AwaitedRestore is "" ? 0 : 1);
     }
 
     public ClusterMeter(ClusterNode node)
@@ -56,6 +66,14 @@ internal sealed class ClusterMeter
         _examine();
         return _health;
     }
+
+    // Each node reports these from its copy of the root.
+    private static void BackupGauge(string name, string? unit, string description, Func<BackupStatus, DateTimeOffset, double> read) =>
+        Meter.CreateObservableGauge(
+            name,
+            () => from meter in Living.Keys
+                  select new Measurement<double>(read(meter._node.Admin.BackupStatus, meter._node.Time.GetUtcNow()), meter.Tag),
+            unit, description);
 
     // A series that is left out would keep its last value in OpenTelemetry.
     private Measurement<double> Survives() => new(Collect()?.Weakest?.Survives ?? double.NaN, Tag);

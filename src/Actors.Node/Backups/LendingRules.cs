@@ -13,10 +13,9 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
     private readonly BackupRepository _repository = new(target);
     private readonly ConcurrentDictionary<string, Lazy<Task<HashSet<string>>>> _earlierFiles = new();
-    private Task<HashSet<string>>? _usedChunks;
     private string? _cluster;
-    private Manifest? _begun;
-    private volatile Manifest? _made;
+    private Manifest? _own;
+    private volatile Lazy<Task<HashSet<string>>>? _removable;      // null until the new backup exists
 
     private enum Place
     {
@@ -49,9 +48,10 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         if (place is Place.Manifest)
         {
             var manifest = Manifest.Decode(path, content.ToArray(), _repository.Cipher);
-            Require(isNew && Interlocked.CompareExchange(ref _begun, manifest, null) is null, "write", path);
+            Require(isNew && (Interlocked.CompareExchange(ref _own, manifest, null) ?? manifest).Id == manifest.Id, "write", path);
             await target.WriteAsync(path, content, cancellation);
-            _made = manifest;
+            if (path == manifest.Path)
+                _removable = new(() => FindRemovableAsync(manifest, cancellation));
         }
         else if (isNew)
         {
@@ -61,11 +61,7 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
 
     public async Task DeleteAsync(string path, CancellationToken cancellation)
     {
-        var made = _made;
-        if (path == made?.Path)
-            _made = null;       // the node has lost its lock, and takes the backup back
-        else
-            Require(keep is not null && made is { IsWhole: true } && await HasExpiredAsync(path, made, cancellation), "delete", path);
+        Require(path == _own?.DraftPath || (_removable is { } removable && (await removable.Value).Contains(path)), "delete", path);
         await target.DeleteAsync(path, cancellation);
     }
 
@@ -84,7 +80,7 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         [""] when !isBackup => Place.Folder,
         [var cluster, ..] when !MayEnter(cluster) => Place.Foreign,
         [_] or [_, "backups" or "chunks"] => Place.Folder,
-        [_, "backups", var file] when file.Split('.') is [var id, "json"] && IsId(id) => Place.Manifest,
+        [_, "backups", var file] when file.Split('.') is [var id, "json" or "draft"] && IsId(id) => Place.Manifest,
         [_, "chunks", var generation] when IsNumber(generation) => Place.Folder,
         [_, "chunks", var generation, var name] when IsNumber(generation) && Manifest.IsHex(name, 64) => Place.Chunk,
         _ => Place.Foreign,
@@ -100,30 +96,13 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         return (await earlier.Value).Contains(path[(slash + 1)..]);
     }
 
-    private async Task<bool> HasExpiredAsync(string path, Manifest made, CancellationToken cancellation) => PlaceOf(path) switch
+    private async Task<HashSet<string>> FindRemovableAsync(Manifest made, CancellationToken cancellation)
     {
-        Place.Manifest => await _repository.ReadAsync(made.ClusterId, Path.GetFileNameWithoutExtension(path), cancellation) is not { } old
-            || (made.Time - old.Time > keep && TimeProvider.System.GetUtcNow() + ClockTolerance - old.Time > keep),
-        Place.Chunk => !(await UsedChunksAsync(made.ClusterId, cancellation)).Contains(path),
-        _ => false,
-    };
-
-    // The node removes manifests before chunks, so one look is enough.
-    private Task<HashSet<string>> UsedChunksAsync(string cluster, CancellationToken cancellation)
-    {
-        lock (_earlierFiles)
-            return _usedChunks ??= FindAsync();
-
-        async Task<HashSet<string>> FindAsync()
-        {
-            var used = new HashSet<string>();
-            foreach (var id in await _repository.IdsAsync(cluster, cancellation))
-            {
-                if (await _repository.ReadAsync(cluster, id, cancellation) is { } kept)
-                    used.UnionWith(kept.Chunks.Select(name => $"{kept.ChunkFolder}/{name}"));
-            }
-
-            return used;
-        }
+        if (keep is null || !made.IsWhole)
+            return [];
+        if (made.Time > TimeProvider.System.GetUtcNow() + ClockTolerance)
+            throw new IOException($"the clock of the node says {made.Time:u}, far ahead of the command's: correct one of them");
+        var (expired, unused) = await Retention.FindAsync(_repository, made, keep.Value, cancellation);
+        return [.. expired, .. unused];
     }
 }

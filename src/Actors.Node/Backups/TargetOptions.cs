@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Actors.Backups;
-using Actors.Backups.S3;
 using Actors.Hosting;
 using Actors.Node.Commands;
 
@@ -32,15 +31,14 @@ internal sealed class TargetOptions
         var (address, keyFile, endpoint) = (parsed.GetValue<string?>(name), parsed.GetValue(KeyFile), parsed.GetValue(Endpoint));
         if (address is null)
             return (keyFile ?? endpoint) is null ? null : throw Wrong($"--key-file and --endpoint need {name}: a node uses its settings");
-        var isS3 = address.StartsWith("s3:", StringComparison.OrdinalIgnoreCase);
-        if (!isS3 && (address is "" or ['-', ..] || address.Contains("://", StringComparison.Ordinal)))
+        if (address is "" or ['-', ..])
             throw Wrong($"{name} must be a folder or s3://BUCKET/FOLDER");
-        if (!isS3 && endpoint is not null)
+        if (!BackupTargets.IsUrl(address) && endpoint is not null)
             throw Wrong($"--endpoint is only for s3://, but {name} is a folder");
         try
         {
             var key = keyFile is null ? null : BackupKeys.Read(keyFile);
-            return new LocalTarget(isS3 ? new S3Target(address, endpoint) : new FolderTarget(UserPath.Folder(address)), key);
+            return new LocalTarget(BackupTargets.Open(UserPath.Folder(address), endpoint), key);
         }
         catch (Exception e) when (e is ArgumentException or IOException)
         {

@@ -40,7 +40,7 @@ internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProg
         var part = new SavedPart(keyspace, shards[0].Machine, MachineLevel: 0, shards.Max(shard => shard.Info.Index));
         await writer.EndPartAsync(part with { Order = shards[0].Order, Homes = [.. homes.Except([""])] }).ConfigureAwait(false);
         var manifest = await writer.EndAsync().ConfigureAwait(false);
-        await repository.WriteAsync(manifest, cancellation).ConfigureAwait(false);
+        await repository.Target.WriteAsync(manifest.Path, manifest.Encode(repository.Cipher), cancellation).ConfigureAwait(false);
         return manifest;
 
         async Task AddAsync(Shard shard, ReadOnlyMemory<byte> chunk)
@@ -107,6 +107,6 @@ internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProg
     private sealed record Shard(string File, BackupInfo Info, UInt128 Id, string Machine, PlaceOrder Order, PlaceRange? Range)
     {
         public (string Cluster, string Name, string Machine, PlaceOrder Order) Keyspace =>
-            (Info.Cluster, Info.Group.Value[..(Info.Group.Value.LastIndexOf('.') + 1)], Machine, Order);
+            (Info.Cluster, ShardNames.OwnerOf(Info.Group).Keyspace, Machine, Order);
     }
 }

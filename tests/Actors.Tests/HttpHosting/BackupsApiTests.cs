@@ -34,7 +34,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
     [InlineData("backup --all --keep 14", "is not a duration")]
     [InlineData("backup --all --key-file key", "need --to")]
     [InlineData("backup --all --to folder --key-file missing", "does not exist")]
-    [InlineData("backup --all --to file:///folder", "must be a folder or")]
+    [InlineData("backup --all --to file:///folder", "write a folder, or")]
     [InlineData("restore a b", "several files need --keyspace")]
     [InlineData("restore a --as b", "--as is not for a backup file")]
     [InlineData("restore --keyspace k missing", "no such file")]

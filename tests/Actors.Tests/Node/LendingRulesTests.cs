@@ -56,7 +56,8 @@ public sealed class LendingRulesTests : IDisposable
         await RefusedAsync(() => SaveAsync(lent, New with { ClusterId = new string('f', 32) }));
         await SaveAsync(lent, New);
         await RefusedAsync(() => lent.DeleteAsync(Old.Path, default));
-        await lent.DeleteAsync(New.Path, default);
+        await RefusedAsync(() => lent.DeleteAsync(New.Path, default));
+        await lent.DeleteAsync(New.DraftPath, default);
     }
 
     [Fact]

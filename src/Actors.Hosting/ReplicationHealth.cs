@@ -19,7 +19,7 @@ internal static class ReplicationHealth
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var extension = ReplicationExtension.Of(system);
         var (replication, root) = (extension.Replication, extension.Node.Root?.Local);
-        if (root?.Refusal is { } refusal)
+        if ((root?.Refusal ?? extension.Probes.WhyNotRestored) is { } refusal)
             return HealthCheckResult.Unhealthy(refusal);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards);

@@ -74,12 +74,14 @@ internal sealed class PersistenceGroups : IExtension
                 return data;
             if (Settings.IsFixed(id))
                 return _plugins[id] = new PluginData(Own());
-            _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, Jobs.Stopping);
+            _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, AwaitsRestore, Jobs.Stopping);
             Jobs.Start($"find the groups of {id}", _ => ReportAsync(id, data));
             return data;
         }
 
         JournalGroups Own() => JournalOf(Settings.GroupOf(id), id);
+
+        bool AwaitsRestore() => IHostedNode.Of(_system).Node.Root?.Local.MayAwaitRestore is true;
     }
 
     /// <summary>Wakes the live queries of this node that read <paramref name="group"/>.</summary>

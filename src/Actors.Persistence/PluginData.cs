@@ -24,11 +24,12 @@ internal sealed class PluginData
 
     /// <param name="first">The groups of the default plugins.</param>
     /// <param name="own">Starts the id's own groups on this node.</param>
+    /// <param name="awaitsRestore">True while the cluster may wait for <c>actors.restore-from</c>.</param>
     /// <param name="end">Cancelled when the node stops.</param>
-    public PluginData(JournalGroups first, Func<JournalGroups> own, CancellationToken end)
+    public PluginData(JournalGroups first, Func<JournalGroups> own, Func<bool> awaitsRestore, CancellationToken end)
     {
         (_first, _own) = (first, new Lazy<JournalGroups>(own));
-        Settled = SettleAsync(end);
+        Settled = SettleAsync(awaitsRestore, end);
     }
 
     /// <summary>The groups, if this node knows them already.</summary>
@@ -84,12 +85,15 @@ internal sealed class PluginData
     }
 
     /// <summary>Asks until the groups are known, also when this node never uses the id. The other nodes need its replicas.</summary>
-    private async Task<JournalGroups> SettleAsync(CancellationToken end)
+    private async Task<JournalGroups> SettleAsync(Func<bool> awaitsRestore, CancellationToken end)
     {
         for (; ; await Task.Delay(Pause, end).ConfigureAwait(false))
         {
             try
             {
+                // The restore needs the own groups, and the first journal answers only after it.
+                if (awaitsRestore())
+                    _ = _own!.Value;
                 if (await FindAsync().ConfigureAwait(false) is { } groups)
                     return groups;
             }

@@ -27,6 +27,8 @@ internal static class Needs
 
     public static void Aws() => Require(NodeProgram.OnPath("aws"), "the AWS command line, to sign URLs (Debian: awscli)");
 
+    public static void SeaweedFs() => Require(NodeProgram.OnPath("weed"), "weed, as a server of S3 (conda-forge: seaweedfs)");
+
     public static void Chromium() => Require(NodeProgram.OnPath("chromium"), "chromium (Debian: chromium)");
 
     private static void Require(bool isThere, string what)

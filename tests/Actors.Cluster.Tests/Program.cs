@@ -25,6 +25,9 @@ internal static class Program
             case ["growing-shop", var node, var port, .. var seeds]:
                 await GrowingShop.RunAsync(node, Number(port)!.Value, seeds);
                 return 0;
+            case ["backed-up-shop", var file]:
+                await BackedUpShop.RunAsync(file);
+                return 0;
             case ["carts", var node, var folder, .. var ports]:
                 await CartNode.RunAsync(node, [.. ports.Select(port => int.Parse(port, CultureInfo.InvariantCulture))], folder);
                 return 0;

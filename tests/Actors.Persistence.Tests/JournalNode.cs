@@ -29,6 +29,9 @@ public abstract class JournalNode : IAsyncLifetime
     /// <summary>The folder that has the data folders.</summary>
     protected string Folder => _folder;
 
+    /// <summary>The setting for the next start.</summary>
+    protected string RestoreFrom { get; set; } = "";
+
     protected static TimeSpan Limit { get; } = TimeSpan.FromSeconds(60);
 
     protected IReplication Replication => Sys.GetReplication();
@@ -67,7 +70,11 @@ public abstract class JournalNode : IAsyncLifetime
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
             .WithClustering()
-            .WithReplication(options => (options.Cluster, options.Node, options.DataDirectory, options.Nodes["n1"]) = ("test", "n1", Path.Combine(_folder, data), ReplicationOptions.FromCluster))
+            .WithReplication(options =>
+            {
+                (options.Cluster, options.Node, options.DataDirectory) = ("test", "n1", Path.Combine(_folder, data));
+                (options.Nodes["n1"], options.RestoreFrom) = (ReplicationOptions.FromCluster, RestoreFrom);
+            })
             .WithReplicatedPersistence(group)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append));
         _host = builder.Build();

@@ -1,5 +1,6 @@
 using Actors.Clustering;
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Replication.Operations;
 using Akka.Actor;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -42,6 +43,10 @@ internal static class ClientHealth
 
     private static Task<string[]> OfGroupsAsync(ClientNode client, IEnumerable<GroupId> groups) => Task.WhenAll(groups.Select(async group =>
         client.View.WhyWaits(group) is [_, ..] why ? why
-        : (await client.Node.ClientOf(client.View.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false)).Any(LossPlan.Leads) ? ""
-        : $"{group}: no leader answers"));
+        : TroubleOf(group, await client.Node.ClientOf(client.View.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false))));
+
+    private static string TroubleOf(GroupId group, IEnumerable<ReplicaStatus> answers) =>
+        answers.FirstOrDefault(LossPlan.Leads) is not { Condition: var condition } ? $"{group}: no leader answers"
+        : condition is RestoreRecord.Awaited || condition.StartsWith(Restore.Partial, StringComparison.Ordinal) ? $"{group}: {condition}"
+        : "";
 }

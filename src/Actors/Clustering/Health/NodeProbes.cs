@@ -12,12 +12,20 @@ internal sealed class NodeProbes(ClusterNode self)
     private readonly ConcurrentDictionary<GroupId, bool> _caughtUp = [];
     private volatile bool _hasServed;
 
+    /// <summary>Why <c>actors.restore-from</c> keeps the node from serving; usually null.</summary>
+    public string? WhyNotRestored => self.Root is not { Local.MayAwaitRestore: true } root ? null
+        : root.Backups.Status.AwaitedRestore is [_, ..] line ? line
+        : root.Local.Condition is [_, ..] condition ? condition
+        : "the cluster is starting";
+
     /// <summary>Groups without a leader do not count, because no other node could serve them either.</summary>
     public async Task<IReadOnlyList<string>> WhyNotServingAsync()
     {
         var local = self.Root?.Local;
         if (local is { Refusal: not null } or { Identity: null, IsReleased: false })
             return [local.Condition.Length > 0 ? local.Condition : "the cluster is starting"];
+        if (WhyNotRestored is { } awaited)
+            return [awaited];
         var known = self.Replication.All.Count;
         var report = await new Examination(self).RunAsync(null).ConfigureAwait(false);
         if (!_hasServed && self.Replication.All.Count > known)

@@ -68,6 +68,11 @@ internal sealed class LocalRoot : IRoot
     /// <summary>True when the root has recorded this start. The copy then has all rows from before it.</summary>
     public bool IsRegistered => Copy.Node(Card.Name)?.Card.IsSameRun(Card) is true;
 
+    /// <summary>True until <c>actors.restore-from</c> is done, and while the root has not said whether that setting counts.</summary>
+    public bool MayAwaitRestore => Copy is var copy && RestoreRecord.In(copy, RestoreRecord.First) is { } restore
+        ? restore.Phase is not RestorePhase.Done
+        : Card.Restores && !IsReleased && copy.Cluster == ClusterRecord.First;
+
     public bool BeginsGroups => Identity is not null || (_settings.IsOpen && !IsReleased);
 
     /// <summary>Takes a later copy. Returns true when <see cref="Nodes"/> has changed.</summary>

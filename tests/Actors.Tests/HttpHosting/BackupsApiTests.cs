@@ -115,7 +115,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
     public async Task The_files_of_all_shards_are_restored_together_but_not_with_a_gap_or_an_overlap()
     {
         await StartAsync();
-        var keys = Enumerable.Range(0, 20).ToDictionary(n => $"key{n}", n => new string('x', n * 4000));
+        var keys = Enumerable.Range(0, 20).ToDictionary(n => $"key{n}", n => new string('x', n * 3200));
         foreach (var (key, value) in keys)
             (await Node.SendAsync($"PUT /v1/keyspaces/k/keys/{key}", value)).EnsureSuccessStatusCode();
         await RunAsync($"backup {Root}/early --group k.s1");

@@ -7,18 +7,33 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
 {
     public const string Checked = "a backup was checked";
 
-    private readonly Dictionary<string, int> _begun = [];       // by the end of a backup's id
+    private readonly Dictionary<string, int> _begun = [];       // by the path of a manifest
     private readonly SortedDictionary<string, Manifest> _seen = new(StringComparer.Ordinal);
 
     /// <summary>The backups that are not too old, oldest first.</summary>
     public IEnumerable<Manifest> Kept => _seen.Values.Where(manifest => _seen.Values.Last().Time - manifest.Time <= keep);
 
-    /// <summary>True for the first hold of a cut.</summary>
-    public bool OnHold(UInt128 cut) => _begun.TryAdd($"{(int)(cut & 0xffff):x4}", chains.Answers);
+    /// <summary>True for the request with which a backup begins.</summary>
+    public static bool ListsBackups(string verb, string path) => verb is "list" && path.EndsWith("/backups", StringComparison.Ordinal);
+
+    public static bool IsManifest(string path) => path.EndsWith(".json", StringComparison.Ordinal);
+
+    /// <summary>The target for the node with this time. It notes when each backup began.</summary>
+    public BackupRepository TargetFor(TimeProvider time)
+    {
+        var begun = 0;
+        return bucket.From(cluster.Simulation, time, (verb, path) =>
+        {
+            if (ListsBackups(verb, path))
+                begun = chains.Answers;
+            else if (verb is "write" && IsManifest(path))
+                _begun[path] = begun;
+        });
+    }
 
     public void Check()
     {
-        var fresh = bucket.Files.Keys.Where(path => path.EndsWith(".json", StringComparison.Ordinal)).Except(_seen.Keys).ToList();
+        var fresh = bucket.Files.Keys.Where(IsManifest).Except(_seen.Keys).ToList();
         fresh.ForEach(path => _seen[path] = Manifest.Decode(path, bucket.Files[path], bucket.Direct.Cipher));
         foreach (var manifest in Kept)
         {
@@ -28,7 +43,7 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
             if (!fresh.Contains(manifest.Path))
                 continue;
             var entries = bucket.EntriesOf(manifest.Id).Select(entry => (entry.Part, entry.Key));
-            chains.RequireOneMoment(manifest.Id, _begun.GetValueOrDefault(manifest.Id[^4..]), entries);
+            chains.RequireOneMoment(manifest.Id, _begun[manifest.Path], entries);
             cluster.Simulation.Reached(Checked);
         }
     }

@@ -1,6 +1,5 @@
 using Actors.Backups;
 using Actors.Clustering;
-using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
@@ -30,6 +29,7 @@ internal sealed class BackupSwarm
     private readonly SimBucket _bucket = new() { ChunkBytes = 128 };
     private readonly CauseChains _chains;
     private readonly BackupRules _rules;
+    private readonly HashSet<UInt128> _cuts = [];
     private double _accidents;
     private bool _isRestoring;
 
@@ -46,6 +46,8 @@ internal sealed class BackupSwarm
         foreach (var name in (string[])[BackupRules.Checked, HeldInMove, ClosedInMove, LateDeletion, LateManifest, Continued])
             _simulation.Sometimes(name);
     }
+
+    private List<SimMember> Awake => [.. _cluster.Running.Where(member => !member.Machine.IsPaused)];
 
     /// <summary>Runs one seed; see <see cref="Swarm.Run"/>.</summary>
     /// <exception cref="ArgumentException">The options have members, but a cluster has many groups.</exception>
@@ -83,7 +85,7 @@ internal sealed class BackupSwarm
         {
             Parts = parts => SimSettings.WithPatientRoot(parts) with
             {
-                Backups = _isRestoring ? new() : plan with { To = _bucket.From(_simulation, parts.Time) },
+                Backups = _isRestoring ? new() : plan with { To = _rules.TargetFor(parts.Time) },
             },
         };
         return _random.Chance(0.4) ? settings.WithCopies("chain", group => group with { Protocol = Protocol.Chain }) : settings;
@@ -148,7 +150,7 @@ internal sealed class BackupSwarm
         _cluster.Require("Hand-Overs End", () => IsMoving(Again) ? "a range of the restored keyspace still moves" : null);
         _cluster.Require("A Restored Group Serves", () => Compare([.. wanted], part.Revision));
         _rules.Check();
-        if (_simulation.Failures.FirstOrDefault(each => each.Exception.GetBaseException() is not Storage.StoreFailedException) is { } thrown)
+        if (_simulation.Failures.FirstOrDefault(f => f.Exception.GetBaseException() is not Storage.StoreFailedException) is { } thrown)
             _simulation.Fail("No Actor Throws", $"{thrown}");
     }
 
@@ -162,7 +164,7 @@ internal sealed class BackupSwarm
                 return null;
             if (_simulation.Now > calm)
                 Heal();
-            if (!_cluster.Running.Any(member => member.Node == running && !member.Machine.IsPaused))
+            if (!Awake.Exists(member => member.Node == running))
                 Start(TryAsync);
             return why;
         });
@@ -190,11 +192,12 @@ internal sealed class BackupSwarm
     private string? Compare(List<(string Key, long Revision)> wanted, long revision)
     {
         var (keys, found) = (CauseChains.KeysOf(_cluster.Running.First().Node, Again), new List<(string Key, long Revision)>());
-        for (ScanPage? page = null; page?.More is not false; found.AddRange(page.Entries.Select(each => (each.Key.ToText(), each.Revision))))
+        for (ScanPage? page = null; page?.More is not false;)
         {
             page = _cluster.Await(keys.ScanAsync("", found.LastOrDefault().Key ?? ""));
             if (page.Outcome is not Outcome.Ok)
                 return page.Error;
+            found.AddRange(page.Entries.Select(entry => (entry.Key.ToText(), entry.Revision)));
         }
 
         found.RemoveAll(entry => entry.Key == "new");
@@ -212,7 +215,7 @@ internal sealed class BackupSwarm
         foreach (var request in (message as Requests)?.Items.Where(request => request.Kind is RequestKind.Operation) ?? [])
         {
             var operation = Operation.Decode(request.Payload);
-            if (operation.Kind is OperationKind.Hold && _rules.OnHold(operation.Backup))
+            if (operation.Kind is OperationKind.Hold && _cuts.Add(operation.Backup))
                 Start(node => _chains.WriteAsync(node, 6));
             if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore && IsMoving(_isRestoring ? Again : Orders))
                 _simulation.Reached(_isRestoring ? ClosedInMove : HeldInMove);
@@ -223,15 +226,15 @@ internal sealed class BackupSwarm
 
     private TimeSpan OnRequest(string verb, string path)
     {
-        if (verb is "list" && path.EndsWith("/backups", StringComparison.Ordinal) && _random.Chance(_isRestoring ? 0.8 : 0.3))
+        if (BackupRules.ListsBackups(verb, path) && _random.Chance(_isRestoring ? 0.8 : 0.3))
         {
             Start(ReshapeAsync);
             return Seconds(0, _random.Chance(0.5) ? 0.2 : 1.5);
         }
 
         var isDeletion = verb is "delete" && path.Contains("/chunks/", StringComparison.Ordinal);
-        var isManifest = verb is "write" && path.EndsWith(".json", StringComparison.Ordinal);
-        if (!MayStrike(isDeletion || isManifest ? 0.5 : 0.02))
+        var isManifest = verb is "write" && BackupRules.IsManifest(path);
+        if (!MayStrike(isDeletion || isManifest ? 0.8 : 0.01))
             return _random.Chance(_accidents / 50) ? throw new IOException("the target is away") : Seconds(0, 0.01);
         if (isDeletion || isManifest)
             _simulation.Reached(isDeletion ? LateDeletion : LateManifest);
@@ -245,7 +248,7 @@ internal sealed class BackupSwarm
             return false;
         _simulation.After(Seconds(0, 0.01), () =>
         {
-            var member = _cluster.Running.FirstOrDefault(each => each.Name == BackupRecord.In(_cluster.Root).Node && !each.Machine.IsPaused);
+            var member = Awake.Find(each => each.Name == BackupRecord.In(_cluster.Root).Node);
             if (_random.Chance(0.85))
                 member?.Start();
             else
@@ -259,21 +262,21 @@ internal sealed class BackupSwarm
         if (MapOf(node, _isRestoring ? Again : Orders) is not { Shards: var shards })
             return Task.CompletedTask;
         var shard = Any(shards).Group;
-        if (_cluster.Root.Group(shard)?.Nodes is [_, ..] holders && node.Nodes.Except(holders).ToList() is [var free] && _random.Chance(0.3))
-            return node.Admin.MoveAsync(shard, Any(holders), free);
+        if (_cluster.Root.Group(shard)?.Nodes is [_, ..] holders && node.Nodes.Except(holders).ToList() is [var to] && _random.Chance(0.3))
+            return node.Admin.MoveAsync(shard, Any(holders), to);
         return shards.Count > 1 + _random.Next(2) ? node.Admin.MergeAsync(shard) : node.Admin.SplitAsync(shard);
     }
 
     private static Sharding.ShardMap? MapOf(ClusterNode node, string keyspace) =>
         node.Balancers.FirstOrDefault(each => each.Keyspace.Name == keyspace)?.Keyspace.Map;
 
-    private bool IsMoving(string keyspace) =>
-        _cluster.Running.Select(member => MapOf(member.Node, keyspace)).MaxBy(map => map?.Version)?.Moves.Any(move => move.IsUnderWay) is true;
+    private bool IsMoving(string keyspace) => _cluster.Running.Select(member => MapOf(member.Node, keyspace))
+        .MaxBy(map => map?.Version)?.Moves.Any(move => move.IsUnderWay) is true;
 
     /// <summary>Starts work on a node that runs, after the present step.</summary>
     private void Start(Func<ClusterNode, Task> work) => _simulation.After(TimeSpan.Zero, () =>
     {
-        if (_cluster.Running.Where(member => !member.Machine.IsPaused).ToList() is [_, ..] members && Any(members).Node is var node)
+        if (Awake is [_, ..] members && Any(members).Node is var node)
             node.Jobs.Start("use the cluster", _ => work(node));
     });
 

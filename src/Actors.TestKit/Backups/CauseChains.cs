@@ -30,7 +30,7 @@ internal sealed class CauseChains(Simulation simulation, IReadOnlyList<string> p
         }
     }
 
-    /// <summary>With each write, a backup must hold all that were answered before that one began. So it has a prefix of each chain.</summary>
+    /// <summary>With each write, a backup must hold all that were answered before that one began.</summary>
     /// <param name="begun"><see cref="Answers"/> when the backup began.</param>
     public void RequireOneMoment(string backup, int begun, IEnumerable<(string Part, string Key)> entries)
     {

@@ -24,8 +24,9 @@ internal sealed class SimBucket : IBackupTarget
     public IReadOnlyList<BackupSummary> Backups => Direct.ListAsync().GetAwaiter().GetResult();
 
     /// <summary>For the node with this time. A request takes effect even if the node has died or given up by then.</summary>
-    public BackupRepository From(Simulation simulation, TimeProvider time) =>
-        new(new Remote(this, simulation, time), Key, time) { ChunkBytes = ChunkBytes };
+    /// <param name="sent">Sees the requests of this node.</param>
+    public BackupRepository From(Simulation simulation, TimeProvider time, Action<string, string>? sent = null) =>
+        new(new Remote(this, simulation, time, sent), Key, time) { ChunkBytes = ChunkBytes };
 
     /// <summary>The entries in a backup of key-value groups and keyspaces.</summary>
     public List<(string Part, string Key, long Revision)> EntriesOf(string backup)
@@ -65,7 +66,7 @@ internal sealed class SimBucket : IBackupTarget
 
     public Task DeleteAsync(string path, CancellationToken cancellation) => Task.FromResult(Files.Remove(path));
 
-    private sealed class Remote(SimBucket bucket, Simulation simulation, TimeProvider time) : IBackupTarget
+    private sealed class Remote(SimBucket bucket, Simulation simulation, TimeProvider time, Action<string, string>? sent) : IBackupTarget
     {
         public string Name => bucket.Name;
 
@@ -83,6 +84,7 @@ internal sealed class SimBucket : IBackupTarget
 
         private async Task<T> SendAsync<T>(string verb, string path, Func<T> effect)
         {
+            sent?.Invoke(verb, path);
             var done = new TaskCompletionSource<T>();
             simulation.After(bucket.OnRequest(verb, path), () => done.SetResult(effect()));
             var result = await done.Task.ConfigureAwait(false);

@@ -102,7 +102,10 @@ public sealed class BackupRepository
             ? Manifest.Decode(Manifest.PathOf(cluster, id), file, Cipher)
             : null;
 
-    internal async Task<IEnumerable<string>> IdsAsync(string cluster, CancellationToken cancellation, string extension = Extension) =>
+    internal Task<IEnumerable<string>> IdsAsync(string cluster, CancellationToken cancellation) =>
+        IdsAsync(cluster, Extension, cancellation);
+
+    internal async Task<IEnumerable<string>> IdsAsync(string cluster, string extension, CancellationToken cancellation) =>
         from file in await Target.ListAsync($"{cluster}/backups", cancellation).ConfigureAwait(false)
         where file.EndsWith(extension, StringComparison.Ordinal)
         let id = file[..^extension.Length]

@@ -9,7 +9,7 @@ internal static class Retention
         BackupRepository repository, Manifest last, TimeSpan keep, CancellationToken cancellation)
     {
         var (target, cluster, used, expired) = (repository.Target, last.ClusterId, PathsOf(last).ToHashSet(), new List<string>());
-        var drafts = await repository.IdsAsync(cluster, cancellation, Manifest.DraftExtension).ConfigureAwait(false);
+        var drafts = await repository.IdsAsync(cluster, Manifest.DraftExtension, cancellation).ConfigureAwait(false);
         var backups = await repository.IdsAsync(cluster, cancellation).ConfigureAwait(false);
         var files = backups.Where(id => id != last.Id).Select(id => Manifest.PathOf(cluster, id));
         foreach (var path in files.Concat(drafts.Select(id => Manifest.DraftPathOf(cluster, id))))

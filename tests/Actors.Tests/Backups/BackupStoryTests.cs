@@ -108,6 +108,25 @@ public sealed class BackupStoryTests : BackupStory
     }
 
     [Fact]
+    public void A_split_that_overtakes_the_hold_loses_no_key()
+    {
+        var shard = new GroupId("orders.s1");
+        Begin(SimSettings.Of(4).WithKeyspace("orders", shards: 1));
+        Cluster.Write("saved");
+        Cluster.Simulation.Network.Drops = (_, message) =>
+            message is Requests m && m.Items.Any(request => request.Payload.Span is [(byte)OperationKind.Hold, ..]);
+        var backup = BackUp(at: Cluster.Running.First(member => !member.Holds(shard)).Name.Value);
+        Cluster.Wait(0.5);
+
+        Cluster.Await(Cluster["n1"].Admin.SplitAsync(shard));
+        Cluster.Wait(1);
+        Assert.False(backup.IsCompleted);
+        Cluster.Simulation.Network.Drops = null;
+
+        Assert.Equal(8, Cluster.Await(backup).Keys);
+    }
+
+    [Fact]
     public void Each_backup_frees_its_states_sessions_and_clients()
     {
         Begin(SimSettings.Of(3).WithCopies("stock", group => group with { MaxSessions = 2 }));
@@ -149,6 +168,17 @@ public sealed class BackupStoryTests : BackupStory
         Cluster.ShouldRead("saved");
         Cluster.Wait(10);
         ShouldFail(Restore(), "bucket has backups of 2 clusters: name one backup.*");
+    }
+
+    [Fact]
+    public void A_wrong_clock_at_most_doubles_the_scheduled_backups()
+    {
+        Begin(Small, to => new() { To = to, Every = TimeSpan.FromSeconds(20) });
+
+        Cluster["n2"].Machine.Clock.WallOffset += TimeSpan.FromHours(1);
+        Cluster.Wait(60);
+
+        Assert.InRange(Bucket.Backups.Count, 4, 7);
     }
 
     [Fact]

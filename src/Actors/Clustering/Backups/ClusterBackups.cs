@@ -16,6 +16,8 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(5);
 
     private string _whyNotRestored = "";
+    private DateTimeOffset? _scheduledAt;       // as this node saw it last
+    private TimeSpan _notBefore;
 
     public BackupPlan Plan => parts.Backups;
 
@@ -93,10 +95,15 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
         return held.RunAsync(name, jobs => work(held, jobs), cancellation);
     }
 
-    // A time far ahead comes from a wrong clock, and must not stop the schedule.
-    private bool IsDue(BackupRecord record) => Copy.Groups.Keys.Any(ReservedGroups.HasUserData) && !AwaitsRestore
-        && (self.Time.GetUtcNow() - record.ScheduledAt).Duration() is var since
-        && (since >= Plan.Every || (record.Failure.Length > 0 && since >= RetryAfter));
+    // A time far ahead comes from a wrong clock, and must not stop the schedule. Nor may two clocks take turns without a pause.
+    private bool IsDue(BackupRecord record)
+    {
+        var every = record.Failure.Length > 0 && RetryAfter < Plan.Every ? RetryAfter : Plan.Every!.Value;
+        var (isOld, now) = ((self.Time.GetUtcNow() - record.ScheduledAt).Duration() >= every, self.Time.GetElapsedTime(0));
+        if (_scheduledAt != record.ScheduledAt)
+            (_notBefore, _scheduledAt) = (isOld && _scheduledAt is not null ? now + (every / 2) : now, record.ScheduledAt);
+        return isOld && now >= _notBefore && Copy.Groups.Keys.Any(ReservedGroups.HasUserData) && !AwaitsRestore;
+    }
 
     private Task BackUpIfDueAsync(CancellationToken stop) =>
         IsDue(BackupRecord.In(Copy)) ? LockedAsync("a backup", BackUpIfDueAsync, stop) : Task.CompletedTask;

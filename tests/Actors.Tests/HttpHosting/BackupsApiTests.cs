@@ -120,17 +120,19 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
             (await Node.SendAsync($"PUT /v1/keyspaces/k/keys/{key}", value)).EnsureSuccessStatusCode();
         await RunAsync($"backup {Root}/early --group k.s1");
         (await Node.SendAsync("POST /v1/keyspaces/k/shards/k.s1/split")).EnsureSuccessStatusCode();
-        foreach (var group in (string[])["k.s1", "k.s2", "default"])
+        var shards = Enumerable.Range(1, 9).Select(n => $"k.s{n}").ToList();        // it began with eight
+        foreach (var group in shards.Append("default"))
             await RunAsync($"backup {Root}/{group} --group {group}");
         await using (var packed = new GZipStream(File.Create($"{Root}/k.s2.gz"), CompressionLevel.Fastest))
             await packed.WriteAsync(await File.ReadAllBytesAsync($"{Root}/k.s2"));
 
         Assert.Contains("to end: name the files of all", await RunAsync($"restore --keyspace a {Root}/k.s1", 2));
         Assert.Contains("no file has the places 0 to", await RunAsync($"restore --keyspace a {Root}/k.s2", 2));
-        Assert.Contains("overlap", await RunAsync($"restore --keyspace a {Root}/early {Root}/k.s2", 2));
+        Assert.Contains("overlap", await RunAsync($"restore --keyspace a {Root}/early {Root}/k.s9", 2));
         Assert.Contains("is no shard", await RunAsync($"restore --keyspace a {Root}/default", 2));
-        var first = await RunAsync($"restore --keyspace a {Root}/k.s2.gz {Root}/k.s1");
-        var second = await RunAsync($"restore --keyspace b {Root}/k.s1 {Root}/k.s2");
+        var others = string.Join(' ', shards.Skip(2).Select(shard => $"{Root}/{shard}"));
+        var first = await RunAsync($"restore --keyspace a {Root}/k.s2.gz {Root}/k.s1 {others}");
+        var second = await RunAsync($"restore --keyspace b {others} {Root}/k.s1 {Root}/k.s2");
 
         Assert.Contains("restored 20 keys", first);
         Assert.Equal(first.Split(" from ")[^1], second.Split(" from ")[^1]);

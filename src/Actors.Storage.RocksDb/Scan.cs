@@ -29,6 +29,7 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
             snapshot.DangerousAddRef(ref held);
             _snapshot = snapshot;
             Native.Instance.rocksdb_readoptions_set_snapshot(_options, snapshot.DangerousGetHandle());
+            Native.Instance.rocksdb_readoptions_set_fill_cache(_options, 0);      // a backup would evict what the clients read
         }
 
         _to = GC.AllocateUninitializedArray<byte>(to?.Length ?? 0, pinned: true);

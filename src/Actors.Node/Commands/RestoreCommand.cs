@@ -42,7 +42,8 @@ internal static class RestoreCommand
 
     private static async Task<int> RestoreFileAsync(ClientContext context, string path)
     {
-        var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/restore", () => new StreamContent(Unpacked(UserPath.Open(path)), 1 << 16));
+        var answer = await context.Client.RequireAsync(
+            HttpMethod.Post, $"/v1/groups/{context.Group}/restore", () => new StreamContent(Unpacked(UserPath.Open(path)), 1 << 16));
         await context.Terminal.Error.WriteLineAsync($"restored {answer.Member("keys")} keys, {answer.Member("bytes")} bytes of group '{answer.Member("group")}' of cluster '{answer.Member("cluster")}' as of {answer.Member("time")}");
         return ExitCode.Ok;
     }

@@ -35,6 +35,25 @@ public sealed class BackupStoryTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
+    [Fact]
+    public void A_group_and_a_keyspace_that_were_taken_from_all_settings_fail_no_backup()
+    {
+        Begin(Small.WithCopies("old").WithKeyspace("older", shards: 2));
+        Cluster.Write("saved");
+        foreach (var member in Cluster.Members)
+        {
+            member.Settings = Small;
+            member.Start();
+        }
+
+        Cluster.Wait(10);
+        var made = Cluster.Await(BackUp());
+
+        Assert.Equal(["'old'", "'older'"], made.Warnings.Select(line => line.Split(' ')[0]));
+        Assert.Equal(["stock"], made.Parts.Select(part => part.Name));
+        Assert.Equal(made.Id, Cluster["n1"].Admin.BackupStatus.LastGoodId);
+    }
+
     [Theory]
     [InlineData("full", "bucket: no space left")]
     [InlineData("denied", "bucket: wrong credentials")]

@@ -35,6 +35,9 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
 /// <param name="Unknown">The keyspaces whose maps cannot be read, with the reason.</param>
 internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, IReadOnlyList<(string Name, string Why)> Unknown)
 {
+    /// <summary>The keyspaces that were taken from all configurations.</summary>
+    public IReadOnlyList<string> Unused { get; private init; } = [];
+
     public static async Task<BackupLayout> ReadAsync(ClusterNode self, BackupSelection selection)
     {
         var root = await self.Root!.Table.ReadAsync().ConfigureAwait(false);
@@ -48,7 +51,10 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
                select new DataSet(record.Group, null),
         ];
         List<(string, string)> unknown = [];
-        foreach (var name in keyspaces.Where(name => IsWanted(name, isKeyspace: true)))
+        var wanted = keyspaces.Where(name => IsWanted(name, isKeyspace: true)).ToList();
+        var unused = wanted.Except(NamedByNodes(root)).Except(self.Replication.Keyspaces)
+            .Where(name => root.DefinitionOf(name, isKeyspace: true) is null).ToList();
+        foreach (var name in wanted.Except(unused))
         {
             try
             {
@@ -63,7 +69,7 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
 
         return sets.Count + unknown.Count == 0 && selection.Scope is not BackupScope.All
             ? throw GroupOperator.Refused($"the cluster has no durable {selection}: see 'actors status'")
-            : new BackupLayout(root, sets, unknown);
+            : new BackupLayout(root, sets, unknown) { Unused = unused };
 
         bool IsWanted(string name, bool isKeyspace) =>
             selection.Includes(name, isKeyspace) && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live };
@@ -73,7 +79,7 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
     public static SortedSet<string> KeyspacesIn(RootCopy root)
     {
         // The root learns the placing of an adopted group only from its leader.
-        var named = root.Nodes.Values.SelectMany(node => node.Card.Keyspaces).Select(keyspace => keyspace.Name).ToHashSet();
+        var named = NamedByNodes(root).ToHashSet();
         var shards = root.Groups.Values.Select(group => (group.Placing, ShardNames.OwnerOf(group.Group).Keyspace))
             .Where(each => each.Placing is Placing.Shard || named.Contains(each.Keyspace));
         return new(shards.Select(each => each.Keyspace), StringComparer.Ordinal);
@@ -90,4 +96,7 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
 
     public bool IsUnchangedSince(BackupLayout earlier) =>
         Sets.Count == earlier.Sets.Count && Sets.Zip(earlier.Sets).All(pair => pair.First.IsUnchangedSince(pair.Second));
+
+    private static IEnumerable<string> NamedByNodes(RootCopy root) =>
+        root.Nodes.Values.Where(node => !root.IsGone(node.Name)).SelectMany(node => node.Card.Keyspaces).Select(keyspace => keyspace.Name);
 }

@@ -15,6 +15,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
     /// <summary>A slow target saves up no more time for a later burst.</summary>
     private static readonly TimeSpan LongestBurst = TimeSpan.FromMilliseconds(100);
 
+    private readonly List<string> _warnings = [];
     private TimeSpan _dueAt;
 
     private CancellationToken Stop => jobs.Stopping;
@@ -26,17 +27,18 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         var manifest = await CutAndSaveAsync(cluster, options, progress).ConfigureAwait(false);
         await PublishAsync(manifest).ConfigureAwait(false);
         if (manifest.LeftOut.Count > 0)
-            return manifest.Summary with { Warnings = [$"the backup lacks {string.Join(", ", manifest.LeftOut)}"] };
+            _warnings.Add($"the backup lacks {string.Join(", ", manifest.LeftOut)}");
         try
         {
             if (options.Keep is { } keep && manifest.IsWhole)
                 await RemoveOldAsync(manifest, keep).ConfigureAwait(false);
-            return manifest.Summary;
         }
         catch (OperationFailedException e)
         {
-            return manifest.Summary with { Warnings = [$"the backup is good, but old ones were not removed: {e.Message}"] };
+            _warnings.Add($"the backup is good, but old ones were not removed: {e.Message}");
         }
+
+        return manifest.Summary with { Warnings = _warnings };
     }
 
     private async Task<Manifest> CutAndSaveAsync(string cluster, BackupOptions options, IProgress<BackupProgress>? progress)
@@ -45,6 +47,8 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         try
         {
             var cut = await new Cutter(self, clients, options, parts.Backups.HoldLimit, parts.Random).CutAsync(Stop).ConfigureAwait(false);
+            foreach (var name in cut.Unused.Select(group => group.Name.Value).Concat(cut.Layout.Unused))
+                _warnings.Add($"'{name}' is not saved, because no node has it in its settings any more");
             reader = new CutReader(self, clients, cut, Stop);
             keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
             var id = Manifest.IdOf(cut.Time, (int)(cut.Id & 0xffff));

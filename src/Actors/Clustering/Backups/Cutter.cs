@@ -10,7 +10,10 @@ namespace Actors.Clustering;
 /// <param name="Marks">For each group that is not left out.</param>
 internal sealed record Cut(UInt128 Id, DateTimeOffset Time, BackupLayout Layout, IReadOnlyDictionary<GroupId, StateFacts> Marks)
 {
-    public IEnumerable<string> LeftOut => Layout.Sets.SelectMany(set => set.Owners).Where(group => !Marks.ContainsKey(group))
+    /// <summary>The groups that were taken from all configurations. The root keeps their records, and they must fail no backup.</summary>
+    public IReadOnlyList<GroupId> Unused { get; init; } = [];
+
+    public IEnumerable<string> LeftOut => Layout.Sets.SelectMany(set => set.Owners).Except(Marks.Keys).Except(Unused)
         .Select(group => group.Name.Value).Concat(Layout.Unknown.Select(keyspace => keyspace.Name));
 }
 
@@ -37,10 +40,10 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
     // The root and the maps need no hold. What they say before and after the holds was also true between them.
     private async Task<(Cut? Cut, string Why)> TryAsync(CancellationToken stop)
     {
-        var down = await WakeAsync(await ReadLayoutAsync().ConfigureAwait(false), stop).ConfigureAwait(false);
+        var (down, unused) = await WakeAsync(await ReadLayoutAsync().ConfigureAwait(false), stop).ConfigureAwait(false);
         var layout = await ReadLayoutAsync().ConfigureAwait(false);
         var id = Incarnation.Draw(random).Value;
-        var groups = layout.Sets.SelectMany(set => set.Owners).Except(down);
+        var groups = layout.Sets.SelectMany(set => set.Owners).Except(down).Except(unused);
         var holds = await Task.WhenAll(groups.Select(group => HoldAsync(group, id))).ConfigureAwait(false);
         var time = self.Time.GetUtcNow();
         var releases = await Task.WhenAll(holds.Select(hold => ReleaseAsync(hold, id))).ConfigureAwait(false);
@@ -52,7 +55,7 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
         }
 
         return (await ReadLayoutAsync().ConfigureAwait(false)).IsUnchangedSince(layout)
-            ? (new Cut(id, time, layout, holds.ToDictionary(hold => hold.Group, hold => StateFacts.Of(hold.Reply))), "")
+            ? (new Cut(id, time, layout, holds.ToDictionary(hold => hold.Group, hold => StateFacts.Of(hold.Reply))) { Unused = unused }, "")
             : (null, "groups began or shards changed meanwhile");
     }
 
@@ -63,13 +66,21 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
         return layout;
     }
 
-    /// <summary>Finds the leaders and opens the sessions, so that the holds are short. Returns the groups that are down.</summary>
-    private async Task<List<GroupId>> WakeAsync(BackupLayout layout, CancellationToken stop)
+    /// <summary>Finds the leaders and opens the sessions, so that the holds are short.</summary>
+    private async Task<(List<GroupId> Down, List<GroupId> Unused)> WakeAsync(BackupLayout layout, CancellationToken stop)
     {
         var answers = await Task.WhenAll(layout.Sets.SelectMany(set => set.Owners).Select(AskAsync)).ConfigureAwait(false);
         var down = answers.Where(answer => answer.Why is not null).ToList();
+        var unused = new List<GroupId>();
+        foreach (var (group, _) in options.Selection.Scope is BackupScope.All ? down : [])
+        {
+            if (layout.Root.Group(group) is { Placing: not Placing.Shard } record && await IsUnusedAsync(record).ConfigureAwait(false))
+                unused.Add(group);
+        }
+
+        down.RemoveAll(answer => unused.Contains(answer.Group));
         RequireSkipped(down.ConvertAll(answer => answer.Why!));
-        return down.ConvertAll(answer => answer.Group);
+        return (down.ConvertAll(answer => answer.Group), unused);
 
         async Task<(GroupId Group, string? Why)> AskAsync(GroupId group)
         {
@@ -83,6 +94,17 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
                 return (group, e.Message);
             }
         }
+    }
+
+    // All its nodes answer, but none of them for this group.
+    private async Task<bool> IsUnusedAsync(PlaceRecord record)
+    {
+        var root = self.Root!;
+        if (self.SettingsOf(record.Group) is not null || root.Local.Copy.Created.Values.Any(created => created.Has(record.Group)))
+            return false;
+        var replicas = self.ClientOf(record.Group).StatusAsync(ClusterAdmin.StatusLimit, asksAll: true);
+        var up = await root.UpAsync().ConfigureAwait(false);
+        return record.Nodes.Except(up).All(root.Local.Copy.IsGone) && await replicas.ConfigureAwait(false) is [];
     }
 
     private void RequireSkipped(List<string> troubles)

@@ -23,7 +23,7 @@ public sealed record BackupSettings
     /// <summary>The URL of another server than Amazon's for <c>s3://</c>. A restore uses it too.</summary>
     public string Endpoint { get; init; } = "";
 
-    /// <summary>How fast a backup reads the data; 0 for no limit. Default 32 MiB.</summary>
+    /// <summary>How fast a backup reads the data; 0 for no limit. Default 16 MiB.</summary>
     public long BytesPerSecond { get; init; } = Defaults.BytesPerSecond;
 
     /// <summary>The longest time for which one attempt of a backup holds writes back. Default 1 s; from 1 ms to 10 s.</summary>

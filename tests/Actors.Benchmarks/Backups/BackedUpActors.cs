@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
 
@@ -22,14 +21,7 @@ internal sealed class BackedUpActors : IDisposable
     }
 
     /// <summary>The resident memory of the node that runs the commands.</summary>
-    public long Memory
-    {
-        get
-        {
-            using var process = Process.GetProcessById(_servers[0].Pid);
-            return process.WorkingSet64;
-        }
-    }
+    public long Memory => ProcessCpu.ResidentBytes(_servers[0].Pid);
 
     public ActorsLoadClient Connect() => new([.. _servers.Select((_, i) => $"n{i}=127.0.0.1:{_ports[i]}")], valueBytes: 100, _isKeyspace);
 
@@ -41,6 +33,19 @@ internal sealed class BackedUpActors : IDisposable
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         foreach (var url in _servers.Select((_, i) => UrlOf(i) + path))
             await Wait.ForAsync<byte[]>($"no answer at {url}", _servers, async () => await http.GetByteArrayAsync(url), cancellation);
+    }
+
+    /// <summary>Waits until the stores have merged their files, so that the nodes need less than a quarter of a core.</summary>
+    public async Task AwaitQuietAsync(CancellationToken cancellation)
+    {
+        var interval = TimeSpan.FromSeconds(3);
+        for (var (before, rounds) = (TimeSpan.Zero, 0); Used() - before > interval / 4 && rounds < 30; rounds++)
+        {
+            before = Used();
+            await Task.Delay(interval, cancellation);
+        }
+
+        TimeSpan Used() => TimeSpan.FromSeconds(_servers.Sum(server => ProcessCpu.Seconds(server.Pid)));
     }
 
     public void Dispose()

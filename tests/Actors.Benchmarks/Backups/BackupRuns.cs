@@ -35,7 +35,8 @@ internal static class BackupRuns
         await cluster.AwaitAsync(Ready, cancellation);
         await using var client = cluster.Connect();
         await FillAsync(client, megabytes, cancellation);
-        await WriteAsync(client, Task.Delay(2 * Phase, cancellation));      // the stores merge their files
+        await cluster.AwaitQuietAsync(cancellation);
+        await WriteAsync(client, Task.Delay(Phase, cancellation));
         var before = await WriteAsync(client, Task.Delay(Phase, cancellation));
         var during = await WriteAsync(client, cluster.RunAsync("backup", "--all", "--to", target));
         var after = await WriteAsync(client, Task.Delay(Phase, cancellation));

@@ -10,6 +10,7 @@ public sealed class PublicApiTests
     [Theory]
     [InlineData("Actors")]
     [InlineData("Actors.Storage.RocksDb")]
+    [InlineData("Actors.Backups.S3")]
     [InlineData("Actors.TestKit")]
     [InlineData("Actors.Hosting")]
     [InlineData("Actors.Hosting.Http")]

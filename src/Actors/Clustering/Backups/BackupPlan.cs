@@ -14,7 +14,7 @@ internal sealed record BackupPlan
     public TimeSpan? Keep { get; init; }
 
     /// <summary>0 for no limit.</summary>
-    public long BytesPerSecond { get; init; } = 32 << 20;
+    public long BytesPerSecond { get; init; } = 16 << 20;
 
     /// <summary>After this time, a leader continues without its release.</summary>
     public TimeSpan HoldLimit { get; init; } = TimeSpan.FromSeconds(1);

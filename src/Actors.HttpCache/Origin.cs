@@ -15,7 +15,7 @@ namespace Actors.HttpCache;
 internal sealed class Origin : HttpTransformer, IDisposable
 {
     private static readonly SearchValues<char> Controls =
-        SearchValues.Create([.. Enumerable.Range(0, 256).Select(code => (char)code).Where(character => char.IsControl(character) && character != '\t')]);
+        SearchValues.Create([.. Enumerable.Range(0, 128).Select(code => (char)code).Where(character => char.IsControl(character) && character != '\t')]);
 
     /// <summary>Between two messages about failures, however many requests fail.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
@@ -64,6 +64,7 @@ internal sealed class Origin : HttpTransformer, IDisposable
 
             // Text leaves as the bytes that came in.
             RequestHeaderEncodingSelector = (name, _) => encodingOf(name) ?? Encoding.UTF8,
+            ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
         };
         options.ConfigureOrigin?.Invoke(handler);
         return handler;

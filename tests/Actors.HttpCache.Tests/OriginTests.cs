@@ -28,6 +28,32 @@ public sealed class OriginTests
         Assert.Equal(HttpStatusCode.BadGateway, (await site.GetAsync("/")).Status);
     }
 
+    [Theory]
+    [InlineData("Location")]
+    [InlineData("Content-Disposition")]
+    [InlineData("Set-Cookie")]
+    public async Task UTF8_in_a_header_arrives_byte_for_byte(string name)
+    {
+        var line = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes($"\r\n{name}: /Übersicht=отчёт-voilà\r\n"));
+        await using var site = await Site.StartRawAsync((_, stream) =>
+            WriteAsync(stream, $"HTTP/1.1 301 Moved{line}Cache-Control: max-age=60\r\nConnection: close\r\n\r\n"));
+        foreach (var method in new[] { "GET", "GET", "OPTIONS" })
+        {
+            var answer = await site.SendRawAsync($"{method} / HTTP/1.1\r\nHost: HOST\r\nConnection: close\r\n\r\n");
+            Assert.Contains(line, answer, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task A_location_in_UTF8_invalidates_its_URL()
+    {
+        await using var site = await Site.StartRawAsync((_, stream) => stream.WriteAsync(
+            "HTTP/1.1 200 OK\r\nLocation: /отчёт\r\nCache-Control: max-age=60\r\nConnection: close\r\n\r\n"u8.ToArray()).AsTask());
+        await site.GetAsync("/отчёт");
+        (await site.Client.DeleteAsync("/other")).Dispose();
+        Assert.Contains("uri-miss", (await site.GetAsync("/отчёт")).Cache, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Headers_of_one_connection_are_neither_stored_nor_sent_on()
     {

@@ -17,7 +17,7 @@ internal static class Invalidation
         foreach (var reference in new[] { response.Location, response.ContentLocation })
         {
             // Another server's URLs are not for this one to invalidate.
-            if (reference.Count == 1 && Uri.TryCreate(own, reference.ToString(), out var url)
+            if (reference.Count == 1 && Uri.TryCreate(own, HeaderText.Decode(reference.ToString()), out var url)
                 && (url.Scheme, url.Host, url.Port) == (own.Scheme, own.Host, own.Port))
                 yield return CacheKey.Of(url);
         }

@@ -27,7 +27,8 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     public async Task<Change> SetAsync(string name, Func<JsonObject, JsonObject> change, IReadOnlyList<string> firstEdges)
     {
         var latest = await FindAsync(name);
-        var edition = EditionOf(change(JsonNode.Parse(latest.Distribution!.Editions().Last().Json)!.AsObject()));
+        var stored = latest.Distribution!.Editions().Last().Json;
+        var edition = EditionOf(change(JsonNode.Parse(stored)!.AsObject()), stored);
         return await SubmitAsync<Change>(new(ControlOperation.Set, name) { Revision = latest.Revision, Edition = edition, FirstEdges = firstEdges });
     }
 
@@ -89,10 +90,25 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
         return news;
     }
 
-    private Edition EditionOf(JsonObject settings)
+    /// <summary>These may stay, so that they hold up no other change and can be corrected one by one.</summary>
+    private IReadOnlyList<string> MisleadingIn(string? stored)
+    {
+        try
+        {
+            return stored is null ? [] : Distribution.Read(stored, Network).Misleading;
+        }
+        catch (ConfigurationException)
+        {
+            return [];      // the network has changed, and may have lost the region of the shield
+        }
+    }
+
+    private Edition EditionOf(JsonObject settings, string? stored = null)
     {
         var json = settings.ToJsonString(Json.Options);
         var read = Distribution.Read(json, Network);
+        if (read.Misleading.Except(MisleadingIn(stored)).FirstOrDefault() is { } line)
+            throw new ConfigurationException($"distribution: {line}");
         var origins = read.Behaviors.SelectMany(behavior => behavior.Origins.Concat(behavior.SecondOrigins)).Select(origin => new Uri(origin));
         var edition = new Edition(
             json, Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(read.Content))), read.Asks, read.Hosts,

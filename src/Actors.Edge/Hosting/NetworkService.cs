@@ -129,6 +129,11 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
             {
                 Node.Log.LogWarning("actors.edges.distributions.{Name} was not created: {Reason}", name, e.Message);
             }
+            catch (ConfigurationException e)
+            {
+                // The node still starts, because an earlier version may have created the distribution.
+                Node.Log.LogWarning("actors.edges.distributions.{Name} is refused, unless it exists already: {Reason}", name, e.Message);
+            }
         }
     }
 }

@@ -24,4 +24,7 @@ internal sealed record EdgeReport(
 {
     /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>. Null from an older program.</summary>
     public TimeSpan? Bound { get; init; }
+
+    /// <summary>The first misleading setting of some distributions, by id. See <see cref="Settings.Spellings"/>.</summary>
+    public IReadOnlyDictionary<string, string> Misleading { get; init; } = new Dictionary<string, string>();
 }

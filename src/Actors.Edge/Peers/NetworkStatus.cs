@@ -50,6 +50,12 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
                 yield return $"has a clock that is {ahead.Duration().TotalSeconds:F0} s {(ahead.Ticks > 0 ? "ahead" : "behind")}: set it, for example by NTP";
             foreach (var (id, reason) in edge.Report?.Refusals ?? new Dictionary<string, string>())
                 yield return $"cannot load the latest settings of {id}: {reason}";
+            foreach (var (id, line) in edge.Report?.Misleading ?? new Dictionary<string, string>())
+            {
+                // All edges have the same settings, so one of them says it.
+                if (reports.Find(report => report.Misleading.ContainsKey(id))?.Name == edge.Name)
+                    yield return $"serves {id} with a misleading setting: {line}";
+            }
         }
     }
 }

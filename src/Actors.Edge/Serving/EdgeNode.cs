@@ -95,6 +95,7 @@ internal sealed class EdgeNode
             _origins.Latencies(), sites.Refusals, sites.Trials, sites.State.Changes.LastOrDefault(change => change.Key is { PublicKey: null })?.Revision ?? 0)
         {
             Bound = _node.Settings.Bound,
+            Misleading = sites.Misleading,
         };
     }
 

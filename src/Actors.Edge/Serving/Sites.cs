@@ -11,6 +11,9 @@ namespace Actors.Edge.Serving;
 /// <summary>The distributions and keys of one edge at one revision. A change makes a new object, so that no request sees a mixture.</summary>
 internal sealed class Sites
 {
+    /// <summary>Keeps the report small, which each node gets once a second.</summary>
+    private const int MaxWarnings = 20;
+
     private readonly Dictionary<string, DistributionRecord> _records;
     private readonly Dictionary<string, Site> _byId = [];
     private readonly Dictionary<string, Site>.AlternateLookup<ReadOnlySpan<char>> _byHost = new Dictionary<string, Site>().GetAlternateLookup<ReadOnlySpan<char>>();
@@ -75,6 +78,10 @@ internal sealed class Sites
 
     /// <inheritdoc cref="EdgeReport.Refusals"/>
     public IReadOnlyDictionary<string, string> Refusals => _refusals;
+
+    /// <inheritdoc cref="EdgeReport.Misleading"/>
+    public Dictionary<string, string> Misleading => _byId.Values.Where(site => site.Settings.Misleading.Count > 0)
+        .Take(MaxWarnings).ToDictionary(site => site.Id, site => site.Settings.Misleading[0]);
 
     /// <inheritdoc cref="EdgeReport.Trials"/>
     public Dictionary<string, Trial> Trials => _byId.Values.Where(site => _records[site.Id].Staged is not null).ToDictionary(site => site.Id, site => site.Trial);

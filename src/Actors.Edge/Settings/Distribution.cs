@@ -12,6 +12,9 @@ namespace Actors.Edge.Settings;
 /// <param name="Behaviors">In order. The last one fits every path.</param>
 internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool Asks, string? Certificate, IReadOnlyList<Behavior> Behaviors)
 {
+    /// <summary>See <see cref="Spellings"/>.</summary>
+    public IReadOnlyList<string> Misleading { get; private init; } = [];
+
     /// <summary>The bytes that each origin with a budget may send in a day.</summary>
     public Dictionary<string, long> Budgets => Smallest(Behaviors.SelectMany(behavior => behavior.Budgets));
 
@@ -31,6 +34,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         var block = SettingsBlock.Of(SettingsDocument.ToHocon(JsonNode.Parse(json)), name, ["hosts", "when-cut-off", "certificate", "behaviors", .. Behavior.Keys]);
         var usual = Behavior.Read("*", block, block, network);
         var behaviors = new List<Behavior>();
+        var misleading = Spellings.Misleading(block, path: null).ToList();
         foreach (var special in block.Blocks("behaviors", ["path", .. Behavior.Keys]))
         {
             var path = special.Text("path", "the paths that the other settings are for, such as \"/images/*\"");
@@ -39,13 +43,17 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
             if (behaviors.Find(earlier => Covers(earlier.Cache.Path, path)) is { } first)
                 throw special.Fault("path", $"= {path} is never used, because {first.Cache.Path} stands before it: put the narrower pattern first");
             behaviors.Add(Behavior.Read(path, special, block, network));
+            misleading.AddRange(Spellings.Misleading(special, path));
         }
 
         string[] hosts = [.. block.Words("hosts").Select(host => HostName(block, "hosts", host)).Distinct()];
         if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
             throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");
         var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
-        return new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual]);
+        return new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
+        {
+            Misleading = misleading,
+        };
     }
 
     public static string HostName(SettingsBlock block, string key, string host) => Host().IsMatch(host) && Uri.CheckHostName(host) is not UriHostNameType.Unknown

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
@@ -75,14 +76,14 @@ internal sealed class EdgeSettings
         settings.Limit = server => ReadLimits(limits, server);
         settings.Limit(new KestrelServerLimits()); // a wrong one is said now
         foreach (var block in edge.Blocks("behaviors", "path", "cache", "min-time", "default-time", "max-time", "query", "cookies"))
-            cache.Behaviors.Add(Behavior(block));
+            cache.Behaviors.Add(Behavior(block, notice));
         return settings;
     }
 
     public static bool TryParseOrigin(string? text, out Uri? origin) =>
         Uri.TryCreate(text, UriKind.Absolute, out origin) && origin.Scheme is "http" or "https" && origin.PathAndQuery == "/";
 
-    private static HttpCacheBehavior Behavior(SettingsBlock block)
+    private static HttpCacheBehavior Behavior(SettingsBlock block, Action<string> notice)
     {
         var behavior = new HttpCacheBehavior { Path = block.Text("path", "the paths that the other settings are for, such as \"/images/*\"") };
         if (behavior.Path[0] is not ('/' or '*'))
@@ -95,6 +96,9 @@ internal sealed class EdgeSettings
         behavior.DefaultTime = block.Has("default-time") ? block.Duration("default-time", default) : null;
         behavior.QueryParts = block.Has("query") ? block.List("query") : null;
         behavior.ForwardsCookies = block.Switch("cookies", behavior.ForwardsCookies);
+        var query = Spellings.OfNames("query", behavior.QueryParts ?? [], "write [] for none, or leave it out for all");
+        foreach (var line in new[] { Spellings.OfPattern(behavior.Path), query }.OfType<string>())
+            notice($"warning: {block.Path}.{line}");
         return behavior;
     }
 

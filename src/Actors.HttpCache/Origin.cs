@@ -81,13 +81,21 @@ internal sealed class Origin : HttpTransformer, IDisposable
 
     public async Task ForwardAsync(HttpContext context)
     {
-        var isGrpc = context.Request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true;
+        var isGrpc = HttpMethods.IsPost(context.Request.Method)
+            && context.Request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true;
         var error = await _forwarder.SendAsync(context, _address, _client, isGrpc ? _grpc : _config, this);
+        if (error is ForwarderError.RequestBodyClient && !context.Response.HasStarted
+            && RefusalIn(context.Features.Get<IForwarderErrorFeature>()?.Exception) is { } refusal)
+            context.Response.StatusCode = refusal.StatusCode;
         if (error is ForwarderError.Request or ForwarderError.RequestTimedOut or ForwarderError.ResponseHeaders or ForwarderError.ResponseBodyDestination)
             Report(context);
         if (error != ForwarderError.None && context.Response is { HasStarted: false, StatusCode: >= 500 } && !context.RequestAborted.IsCancellationRequested)
             await context.Response.WriteAsync((Explain?.Invoke(context) ?? "The origin does not answer.") + "\n");
     }
+
+    /// <summary>Why the server has refused the client's body, for example as too large.</summary>
+    private static BadHttpRequestException? RefusalIn(Exception? error) =>
+        error is null ? null : error as BadHttpRequestException ?? RefusalIn(error.InnerException);
 
     private void Report(HttpContext context)
     {

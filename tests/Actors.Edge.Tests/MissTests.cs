@@ -20,6 +20,25 @@ public sealed class MissTests
         Assert.Equal(requests, network.Asked.Count);
     }
 
+    [Theory]
+    [InlineData("Content-Length: 10", HttpRequestError.Unknown, "first")]       // the viewer's body breaks off
+    [InlineData("Content-Length: 9000000", HttpRequestError.ResponseEnded, "first")]
+    [InlineData("Content-Type: application/grpc", HttpRequestError.HttpProtocolError, "first")]
+    [InlineData("Content-Length: 10", HttpRequestError.ResponseEnded, "second")]
+    [InlineData("Content-Length: 9000000", HttpRequestError.ConnectionError, "second")]
+    public void A_failure_that_a_viewer_can_cause_does_not_count_against_the_origin(string header, HttpRequestError error, string next)
+    {
+        using var network = new TestNetwork("second-origin = \"http://second\", cache = off, methods = all");
+        network.Origin = (_, _) => throw new HttpRequestException(error);
+        for (var i = 0; i < 6; i++)
+            network.Send("e1", "POST", "/a", header);
+        network.Origin = (_, _) => { };
+
+        network.Get("e1");
+
+        Assert.Equal(next, network.Asked[^1].Origin);
+    }
+
     [Fact]
     public void Viewers_share_a_manifest_that_takes_longer_than_it_may_be_kept()
     {

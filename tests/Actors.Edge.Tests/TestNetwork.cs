@@ -123,10 +123,17 @@ internal sealed class TestNetwork : IDisposable
     private Task<HttpResponseMessage> SendAsync(SimHost host, string method, string target, string[] headers)
     {
         var request = new HttpRequestMessage(new HttpMethod(method), target[0] == '/' ? $"http://{Host}{target}" : target);
+        var ofContent = new Dictionary<string, string>();
         foreach (var header in headers.Select(line => line.Split(": ")))
-            request.Headers.TryAddWithoutValidation(header[0], header[1]);
+        {
+            if (!request.Headers.TryAddWithoutValidation(header[0], header[1]))
+                ofContent[header[0]] = header[1];
+        }
+
         return SimLinks.ServeAsync(request, context =>
         {
+            foreach (var (name, value) in ofContent)
+                context.Request.Headers[name] = value;
             context.Connection.RemoteIpAddress = Viewer;
             if (Patience is { } patience)
                 context.RequestAborted = new CancellationTokenSource(patience, host.Process.Time).Token;

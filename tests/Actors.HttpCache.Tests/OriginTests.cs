@@ -28,6 +28,14 @@ public sealed class OriginTests
         Assert.Equal(HttpStatusCode.BadGateway, (await site.GetAsync("/")).Status);
     }
 
+    [Fact]
+    public async Task An_upload_beyond_the_limit_of_the_server_gets_413()
+    {
+        await using var site = await Site.StartAsync(context => context.Request.Body.CopyToAsync(Stream.Null));
+        var answer = await site.SendRawAsync("POST / HTTP/1.1\r\nHost: HOST\r\nContent-Length: 200000000\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 413", answer, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("Location")]
     [InlineData("Content-Disposition")]

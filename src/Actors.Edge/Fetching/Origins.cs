@@ -87,7 +87,8 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
                 Answered(origin, Now - began);
             return response;
         }
-        catch (Exception) when (cancellation.IsCancellationRequested && (request.Content is not null || Now - began < Patience))
+        catch (Exception e) when (!Blame.IsOnOrigin(e, request, Now - began)
+            || (cancellation.IsCancellationRequested && (request.Content is not null || Now - began < Patience)))
         {
             lock (_gate)
                 _chooser.Cancelled(origin);

@@ -21,6 +21,24 @@ public sealed class MissTests
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("second-origin = \"http://down\"")]
+    public void Only_the_shield_waits_for_a_slow_origin(string settings)
+    {
+        using var network = new TestNetwork($"shield = us, origin-timeout = 2 s\n{settings}") { LatencyMs = _ => 60_000 };
+        network.Origin = (asked, _) =>
+        {
+            if (asked.Origin == "down")
+                throw new HttpRequestException("down");
+        };
+        var began = network.Simulation.Now;
+
+        Assert.Equal(["504"], network.GetAtOnce(Crowd, "/a").Distinct());
+        Assert.Single(network.Asked, asked => asked.Origin == "first");
+        Assert.InRange((network.Simulation.Now - began).TotalSeconds, 2, 3);
+    }
+
+    [Theory]
     [InlineData("Content-Length: 10", HttpRequestError.Unknown, "first")]       // the viewer's body breaks off
     [InlineData("Content-Length: 9000000", HttpRequestError.ResponseEnded, "first")]
     [InlineData("Content-Type: application/grpc", HttpRequestError.HttpProtocolError, "first")]

@@ -21,9 +21,11 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         {
             if (await AskHedgedAsync(request, visit, hop, cancellation) is not ({ } response, var from))
                 continue;
-            if (!response.Headers.Contains(PeerRequest.Failure))
+            if (!response.Headers.TryGetValues(PeerRequest.Failure, out var failure))
                 return (response, from);
             response.Dispose();
+            if (failure.Contains(OriginTimeoutException.Mark))
+                throw new OriginTimeoutException();
             if ((int)response.StatusCode >= 500)
                 break;      // the origin has failed there, and each further edge would wait for it again
         }

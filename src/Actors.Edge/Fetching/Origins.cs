@@ -40,6 +40,7 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
         var behavior = visit.Route.Behavior;
         var mayRepeat = Invalidation.IsSafe(request.Method.Method) && (request.Content is null || request.Content.Headers.ContentLength == 0);
         List<string> left = [.. behavior.Origins.Union(mayRepeat ? behavior.SecondOrigins : [])];
+        var hasTimedOut = false;
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -54,7 +55,11 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
             }
             catch (Exception e) when (!isLast && e is HttpRequestException or IOException or OperationCanceledException)
             {
-                // The next origin may answer.
+                hasTimedOut |= e is OriginTimeoutException;     // the next origin may answer
+            }
+            catch (Exception e) when (hasTimedOut && e.GetBaseException() is not BudgetSpentException)
+            {
+                throw new OriginTimeoutException();
             }
         }
     }
@@ -97,6 +102,8 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
         catch (Exception e)
         {
             Failed(origin, timeout, end.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
+            if (limit.IsCancellationRequested)
+                throw new OriginTimeoutException();
             throw;
         }
     }

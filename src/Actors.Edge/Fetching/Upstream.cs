@@ -68,7 +68,15 @@ internal sealed class Upstream(NetworkNode node, Follower follower, Origins orig
         var response = context.Response;
         response.Headers[PeerRequest.Failure] = PeerRequest.FailureOf("destination_unavailable");
         response.Headers.CacheControl = "no-store";
-        if (context.Features.Get<IForwarderErrorFeature>()?.Exception?.GetBaseException() is BudgetSpentException spent)
+        var error = context.Features.Get<IForwarderErrorFeature>()?.Exception?.GetBaseException();
+        if (error is OriginTimeoutException)
+        {
+            response.StatusCode = StatusCodes.Status504GatewayTimeout;
+            response.Headers[PeerRequest.Failure] = OriginTimeoutException.Mark;
+            return error.Message;
+        }
+
+        if (error is BudgetSpentException spent)
         {
             (response.StatusCode, response.Headers.RetryAfter) = (StatusCodes.Status503ServiceUnavailable, $"{Math.Ceiling(spent.RetryAfter.TotalSeconds)}");
             return spent.Message;

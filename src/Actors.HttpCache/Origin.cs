@@ -60,6 +60,7 @@ internal sealed class Origin : HttpTransformer, IDisposable
             ActivityHeadersPropagator = new ReverseProxyPropagator(DistributedContextPropagator.Current),
             ConnectTimeout = TimeSpan.FromSeconds(15),
             MaxConnectionsPerServer = options.MaxOriginConnections,
+            PlaintextStreamFilter = (connection, _) => new(EarlyAnswerStream.Around(connection)),
             PooledConnectionLifetime = TimeSpan.FromMinutes(1),     // only a new connection looks up the origin's name again
 
             // Text leaves as the bytes that came in.

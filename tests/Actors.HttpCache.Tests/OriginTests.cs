@@ -28,6 +28,17 @@ public sealed class OriginTests
         Assert.Equal(HttpStatusCode.BadGateway, (await site.GetAsync("/")).Status);
     }
 
+    [Theory]
+    [InlineData("HTTP/1.1 401 No\r\nConnection: close\r\nContent-Length: 6\r\n\r\nlog in", 401, "log in")]
+    [InlineData("", 502, "The origin does not answer.\n")]
+    public async Task A_client_gets_the_answer_of_an_origin_that_closes_during_an_upload(string answer, int status, string text)
+    {
+        await using var site = await Site.StartRawAsync((_, stream) => WriteAsync(stream, answer));
+        using var upload = new ByteArrayContent(new byte[20_000_000]);
+        using var response = await site.Client.PostAsync("/", upload);
+        Assert.Equal((status, text, 1), ((int)response.StatusCode, await response.Content.ReadAsStringAsync(), site.Requests));
+    }
+
     [Fact]
     public async Task An_upload_beyond_the_limit_of_the_server_gets_413()
     {

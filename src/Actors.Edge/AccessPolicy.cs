@@ -21,7 +21,7 @@ public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
     {
         try
         {
-            using var document = JsonDocument.Parse(json);
+            using var document = JsonDocument.Parse(WithValidEscapes(json));
             var statement = document.RootElement.GetProperty("Statement").EnumerateArray().Single();
             var condition = statement.GetProperty("Condition");
             if (condition.EnumerateObject().Any(part => part.Name is not ("DateLessThan" or "DateGreaterThan" or "IpAddress")))
@@ -45,7 +45,19 @@ public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
     internal static IPNetwork NetworkOf(string text) => IPAddress.TryParse(text, out var one) ? new IPNetwork(one, 8 * one.GetAddressBytes().Length) : IPNetwork.Parse(text);
 
     /// <summary>Each part of the URL must fit by itself. Otherwise a viewer could make <c>/*.jpg</c> cover <c>/secret?.jpg</c>.</summary>
-    internal bool Covers(string url) => Fits(Resource.Contains("://", StringComparison.Ordinal) ? Resource : "*://" + Resource, url, "://", "/", "?");
+    internal bool Covers(string url)
+    {
+        var pattern = Resource.Contains("://", StringComparison.Ordinal) ? Resource : "*://" + Resource;
+        var isOnlyServer = !pattern.EndsWith('*') && !pattern.Split("://", 2)[1].Contains('/', StringComparison.Ordinal);
+        return Fits(pattern, url, "://", "/", "?") || (isOnlyServer && Fits(pattern + "/", url, "://", "/", "?"));
+    }
+
+    /// <summary>CloudFront takes a single backslash before a question mark, although JSON needs two.</summary>
+    private static byte[] WithValidEscapes(byte[] json)
+    {
+        var parts = Encoding.Latin1.GetString(json).Split(@"\\").Select(part => part.Replace(@"\?", @"\\?", StringComparison.Ordinal));
+        return Encoding.Latin1.GetBytes(string.Join(@"\\", parts));
+    }
 
     private static bool Fits(string pattern, string text, params ReadOnlySpan<string> separators)
     {

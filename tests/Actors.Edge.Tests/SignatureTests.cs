@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using System.Text;
 using Actors.TestKit;
 using CsCheck;
 
@@ -22,6 +23,20 @@ public sealed class SignatureTests : IDisposable
     {
         _signer.Dispose();
         _network.Dispose();
+    }
+
+    [Theory]
+    [InlineData("*shop.test", "https://www.shop.test/", "https://www.shop.test/a")]
+    [InlineData("*shop.test", "http://shop.test/", "http://other.test/shop.test/")]
+    [InlineData("http://shop.test", "http://shop.test/", "http://shop.test/?a")]
+    [InlineData(@"http://h/a\?b=*", "http://h/a?b=1", "http://h/axb=1")]
+    [InlineData(@"http://h/a\\?b=*", "http://h/a?b=1", "http://h/axb=1")]
+    public void A_policy_may_lack_the_path_or_have_a_single_backslash(string resource, string covered, string other)
+    {
+        var json = Encoding.UTF8.GetString(new AccessPolicy("URL", Soon).ToJson()).Replace("URL", resource);
+        var policy = AccessPolicy.TryRead(Encoding.UTF8.GetBytes(json))!;
+
+        Assert.Equal((true, false), (policy.Covers(covered), policy.Covers(other)));
     }
 
     [Fact]

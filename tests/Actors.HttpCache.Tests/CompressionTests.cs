@@ -27,7 +27,7 @@ public sealed class CompressionTests
             options => options.Compress = true);
         (string Accepts, string Coding, int Requests)[] clients =
         [
-            ("gzip, deflate, br", "br", 1), ("gzip, deflate, br", "br", 1), ("gzip;q=1, br;q=0.5", "gzip", 2), ("identity", "", 3), ("br;q=0", "", 4),
+            ("gzip, deflate, br", "br", 1), ("gzip, deflate, br", "br", 1), ("gzip;q=1, br;q=0.5", "gzip", 2), ("identity", "", 3), ("br;q=0", "", 3),
         ];
         foreach (var (accepts, coding, requests) in clients)
         {
@@ -38,7 +38,24 @@ public sealed class CompressionTests
         await site.AdvanceAsync(20);
         await AssertTextAsync(site, "gzip, deflate, br", "br");
         await AssertTextAsync(site, "identity", "");
-        Assert.Equal(6, site.Requests);
+        Assert.Equal(5, site.Requests);
+    }
+
+    [Theory]
+    [InlineData("br,gzip", "gzip, deflate, br", "BR;q=1.0, gzip;q=0.8", "*, zstd;q=0")]
+    [InlineData("gzip", "gzip, deflate", "gzip, unknown", "br; q=0.5, gzip", "gzip, br;q=0")]
+    [InlineData("br,gzip,zstd", "gzip, deflate, br, zstd", "*")]
+    [InlineData("identity", "identity;q=1, *;q=0", "gzip;q=0", "gzip;q=much", "unknown")]
+    public async Task Spellings_of_the_same_codings_share_one_copy(string plain, params string[] spellings)
+    {
+        await using var site = await Site.StartAsync(context =>
+        {
+            context.Response.Headers.Vary = "Accept-Encoding";
+            return Site.Text(context.Request.Headers.AcceptEncoding.ToString(), "max-age=60")(context);
+        });
+        foreach (var spelling in spellings)
+            Assert.Equal(plain, (await site.GetAsync("/", ("Accept-Encoding", spelling))).Text);
+        Assert.Equal(1, site.Requests);
     }
 
     [Theory]

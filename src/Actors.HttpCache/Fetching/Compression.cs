@@ -2,7 +2,6 @@ using System.IO.Compression;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.ResponseCompression;
-using Microsoft.Net.Http.Headers;
 
 namespace Actors.HttpCache.Fetching;
 
@@ -50,11 +49,6 @@ internal static class Compression
 
     private static bool IsText(string? type) => type is not null && (type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) || Texts.Contains(type.Split(';')[0].Trim().ToLowerInvariant()));
 
-    private static double Quality(IHeaderDictionary request, string coding)
-    {
-        if (!StringWithQualityHeaderValue.TryParseList(request.AcceptEncoding, out var accepted))
-            return 0;
-        var match = accepted.FirstOrDefault(value => value.Value.Equals(coding, StringComparison.OrdinalIgnoreCase)) ?? accepted.FirstOrDefault(value => value.Value == "*");
-        return match is null ? 0 : match.Quality ?? 1;
-    }
+    private static double Quality(IHeaderDictionary request, string coding) =>
+        AcceptedCodings.Quality(request.AcceptEncoding.ToString(), coding);
 }

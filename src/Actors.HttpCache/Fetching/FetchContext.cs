@@ -33,6 +33,8 @@ internal sealed class FetchContext
         _user = client.User;
         _items = [.. client.Items];
         RequestHeaders = EndToEnd.Copy(client.Request.Headers, except: name => ForThisClientOnly.Contains(name) || EndToEnd.IsRewriting(name));
+        if (RequestHeaders.TryGetValue("Accept-Encoding", out var codings))
+            RequestHeaders["Accept-Encoding"] = AcceptedCodings.Of(codings);
         Validators.Ask(RequestHeaders, stored, known);
         part?.Ask(RequestHeaders);
 

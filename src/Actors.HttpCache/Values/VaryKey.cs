@@ -53,7 +53,7 @@ internal sealed class VaryKey
         return "=" + name switch
         {
             // The order of codings means nothing. That of languages does to many origins.
-            "accept-encoding" => string.Join(',', elements.Order(StringComparer.OrdinalIgnoreCase)).ToLowerInvariant(),
+            "accept-encoding" => AcceptedCodings.Of(lines),
             "accept-language" => string.Join(',', elements).ToLowerInvariant(),
             _ => string.Join(',', elements),
         };

@@ -18,7 +18,6 @@ public sealed class SpellingTests
     [InlineData("cookies = [a, \"wordpress_*\"]", "cookies has 'wordpress_*'")]
     [InlineData("headers = all", "headers has 'all'")]
     [InlineData("signed-by = None", "signed-by = None is read as the name of a key group")]
-    [InlineData("signed-by = \"\"", "signed-by is empty")]
     [InlineData("behaviors = [{ path = \"/a\", query = OFF }]", "(for /a)")]
     [InlineData("behaviors = [{ path = \"*.jpg,*.png\" }]", "is read as one pattern")]
     [InlineData("behaviors = [{ path = \"/find?q=*\" }]", "fits no query")]

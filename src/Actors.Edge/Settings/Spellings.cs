@@ -42,8 +42,6 @@ internal static partial class Spellings
 
     private static string? OfKeyGroup(SettingsBlock block) => block.Words("signed-by") switch
     {
-        [] when block.Has("signed-by") && block.IsText("signed-by") =>
-            "signed-by is empty, which makes the paths public: name a key group, or write none",
         [not ("none" or "off" or "false") and var word] when IsSwitch(word) =>
             $"signed-by = {word} is read as the name of a key group: name another group, or write none for public paths",
         _ => null,

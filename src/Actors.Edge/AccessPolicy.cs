@@ -61,11 +61,12 @@ public sealed record AccessPolicy(string Resource, DateTimeOffset Until)
 
     private static bool Fits(string pattern, string text, params ReadOnlySpan<string> separators)
     {
+        // A question mark may also stand for one character, unless a backslash marks it as the separator.
+        if (separators is ["?"] && pattern.Split("\\?", 2) is [var ofPath, var ofQuery])
+            return text.Split('?', 2) is [var path, var query] && Fits(ofPath, path) && Fits(ofQuery, query);
         if (separators.IsEmpty || text.Split(separators[0], 2) is not [var part, var rest])
             return pattern == text || pattern == "*" || FileSystemName.MatchesSimpleExpression(pattern, text, ignoreCase: false);
-
-        // A question mark may also stand for one character, unless a backslash marks it as the separator.
-        var separator = separators[0] == "?" && pattern.Contains("\\?", StringComparison.Ordinal) ? "\\?" : separators[0];
+        var separator = separators[0];
         return (pattern.Split(separator, 2) is [var first, var later] && Fits(first, part) && Fits(later, rest, separators[1..])) || (pattern.EndsWith('*') && Fits(pattern, part));
     }
 

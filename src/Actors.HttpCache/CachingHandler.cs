@@ -39,7 +39,9 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
             case Decision.Fetch when request.Headers.Range.Count > 0 && parts.Find(key, request.Headers) is { } whole
                     && Decisions.For(request.Method, control, FreshnessFor(context, whole), null, now) == Decision.Serve:
                 return SendPartsAsync(context, key, whole, "partial", origin);
-            case Decision.Fetch when !fetches.IsUnstorable(key):
+            case Decision.Fetch when request.Headers.Range.Count > 0 && fetches.IsPersonal(key, request.Headers):
+                return PassAsync(context, key, "uri-miss", origin);     // a fetch would bring the whole object for nobody
+            case Decision.Fetch when !fetches.IsUnstorable(key, request.Headers):
                 return FetchAsync(context, key, null, store.Variants(key).Count > 0 ? "vary-miss" : "uri-miss", mayWait: !control.NoCache, origin);
             case Decision.Refuse:
                 context.Response.StatusCode = StatusCodes.Status504GatewayTimeout;
@@ -57,7 +59,8 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     /// <summary>The request has a body, wants another protocol such as WebSocket, or has a condition that only the origin can check.</summary>
     private static bool IsForOrigin(HttpContext context) =>
         context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true
-        || context.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true
+        || (context.Features.Get<IHttpUpgradeFeature>()?.IsUpgradableRequest == true
+            && HeaderList.Split(context.Request.Headers.Upgrade).Any(protocol => protocol is not ("h2c" or "h2")))
         || context.Request.Headers.IfMatch.Count > 0
         || context.Request.Headers.IfUnmodifiedSince.Count > 0;
 
@@ -65,6 +68,8 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     private async Task FetchAsync(HttpContext context, CacheKey key, StoredResponse? stored, string reason, bool mayWait, RequestDelegate origin)
     {
         var vary = stored?.Vary ?? (store.Variants(key) is [var newest, ..] ? newest.Vary : VaryKey.Empty);
+        mayWait &= !fetches.IsPersonal(key, context.Request.Headers);
+        var mayWaitAgain = true;
         while (true)
         {
             if (fetches.JoinOrStart(context, key, vary, stored, mayWait, origin, out var joined) is not { } fetch)
@@ -85,7 +90,9 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                     // The response is for other requests, or outdated. This client waits again only if the next one can be for it.
                     vary = answer.Vary;
                     mayWait = fetch.MayJoin || fetch.IsOutdated;
-                    if (!fetches.IsUnstorable(key))
+                    if (fetch.IsPersonal && mayWaitAgain && HarmlessHeaders.AreAllOf(context.Request.Headers))
+                        (mayWait, mayWaitAgain) = (true, false);
+                    if (!fetches.IsUnstorable(key, context.Request.Headers))
                         continue;
                 }
                 else if (await IsBestSentFromAsync(fetch, answer, context))

@@ -19,14 +19,17 @@ public sealed class HttpCacheBehavior
     /// <summary>How long a response is fresh if the origin does not say. Without it, the time since <c>Last-Modified</c> decides.</summary>
     public TimeSpan? DefaultTime { get; set; }
 
-    /// <summary>A response is fresh for at most this long, even if the origin says more.</summary>
+    /// <summary>A response is fresh for at most this long after its arrival, even if the origin says more.</summary>
     public TimeSpan MaxTime { get; set; } = TimeSpan.MaxValue;
 
     /// <summary>The query parts that belong to the URL. The cache ignores others, and does not send them to the origin. Null means all.</summary>
     public IReadOnlyList<string>? QueryParts { get; set; }
 
-    /// <summary>False keeps the clients' cookies from the origin, so that its responses cannot depend on them.</summary>
+    /// <summary>False keeps the clients' cookies from the origin, and the origin's <c>Set-Cookie</c> from the clients.</summary>
     public bool ForwardsCookies { get; set; } = true;
+
+    /// <summary>The only cookies that the origin gets. They belong to the key. Null means all.</summary>
+    internal IReadOnlyList<string>? Cookies { get => ForwardsCookies ? field : []; set; }
 
     /// <summary>How long an error such as 404 is fresh if the origin does not say. With it, the other times do not count for errors.</summary>
     internal TimeSpan? ErrorTime { get; set; }
@@ -49,11 +52,9 @@ public sealed class HttpCacheBehavior
 
     internal bool Matches(ReadOnlySpan<char> path) => FileSystemName.MatchesSimpleExpression(Path, path, ignoreCase: false);
 
-    /// <summary>Removes what does not belong to the URL, or is not for the origin.</summary>
+    /// <summary>Removes the query parts that do not belong to the URL.</summary>
     internal void Apply(HttpRequest request)
     {
-        if (!ForwardsCookies)
-            request.Headers.Remove("Cookie");
         if (QueryParts is null || !request.QueryString.HasValue)
             return;
         var kept = request.QueryString.Value![1..].Split('&').Where(part => QueryParts.Contains(Uri.UnescapeDataString(part.Split('=')[0].Replace('+', ' '))));
@@ -66,8 +67,13 @@ public sealed class HttpCacheBehavior
         if (AgesFromArrival)
             freshness = freshness with { InitialAge = freshness.StatedAge };
         if (status >= StatusCodes.Status400BadRequest && ErrorTime is { } errorTime)
-            return freshness.IsExplicit ? freshness : freshness with { Lifetime = errorTime };
+            return freshness.IsExplicit ? freshness : freshness with { Lifetime = errorTime, IsImposed = errorTime > TimeSpan.Zero };
         var lifetime = freshness.IsExplicit || DefaultTime is null || !Storability.AllowsGuess(status) ? freshness.Lifetime : DefaultTime.Value;
-        return freshness with { Lifetime = lifetime < MinTime ? MinTime : lifetime > MaxTime ? MaxTime : lifetime };
+        var isImposed = lifetime < MinTime || (!freshness.IsExplicit && (DefaultTime > TimeSpan.Zero || MinTime > TimeSpan.Zero));
+
+        // The time that a response has spent in the origin's own cache does not count against the maximum.
+        var spent = AgesFromArrival ? freshness.OriginAge : freshness.StatedAge;
+        lifetime = lifetime < MinTime ? MinTime : lifetime - spent > MaxTime ? MaxTime + spent : lifetime;
+        return freshness with { Lifetime = lifetime, IsImposed = isImposed };
     }
 }

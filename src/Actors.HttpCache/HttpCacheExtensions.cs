@@ -1,11 +1,11 @@
 using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
+using System.Net;
 using System.Text;
 using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Hits;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Telemetry;
-using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -90,10 +90,13 @@ public static class HttpCacheExtensions
         ArgumentNullException.ThrowIfNull(listen);
         var hits = listen.ApplicationServices.GetRequiredService<HitWriter>();
         var patience = listen.KestrelServerOptions.Limits.KeepAliveTimeout / 2;
+        var proxies = listen.ApplicationServices.GetRequiredService<HttpCacheOptions>().TrustedProxies;
         if (hits.IsAllowed)
         {
             listen.Use((connection, next) =>
             {
+                if (proxies.Contains((connection.RemoteEndPoint as IPEndPoint)?.Address))
+                    return next(connection);
                 var scheme = connection.Features.Get<ITlsConnectionFeature>() is null ? "http://" : "https://";
                 connection.Transport = new Duplex(new HitReader(connection, hits, scheme, patience), connection.Transport.Output);
                 return next(connection);
@@ -108,11 +111,14 @@ public static class HttpCacheExtensions
         var cache = services.GetService<CachingHandler>()
             ?? throw new InvalidOperationException("The HTTP cache is not registered. Call builder.Services.AddHttpCache() before builder.Build().");
         var recorder = services.GetRequiredService<Recorder>();
-        var measured = recorder.OfOrigin(origin);
-        var answer = recorder.OfClients(context => cache.InvokeAsync(context, measured));
-
         var options = services.GetRequiredService<HttpCacheOptions>();
-        if (options.Behaviors.Count > 0)
+        var measured = recorder.OfOrigin(context =>
+        {
+            options.CookiesFor(context.Request, options.BehaviorFor(context.Request)).Watch(context.Response);
+            return origin(context);
+        });
+        var answer = recorder.OfClients(context => cache.InvokeAsync(context, measured));
+        if (options.Behaviors.Count > 0 || options.DropsAnalyticsCookies)
             answer = ByPath(options, answer, recorder.OfClients(measured));
 
         // A fetch of this cache comes by again where an application caches its endpoints and an endpoint is itself a cached origin.
@@ -121,7 +127,8 @@ public static class HttpCacheExtensions
 
     private static RequestDelegate ByPath(HttpCacheOptions options, RequestDelegate cache, RequestDelegate origin) => context =>
     {
-        var behavior = options.BehaviorFor(CacheKey.Of(context.Request));
+        var behavior = options.BehaviorFor(context.Request);
+        options.CookiesFor(context.Request, behavior).Apply(context.Request);
         behavior?.Apply(context.Request);
         return behavior is { IsCached: false } ? origin(context) : cache(context);
     };

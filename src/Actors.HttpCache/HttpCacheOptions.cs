@@ -1,3 +1,4 @@
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 
@@ -48,6 +49,9 @@ public sealed class HttpCacheOptions
     /// <summary>An origin that sends nothing for this long has failed. The default is 60 s.</summary>
     public TimeSpan OriginTimeout { get; set; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>The <c>Host</c> that a cached origin gets: <c>origin</c> (the default), <c>viewer</c>, or a name in lower case.</summary>
+    public string OriginHost { get; set; } = OriginHosts.Origin;
+
     /// <summary>Changes how the cache connects to its origins, for example which certificates it trusts.</summary>
     public Action<SocketsHttpHandler>? ConfigureOrigin { get; set; }
 
@@ -62,6 +66,12 @@ public sealed class HttpCacheOptions
 
     internal SteadyClock Clock { get; private set; } = new(TimeProvider.System);
 
+    /// <summary>The server sees each of their requests, because the scheme and host of its key may stand in other headers.</summary>
+    internal TrustedProxies TrustedProxies { get; set; } = TrustedProxies.None;
+
+    /// <summary>See <see cref="CookieFilter"/>. An edge does so, and the cache of an application does not.</summary>
+    internal bool DropsAnalyticsCookies { get; set; }
+
     /// <summary>Null unless the cache is an edge of a delivery network.</summary>
     internal IEdgeRules? Edge { get; set; }
 
@@ -70,6 +80,11 @@ public sealed class HttpCacheOptions
 
     /// <inheritdoc cref="IEdgeRules.TrustedFrom"/>
     internal long TrustedFrom(HttpContext request) => Edge?.TrustedFrom(request) ?? long.MinValue;
+
+    internal CookieFilter CookiesFor(HttpRequest request, HttpCacheBehavior? behavior) =>
+        CookieFilter.For(request.Method, behavior?.Cookies, DropsAnalyticsCookies && behavior is not { IsCached: false });
+
+    internal HttpCacheBehavior? BehaviorFor(HttpRequest request) => Behaviors.Count == 0 ? null : BehaviorFor(CacheKey.Of(request));
 
     internal HttpCacheBehavior? BehaviorFor(CacheKey key)
     {
@@ -91,6 +106,8 @@ public sealed class HttpCacheOptions
     {
         foreach (var behavior in Behaviors)
             behavior.Check();
+        if (!OriginHosts.IsValid(OriginHost ?? ""))
+            throw new ArgumentException($"{nameof(OriginHost)} is '{OriginHost}'; it must be origin, viewer or a host name in lower case.");
         if (MemoryBytes <= 0)
             throw new ArgumentException($"{nameof(MemoryBytes)} is {MemoryBytes}; it must be above 0.");
         if (MaxObjectBytes <= 0 || MaxObjectBytes > MemoryBytes)

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -23,6 +24,8 @@ internal sealed class Origin : HttpTransformer, IDisposable
     private readonly IHttpForwarder _forwarder;
     private readonly ILogger _log;
     private readonly string _address;
+    private readonly string _host;
+    private readonly OriginNames _names;
     private readonly HttpMessageInvoker _client;
     private readonly ForwarderRequestConfig _config;
     private readonly ForwarderRequestConfig _grpc;
@@ -35,6 +38,7 @@ internal sealed class Origin : HttpTransformer, IDisposable
     public Origin(IHttpForwarder forwarder, Uri address, HttpCacheOptions options, HttpMessageHandler handler, ILogger log)
     {
         (_forwarder, _address, _client, _log) = (forwarder, address.AbsoluteUri, new HttpMessageInvoker(handler), log);
+        (_host, _names) = (options.OriginHost, new OriginNames([_address], options.OriginHost));
         _config = new ForwarderRequestConfig { ActivityTimeout = options.OriginTimeout };
 
         // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
@@ -134,14 +138,15 @@ internal sealed class Origin : HttpTransformer, IDisposable
         }
 
         headers.TryAddWithoutValidation("CDN-Loop", _mark);
-        headers.TryAddWithoutValidation("X-Forwarded-Host", httpContext.Request.Host.Value);
-        headers.TryAddWithoutValidation("X-Forwarded-Proto", httpContext.Request.Scheme);
+        Viewer.Of(httpContext.Request, httpContext.Request.Host).Introduce(proxyRequest, _host);
     }
 
     public override async ValueTask<bool> TransformResponseAsync(HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
     {
         if (proxyResponse is not null)
             Check(proxyResponse);
+        if (proxyResponse is not null && Introduce is null)
+            _names.Replace(proxyResponse, Viewer.Of(httpContext.Request, httpContext.Request.Host));
         var isForClient = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         if (proxyResponse?.StatusCode != HttpStatusCode.SwitchingProtocols)
         {

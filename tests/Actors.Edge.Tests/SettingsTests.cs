@@ -20,6 +20,7 @@ public sealed class SettingsTests
     [InlineData("mintime = 1 s", "did you mean min-time?")]
     [InlineData("methods = [GET, FETCH]", "distribution.methods has 'FETCH': possible are GET, HEAD")]
     [InlineData("methods = POST", "lacks GET")]
+    [InlineData("origin-host = \"http://a.test\"", "write origin, viewer or a host name")]
     [InlineData("shield = asia", "distribution.shield = asia is not known")]
     [InlineData("budget = 1 GB per week", "is not a number of bytes")]
     [InlineData("certificate = \"../n1\"", "is not a name")]
@@ -38,6 +39,7 @@ public sealed class SettingsTests
     [InlineData("nodes.n1.peers = \"192.0.2.1:8191\"", "beyond loopback (127.0.0.1) nodes need TLS")]
     [InlineData("nodes.n1.peers = \"127.0.0.1:8090\"", "each listener needs its own address")]
     [InlineData("networks.default = [nowhere]", "is not a network")]
+    [InlineData("trusted-proxies = [\"::1\", \"10.0.0.7\", \"10.0.0.0/8\", \"10.1\"]", "has '10.1', which is not a network")]
     [InlineData("edge-lease = 1 s", "must be from 2 s")]
     [InlineData("distributions.shop.cache = off", "actors.edges.distributions.shop.origin is missing")]
     public void A_wrong_setting_of_the_network_gets_one_line_that_names_it(string setting, string error) => AssertRefused(error, () => Network(setting));

@@ -174,7 +174,7 @@ public sealed class EdgeTests
     }
 
     [Fact]
-    public async Task A_cookie_that_comes_with_a_confirmation_is_for_one_client()
+    public async Task A_cookie_that_comes_with_a_confirmation_is_for_one_client_and_the_copy_stays()
     {
         await using var site = await Site.StartAsync(context =>
         {
@@ -191,7 +191,7 @@ public sealed class EdgeTests
             using var request = new HttpRequestMessage(HttpMethod.Get, "/") { Headers = { { "User-Agent", "client" + i } } };
             using var response = await site.Client.SendAsync(request);
             Assert.Equal("hello", await response.Content.ReadAsStringAsync());
-            Assert.Equal(i == 0 ? ["id=client0"] : [], response.Headers.TryGetValues("Set-Cookie", out var cookies) ? cookies : []);
+            Assert.Equal([$"id=client{i}"], response.Headers.GetValues("Set-Cookie"));
         }
     }
 

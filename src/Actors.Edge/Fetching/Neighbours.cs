@@ -96,7 +96,8 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         HttpRequestMessage For(string server)
         {
             var (copy, site) = (Upstream.Copy(request, server), visit.Route.Site);
-            copy.Headers.Add(PeerRequest.Header, new PeerRequest(hop.Role, site.Id, site.Edition.Revision, follower.Fence).ToString());
+            var asked = new PeerRequest(hop.Role, site.Id, site.Edition.Revision, follower.Fence) { Viewer = visit.Viewer };
+            copy.Headers.Add(PeerRequest.Header, asked.ToString());
             if (isHedge)
                 copy.Headers.CacheControl = new() { OnlyIfCached = true };
             return copy;

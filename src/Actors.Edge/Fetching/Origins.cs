@@ -50,7 +50,7 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
             {
                 var response = await AskAsync(origin, request, visit, cancellation);
                 if (isLast || !behavior.FailOverOn.Contains((int)response.StatusCode))
-                    return Accept(response, visit, isFetch);
+                    return Accept(OriginAnswer.Adapt(response, request.Method, visit), visit, isFetch);
                 response.Dispose();
             }
             catch (Exception e) when (!isLast && e is HttpRequestException or IOException or OperationCanceledException)
@@ -80,7 +80,7 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
     {
         var (copy, began, timeout) = (Upstream.Copy(request, origin), Now, visit.Route.Behavior.OriginTimeout);
         copy.Headers.TryAddWithoutValidation("CDN-Loop", node.Settings.LoopMark);
-        copy.Headers.TryAddWithoutValidation("X-Forwarded-Host", visit.Route.Site.Host);
+        visit.Viewer.Introduce(copy, visit.Route.Behavior.OriginHost);
         using var limit = new CancellationTokenSource(request.Content is null ? timeout : Timeout.InfiniteTimeSpan, node.Time);      // an upload takes its time
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         try

@@ -1,3 +1,6 @@
+using System.Net;
+using Actors.Edge.Serving;
+using Actors.HttpCache.Forwarding;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Fetching;
@@ -21,14 +24,24 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
     /// <summary>An answer with this header (RFC 9209) is an error of an edge, and not the origin's answer.</summary>
     public const string Failure = "Proxy-Status";
 
+    /// <summary>An edge of an earlier version neither sends nor reads it.</summary>
+    public Viewer? Viewer { get; init; }
+
     public static string FailureOf(string error) => $"actors; error={error}";
 
     /// <summary>Reads the header and removes it. Null if the request is not one of an edge.</summary>
     public static PeerRequest? Take(HttpRequest request) =>
-        HttpMethods.IsGet(request.Method) && request.Headers.Remove(Header, out var text) && text.ToString().Split(' ') is [(nameof(Role.Owner) or nameof(Role.Shield)) and var role, var id, var first, var second, ..]
+        HttpMethods.IsGet(request.Method) && request.Headers.Remove(Header, out var text) && text.ToString().Split(' ') is [(nameof(Role.Owner) or nameof(Role.Shield)) and var role, var id, var first, var second, .. var rest]
         && long.TryParse(first, out var edition) && long.TryParse(second, out var fence)
-            ? new PeerRequest(Enum.Parse<Role>(role), id, edition, fence)
+            ? new PeerRequest(Enum.Parse<Role>(role), id, edition, fence) { Viewer = ViewerOf(rest) }
             : null;
 
-    public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}";
+    public Viewer ViewerAt(Site site) => Viewer ?? new Viewer(Uri.UriSchemeHttp, site.Host, null);
+
+    public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}"
+        + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}");
+
+    private static Viewer? ViewerOf(string[] words) => words is [("http" or "https") and var scheme, var host, var text, ..]
+        ? new Viewer(scheme, host, IPAddress.TryParse(text, out var address) ? address : null)
+        : null;
 }

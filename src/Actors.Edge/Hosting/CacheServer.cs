@@ -28,4 +28,11 @@ internal static class CacheServer
         builder.Services.AddHttpCache(cache);
         return builder;
     }
+
+    /// <summary>All that comes after this call sees the viewer in place of its balancer.</summary>
+    public static void UseTrustedProxies(this IApplicationBuilder app, HttpCacheOptions cache) => app.Use(next => context =>
+    {
+        cache.TrustedProxies.Unwrap(context.Request);
+        return next(context);
+    });
 }

@@ -42,6 +42,7 @@ internal sealed class EdgeListeners : IHostLifetime
             DiskBytes = Math.Max(settings.DiskBytes, HttpCacheOptions.MinDiskBytes),
             OriginTimeout = TimeSpan.FromMinutes(2),        // for all attempts together; each behavior has a time for one attempt
             TimeProvider = node.Time,
+            TrustedProxies = settings.TrustedProxies,
         };
         if (cache.DiskPath is null && Directory.Exists(Path.Combine(folder, "cache")))
             Directory.Delete(Path.Combine(folder, "cache"), recursive: true);       // these copies would miss the invalidations until the disk is used again

@@ -3,6 +3,7 @@ using Actors.Edge.Following;
 using Actors.Edge.Peers;
 using Actors.HttpCache;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Telemetry;
 using Actors.HttpCache.Values;
@@ -53,6 +54,8 @@ internal sealed class EdgeNode
 
     public async Task ServeViewerAsync(HttpContext context)
     {
+        var isByProxy = _node.Settings.TrustedProxies.Unwrap(context.Request);
+
         // The lease is read first: it vouches only for settings and copies that are read after it.
         var (trustedFrom, sites, request) = (Follower.TrustedFrom, Follower.Sites, context.Request);
         if (HeaderList.Split(request.Headers["CDN-Loop"]).Contains(_node.Settings.LoopMark))
@@ -65,7 +68,9 @@ internal sealed class EdgeNode
         }
         else
         {
-            await (_gate.Admit(request, route, sites, hasLease: trustedFrom is null)?.WriteAsync(context) ?? AnswerAsync(context, route, Role.Edge, trustedFrom, _answerViewer));
+            var viewer = _gate.ViewerOf(request, route.Site, isByProxy);
+            await (_gate.Admit(request, route, sites, hasLease: trustedFrom is null)?.WriteAsync(context)
+                ?? AnswerAsync(context, route, viewer, Role.Edge, trustedFrom, _answerViewer));
             route.Log.Answered(IsHit(context.Response), isError: context.Response.StatusCode >= 500);
         }
     }
@@ -77,7 +82,7 @@ internal sealed class EdgeNode
         var isInStep = asked is not null && await Follower.ReachAsync(asked.Fence);
         var trustedFrom = Follower.TrustedFrom;
         if (isInStep && Follower.Sites.Find(asked!.Distribution) is { } site && site.Edition.Revision == asked.Edition)
-            await AnswerAsync(context, site.RouteOf(UrlText.Of(context.Request)), asked.Role, trustedFrom, _answer);
+            await AnswerAsync(context, site.RouteOf(UrlText.Of(context.Request)), asked.ViewerAt(site), asked.Role, trustedFrom, _answer);
         else
             await new OwnAnswer(421, "This edge does not have the revision of the asking edge.", (PeerRequest.Failure, PeerRequest.FailureOf("http_request_denied"))).WriteAsync(context);
     }
@@ -103,12 +108,16 @@ internal sealed class EdgeNode
     private static bool IsHit(HttpResponse response) =>
         response.Headers["Cache-Status"].Any(status => status!.Contains("actors; hit", StringComparison.Ordinal) || status.Contains("; collapsed", StringComparison.Ordinal));
 
-    private async Task AnswerAsync(HttpContext context, Route route, Role role, long? trustedFrom, RequestDelegate answer)
+    private async Task AnswerAsync(HttpContext context, Route route, Viewer viewer, Role role, long? trustedFrom, RequestDelegate answer)
     {
         var (request, target) = (context.Request, UrlText.Of(context.Request));
-        new Visit(route, target, new(() => _owners.HopsFor(route, target, role)), route.Site.Settings.Asks ? trustedFrom : null, request.Headers.Range.Count > 0).AttachTo(context);
+        new Visit(route, target, new(() => _owners.HopsFor(route, target, role)), route.Site.Settings.Asks ? trustedFrom : null, request.Headers.Range.Count > 0)
+        {
+            Viewer = viewer,
+        }.AttachTo(context);
 
         // The cache makes its key of these.
+        request.Headers[VaryKey.Site] = viewer.Site;
         var (scheme, host) = (request.Scheme, request.Host);
         (request.Scheme, request.Host) = (Uri.UriSchemeHttp, new HostString(route.KeyPrefix[Site.KeyScheme.Length..]));
         Interlocked.Increment(ref _load);

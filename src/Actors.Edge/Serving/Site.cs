@@ -30,7 +30,7 @@ internal sealed class Site
     public Distribution Settings { get; }
     public Route[] Routes { get; }
 
-    /// <summary>All host names, ports and schemes of a distribution share its copies.</summary>
+    /// <summary>The copies for all host names, ports and schemes are variants of one key, so an invalidation covers them all.</summary>
     public string KeyPrefix { get; }
 
     public SslStreamCertificateContext? Certificate { get; set; }

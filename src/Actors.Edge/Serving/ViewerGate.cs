@@ -2,6 +2,7 @@ using System.IO.Enumeration;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -34,6 +35,17 @@ internal sealed class ViewerGate(NetworkNode node)
         return null;
     }
 
+    /// <summary>The host is one that the settings name. Its port counts if an edge listens there, or if a balancer has sent it.</summary>
+    public Viewer ViewerOf(HttpRequest request, Site site, bool isByProxy)
+    {
+        var asked = new HostString(request.Headers.Host.ToString());
+        var name = asked.Host.TrimEnd('.').ToLowerInvariant() is var plain && site.Settings.Hosts.Contains(plain) ? plain : site.Host;
+        return asked.Port is > 0 and <= ushort.MaxValue and int port
+            && (isByProxy || node.Settings.Edges.Any(edge => PortOf(edge, request) == port))
+                ? Viewer.Of(request, new HostString(name, port))
+                : Viewer.Of(request, new HostString(name));
+    }
+
     private static void Clean(HttpRequest request, Behavior behavior)
     {
         behavior.Cache.Apply(request);
@@ -45,7 +57,8 @@ internal sealed class ViewerGate(NetworkNode node)
             request.Headers.Remove("Pragma");
         }
 
-        var cookies = string.Join("; ", Signature.CookiesOf(request).Where(cookie => !Signature.IsCookie(cookie) && behavior.Cookies?.Contains(cookie.Split('=')[0]) != false));
+        var filter = behavior.CookiesFor(request.Method);
+        var cookies = string.Join("; ", CookieFilter.CookiesOf(request).Where(filter.Passes).Where(cookie => !Signature.IsCookie(cookie)));
         request.Headers.Cookie = cookies.Length > 0 ? cookies : null;
     }
 

@@ -1,4 +1,5 @@
 using Actors.Edge.Fetching;
+using Actors.HttpCache.Forwarding;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Serving;
@@ -10,6 +11,8 @@ namespace Actors.Edge.Serving;
 /// <param name="IsForRange">The client wants a part, and will probably want more parts.</param>
 internal sealed record Visit(Route Route, string Target, Lazy<IReadOnlyList<Hop>> Hops, long? TrustedFrom, bool IsForRange)
 {
+    public required Viewer Viewer { get; init; }
+
     public string Key => Route.KeyPrefix + Target;
 
     /// <summary>This edge's role for the object: the role before that of the first edge that it asks.</summary>

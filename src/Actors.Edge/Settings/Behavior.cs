@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
+using Actors.HttpCache.Forwarding;
 
 namespace Actors.Edge.Settings;
 
@@ -12,7 +13,7 @@ internal sealed record Behavior
     public static readonly string[] Keys =
     [
         "origin", "second-origin", "fail-over-on", "origin-timeout", "shield", "budget", "second-budget", "methods", "cache",
-        "min-time", "default-time", "max-time", "error-time", "query", "headers", "cookies", "signed-by", "redirect",
+        "min-time", "default-time", "max-time", "error-time", "query", "headers", "cookies", "signed-by", "redirect", "origin-host",
     ];
 
     private const long MinBudget = 10_000_000;
@@ -29,6 +30,11 @@ internal sealed record Behavior
     public required IReadOnlyList<string> SecondOrigins { get; init; }
     public required IReadOnlyList<int> FailOverOn { get; init; }
     public required TimeSpan OriginTimeout { get; init; }
+
+    /// <summary>See <see cref="OriginHosts"/>.</summary>
+    public required string OriginHost { get; init; }
+
+    public OriginNames OriginNames => field ??= new(Origins.Concat(SecondOrigins), OriginHost);
 
     /// <summary>The region that asks the origin for all others.</summary>
     public required string? Shield { get; init; }
@@ -48,7 +54,10 @@ internal sealed record Behavior
     public required bool Redirects { get; init; }
 
     /// <inheritdoc cref="Distribution.Content"/>
-    public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {string.Join(',', Cookies ?? ["*"])} {SignedBy is null}";
+    public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {string.Join(',', Cookies ?? ["*"])} {SignedBy is null}"
+        + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}");
+
+    public CookieFilter CookiesFor(string method) => CookieFilter.For(method, Cookies, dropsAnalytics: Cache.IsCached);
 
     /// <param name="own">The block of the pattern.</param>
     /// <param name="usual">The block of the distribution, for the settings that <paramref name="own"/> lacks.</param>
@@ -74,6 +83,7 @@ internal sealed record Behavior
             Cache = cache,
             Origins = origins.Length > 0 ? origins : throw own.Fault("origin", "is missing: the server that has the content, such as \"http://127.0.0.1:9000\""),
             SecondOrigins = second,
+            OriginHost = ForwardingSettings.ReadOriginHost(Of("origin-host")),
             FailOverOn = [.. Among("fail-over-on", FailOverStatuses, FailOverStatuses[^4..]).Select(status => int.Parse(status, CultureInfo.InvariantCulture))],
             OriginTimeout = Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
             Shield = IsSet("shield") ? Of("shield").Word("shield", regions) : null,

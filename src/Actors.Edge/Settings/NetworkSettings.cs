@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
+using Actors.HttpCache.Forwarding;
 using Akka.Configuration;
 
 namespace Actors.Edge.Settings;
@@ -35,6 +36,8 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     /// <summary>The folder with the certificates for viewers.</summary>
     public string Certificates { get; init; } = "certificates";
 
+    public TrustedProxies TrustedProxies { get; init; } = TrustedProxies.None;
+
     public RegionTable Networks { get; init; } = new([]);
 
     /// <summary>Distributions that are created once, by the names that the configuration gives them.</summary>
@@ -56,7 +59,8 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     public TimeSpan Bound => Lease * (1 + MaxClockDrift);
 
     public static SettingsBlock BlockOf(Config config) => SettingsBlock.Of(
-        config, Path, "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "memory", "disk", "certificates", "networks", "distributions", "example-origin");
+        config, Path, "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "memory", "disk", "certificates", "networks", "distributions", "example-origin",
+        "trusted-proxies");
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
     public static NetworkSettings Read(Config config, ReplicationOptions node)
@@ -77,6 +81,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
             MemoryBytes = block.Bytes("memory", defaults.MemoryBytes) is >= 1 << 20 and var memory ? memory : throw block.Fault("memory", "must be at least 1 MiB"),
             DiskBytes = block.Bytes("disk", defaults.DiskBytes) is (0 or >= HttpCacheOptions.MinDiskBytes) and var disk ? disk : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
+            TrustedProxies = ForwardingSettings.ReadTrustedProxies(block),
             Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),

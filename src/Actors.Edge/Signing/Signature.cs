@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
+using Actors.HttpCache.Forwarding;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Signing;
@@ -23,7 +24,7 @@ internal sealed class Signature
         var others = (request.QueryString.HasValue ? request.QueryString.Value[1..].Split('&') : []).Where(part => !TryTake(part)).ToList();
         OtherQuery = others.Count == 0 ? default : new QueryString("?" + string.Join('&', others));
         IsInUrl = _parts.Count > 0;
-        foreach (var cookie in IsInUrl ? [] : CookiesOf(request).Where(IsCookie))
+        foreach (var cookie in IsInUrl ? [] : CookieFilter.CookiesOf(request).Where(IsCookie))
             TryTake(cookie[CookiePrefix.Length..]);
     }
 
@@ -33,9 +34,6 @@ internal sealed class Signature
     public QueryString OtherQuery { get; }
 
     /// <summary>Each cookie as <c>name=value</c>.</summary>
-    public static IEnumerable<string> CookiesOf(HttpRequest request) =>
-        request.Headers.Cookie.SelectMany(line => line!.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
-
     public static bool IsCookie(string cookie) => cookie.StartsWith(CookiePrefix, StringComparison.Ordinal);
 
     public static string Encode(byte[] bytes) => Convert.ToBase64String(bytes).Replace('+', '-').Replace('=', '_').Replace('/', '~');

@@ -45,6 +45,9 @@ internal sealed class Fetch
     /// <summary>The response is kept for later requests.</summary>
     public bool IsStored { get; private set; }
 
+    /// <summary>The response is not stored, and the client's own headers may be the reason. It says nothing about others.</summary>
+    public bool IsPersonal { get; set; }
+
     /// <summary>What the origin said, which differs from the answer's status if a stored response is used.</summary>
     public int? OriginStatus { get; private set; }
 

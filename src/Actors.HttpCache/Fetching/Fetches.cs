@@ -14,7 +14,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
     private readonly Lock _gate = new();
     private readonly Dictionary<CacheKey, List<Fetch>> _running = [];
-    private readonly Dictionary<CacheKey, DateTimeOffset> _unstorable = [];
+    private readonly Dictionary<(CacheKey, string? Site), DateTimeOffset> _unstorable = [];
+    private readonly Dictionary<CacheKey, DateTimeOffset> _personal = [];
     private readonly List<PurgeTarget> _purging = [];
 
     /// <summary>Of the URLs that are fetched or stored at the moment.</summary>
@@ -28,10 +29,17 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     }
 
     /// <summary>The last response for this key could not be stored.</summary>
-    public bool IsUnstorable(CacheKey key)
+    public bool IsUnstorable(CacheKey key, IHeaderDictionary request)
     {
         lock (_gate)
-            return _unstorable.TryGetValue(key, out var until) && options.Clock.Now < until;
+            return _unstorable.TryGetValue((key, request[VaryKey.Site]), out var until) && options.Clock.Now < until;
+    }
+
+    /// <summary>The request will probably get a response of its own, so it need not wait for that of another client.</summary>
+    public bool IsPersonal(CacheKey key, IHeaderDictionary request)
+    {
+        lock (_gate)
+            return _personal.TryGetValue(key, out var until) && options.Clock.Now < until && !HarmlessHeaders.AreAllOf(request);
     }
 
     /// <summary>A fetch that will answer the client, held for it: the caller releases the fetch's body. Null if a new response was stored in the meantime.</summary>
@@ -148,7 +156,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
                     if (fetch.Body.IsKept)
                         Store(fetch, answer);
                     else
-                        RememberUnstorable(fetch.Key, isReplaced: true);
+                        RememberUnstorable(fetch.Key, request, isReplaced: true);
                 }
 
                 fetch.Body.Complete();
@@ -206,11 +214,13 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         var isStorable = (part is null || statusOfWhole != status) && Storability.Allows(request.RequestHeaders, statusOfWhole, headers, freshness);
         if (!isOwnError)
         {
+            // A part is found only by the strong validator of its whole object, whatever its own lifetime is.
+            isStorable &= !NotePersonal(fetch, request, headers, isStorable, freshness.IsImposed && part is null);
             if (!isStorable || !fits)
                 fetch.Body.StopKeeping();
-            if (!isStorable && !Storability.AllowsForAnybody(statusOfWhole, headers, freshness))
-                RememberUnstorable(fetch.Key, isReplaced: !IsFailure(status));
-            else if (!fits)
+            if (!isStorable && !fetch.IsPersonal && !Storability.AllowsForAnybody(statusOfWhole, headers, freshness))
+                RememberUnstorable(fetch.Key, request, isReplaced: !IsFailure(status));
+            else if (!fits && !fetch.IsPersonal)
                 store.Remove(fetch.Key); // what is stored is older
         }
 
@@ -235,11 +245,25 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
         // The newer headers may be for one client only, such as a cookie.
         var isStorable = Storability.Allows(request.RequestHeaders, confirmed.Status, confirmed.Headers, confirmed.Freshness);
+        isStorable &= !NotePersonal(fetch, request, confirmed.Headers, isStorable, confirmed.Freshness.IsImposed);
         if (isStorable)
             Store(fetch, confirmed);
-        else
-            RememberUnstorable(fetch.Key, isReplaced: true);
+        else if (!fetch.IsPersonal && !confirmed.Headers.ContainsKey("Set-Cookie"))
+            RememberUnstorable(fetch.Key, request, isReplaced: true);
         fetch.Reply(confirmed, StatusCodes.Status304NotModified, isStorable, mayJoin: isStorable && confirmed.Freshness.MayBeShared);
+    }
+
+    /// <summary>Sets and returns <see cref="Fetch.IsPersonal"/>.</summary>
+    /// <param name="isImposed">See <see cref="Freshness.IsImposed"/>.</param>
+    private bool NotePersonal(Fetch fetch, FetchContext request, IHeaderDictionary response, bool isStorable, bool isImposed)
+    {
+        var asked = request.RequestHeaders;
+
+        // A private page with Vary: Cookie says nothing about the other variants either.
+        fetch.IsPersonal = isStorable ? isImposed && !HarmlessHeaders.AreAllOutsideKey(asked, response) : !HarmlessHeaders.AreAllOf(asked);
+        if (fetch.IsPersonal)
+            Remember(_personal, fetch.Key);
+        return fetch.IsPersonal;
     }
 
     /// <summary>The status tells of the origin's condition, and not of the object.</summary>
@@ -294,15 +318,25 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     }
 
     /// <param name="isReplaced">The new response takes the place of the stored ones, although it is not stored itself.</param>
-    private void RememberUnstorable(CacheKey key, bool isReplaced)
+    private void RememberUnstorable(CacheKey key, FetchContext request, bool isReplaced)
+    {
+        // A host or scheme that only redirects must not disturb the others.
+        string? site = request.RequestHeaders[VaryKey.Site];
+        lock (_gate)
+        {
+            if (isReplaced && (site is null || request.Stored is not null))
+                store.Remove(key);
+            Remember(_unstorable, (key, site));
+        }
+    }
+
+    private void Remember<T>(Dictionary<T, DateTimeOffset> keys, T key) where T : notnull
     {
         lock (_gate)
         {
-            if (isReplaced)
-                store.Remove(key);
-            if (_unstorable.Count >= MaxRemembered)
-                _unstorable.Clear();
-            _unstorable[key] = options.Clock.Now + Memory;
+            if (keys.Count >= MaxRemembered)
+                keys.Clear();
+            keys[key] = options.Clock.Now + Memory;
         }
     }
 }

@@ -75,7 +75,7 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
             await fetch.Answer.WaitAsync(context.RequestAborted);
             if (fetch.IsStored)
                 return new OpenPart(fetch.Body, fetch);
-            if (fetch.OriginStatus < StatusCodes.Status500InternalServerError)
+            if (fetch.OriginStatus < StatusCodes.Status500InternalServerError && (!fetch.IsPersonal || fetch.OriginStatus == 200))
                 fetches.Invalidate(key); // the origin has another version, or sends no parts
             return new OpenPart(null, fetch);
         }

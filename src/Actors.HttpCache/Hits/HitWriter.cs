@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.HttpCache.Storage;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -72,11 +73,19 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         HeaderDictionary? headers = null;
         foreach (var variant in store.VariantsOf(url))
         {
-            if (variant.Vary.Names.Count == 0 || variant.Vary.Matches(headers ??= request.Headers()))
+            if (variant.Vary.MatchesSite(scheme, request.Host) ?? variant.Vary.Matches(headers ??= HeadersOf(request, scheme)))
                 return variant;
         }
 
         return null;
+    }
+
+    private HeaderDictionary HeadersOf(in PlainRequest request, ReadOnlySpan<char> scheme)
+    {
+        var headers = request.Headers();
+        if (options.Edge is not null)
+            headers[VaryKey.Site] = string.Concat(scheme, headers["Host"].ToString());
+        return headers;
     }
 
     /// <summary>Status and headers without those that differ from hit to hit. Empty if the server must decide whether they can be sent.</summary>

@@ -42,6 +42,7 @@ internal sealed record StoredResponse(int Status, HeaderDictionary Headers, Body
 
         // The stored age belongs to the stored date.
         headers.Remove("Age");
+        headers.Remove(Freshness.OriginAgeHeader);
         var isMade = Compression.IsMade(Headers["ETag"]);
         foreach (var (name, value) in newer)
         {

@@ -29,10 +29,12 @@ internal readonly record struct CacheKey(string Url)
     /// <param name="tag">The strong validator of the object.</param>
     public CacheKey OfPart(string tag, long index) => new(string.Create(CultureInfo.InvariantCulture, $"{Url}#{tag}{index}"));
 
-    private static CacheKey Of(string scheme, HostString host, string pathAndQuery)
+    /// <summary>The spelling of a host in a key.</summary>
+    public static string HostOf(string scheme, HostString host)
     {
         var isDefaultPort = host.Port is null || host.Port == (scheme == "https" ? 443 : 80);
-        var name = (isDefaultPort ? new HostString(host.Host) : host).ToUriComponent().ToLowerInvariant();
-        return new CacheKey($"{scheme}://{name}{pathAndQuery}");
+        return (isDefaultPort ? new HostString(host.Host) : host).ToUriComponent().ToLowerInvariant();
     }
+
+    private static CacheKey Of(string scheme, HostString host, string target) => new($"{scheme}://{HostOf(scheme, host)}{target}");
 }

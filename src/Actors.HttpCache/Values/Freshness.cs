@@ -19,6 +19,15 @@ internal readonly record struct Freshness(
     TimeSpan StaleWhileRevalidate,
     TimeSpan? StaleIfError)
 {
+    /// <summary>Tells the edges of a network the <c>Age</c> that the origin has sent, because they add their own time to that.</summary>
+    public const string OriginAgeHeader = "Actors-Origin-Age";
+
+    /// <summary>The value of <see cref="OriginAgeHeader"/>.</summary>
+    public TimeSpan OriginAge { get; private init; }
+
+    /// <summary>The lifetime comes from a setting of the cache, and the origin has not allowed so much.</summary>
+    public bool IsImposed { get; init; }
+
     /// <summary>The part of <see cref="InitialAge"/> that the header <c>Age</c> states.</summary>
     public TimeSpan StatedAge { get; private init; }
 
@@ -41,6 +50,7 @@ internal readonly record struct Freshness(
             control.StaleIfError ?? (control.SharedMaxAge is null ? null : TimeSpan.Zero)) // s-maxage allows no stale response by itself
         {
             StatedAge = age,
+            OriginAge = CacheControl.DeltaSeconds(HeaderList.Split(headers[OriginAgeHeader]).FirstOrDefault("")),
         };
     }
 

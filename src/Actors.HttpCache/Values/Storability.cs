@@ -32,7 +32,9 @@ internal static class Storability
         // "no-store, must-understand" tells only those caches not to store that do not know the status (RFC 9111, section 5.2.2.3).
         if (control.MustUnderstand ? ReasonPhrases.GetReasonPhrase(status).Length == 0 : control.NoStore)
             return false;
-        if (HeaderList.Split(response.Vary).Contains("*"))
+
+        // A client's address is in no key.
+        if (HeaderList.Split(response.Vary).Any(name => name == "*" || name.Equals("X-Forwarded-For", StringComparison.OrdinalIgnoreCase)))
             return false;
         if (!AllowsGuess(status) && !freshness.IsExplicit && !control.Public)
             return false;

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache.Values;
@@ -5,6 +6,12 @@ namespace Actors.HttpCache.Values;
 /// <summary>The request headers that <c>Vary</c> names, with the values they had in one request.</summary>
 internal sealed class VaryKey
 {
+    /// <summary>
+    /// Where several hosts and schemes have one <see cref="CacheKey"/>, this request header tells them apart. Each response varies by it.
+    /// HTTP allows no such name, so neither a client nor an origin has the header.
+    /// </summary>
+    public const string Site = ":site";
+
     public static readonly VaryKey Empty = new([], []);
 
     private readonly string[] _names;
@@ -21,11 +28,11 @@ internal sealed class VaryKey
     public static VaryKey Of(IHeaderDictionary response, IHeaderDictionary request)
     {
         string[] names = [.. HeaderList.Split(response.Vary).Select(name => name.ToLowerInvariant()).Distinct().Order(StringComparer.Ordinal)];
-        return names.Length == 0 ? Empty : Of(names, request);
+        return Of(names, request);
     }
 
     /// <summary>The same headers with the values of another request.</summary>
-    public VaryKey With(IHeaderDictionary request) => _names.Length == 0 ? Empty : Of(_names, request);
+    public VaryKey With(IHeaderDictionary request) => Of(_names, request);
 
     /// <summary>A response with this key answers the request. White space and line breaks in lists do not matter; <c>*</c> never matches.</summary>
     public bool Matches(IHeaderDictionary request)
@@ -42,7 +49,22 @@ internal sealed class VaryKey
     /// <summary>Both select by the same headers with the same values.</summary>
     public bool IsSameAs(VaryKey other) => _names.SequenceEqual(other._names) && _values.SequenceEqual(other._values);
 
-    private static VaryKey Of(string[] names, IHeaderDictionary request) => new(names, Array.ConvertAll(names, name => Value(name, request)));
+    /// <summary>The response varies by nothing but its <see cref="Site"/>, and fits this one. The check makes no strings.</summary>
+    /// <param name="scheme">Such as <c>http://</c>.</param>
+    /// <returns>Null if the response varies by other headers.</returns>
+    public bool? MatchesSite(ReadOnlySpan<char> scheme, ReadOnlySpan<byte> host) => _names switch
+    {
+        [] => true,
+        [Site] => _values[0].AsSpan() is ['=', .. var site] && site.StartsWith(scheme) && Ascii.Equals(host, site[scheme.Length..]),
+        _ => null,
+    };
+
+    private static VaryKey Of(string[] names, IHeaderDictionary request)
+    {
+        if (request.ContainsKey(Site) && !names.Contains(Site))
+            names = [Site, .. names];
+        return names.Length == 0 ? Empty : new(names, Array.ConvertAll(names, name => Value(name, request)));
+    }
 
     /// <summary>A missing header differs from an empty one.</summary>
     private static string Value(string name, IHeaderDictionary request)

@@ -34,7 +34,7 @@ internal sealed class EdgeSettings
 
     public int ManagementPortInUse => ManagementPort ?? Port + 1;
 
-    public HttpCacheOptions Cache { get; } = new();
+    public HttpCacheOptions Cache { get; } = ForwardingSettings.DefaultsOfSingleEdge();
 
     /// <summary>Sets what clients may send.</summary>
     public Action<KestrelServerLimits> Limit { get; private set; } = limits => limits.MaxRequestBodySize = DefaultBody;
@@ -44,7 +44,8 @@ internal sealed class EdgeSettings
     {
         var edge = SettingsBlock.Of(
             ConfigFile.Read(file, notice), "edge",
-            "origin", "http", "hosts", "management-port", "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "origin-timeout", "max-origin-connections", "max-waiting", "compress", "limits", "behaviors");
+            "origin", "http", "hosts", "management-port", "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "origin-timeout", "max-origin-connections", "max-waiting", "compress", "limits", "behaviors",
+            "origin-host", "trusted-proxies");
         var settings = new EdgeSettings();
         if (edge.Has("origin"))
             settings.Origin = TryParseOrigin(edge.Text("origin", ""), out var origin) ? origin : throw edge.Fault("origin", $"= {edge.Text("origin", "")} is not the URL of a server: write such as \"http://127.0.0.1:9000\"");
@@ -65,6 +66,7 @@ internal sealed class EdgeSettings
         cache.OriginTimeout = Positive(edge, "origin-timeout", edge.Duration("origin-timeout", cache.OriginTimeout));
         cache.MaxOriginConnections = (int)Positive(edge, "max-origin-connections", edge.Count("max-origin-connections", cache.MaxOriginConnections));
         cache.MaxWaiting = (int)Positive(edge, "max-waiting", edge.Count("max-waiting", cache.MaxWaiting));
+        ForwardingSettings.Read(edge, cache);
         cache.Compress = edge.Switch("compress", cache.Compress);
         var disk = edge.Block("disk", "folder", "size");
         if (disk.Has("folder"))
@@ -95,7 +97,7 @@ internal sealed class EdgeSettings
             throw block.Fault("max-time", "is shorter than min-time");
         behavior.DefaultTime = block.Has("default-time") ? block.Duration("default-time", default) : null;
         behavior.QueryParts = block.Has("query") ? block.List("query") : null;
-        behavior.ForwardsCookies = block.Switch("cookies", behavior.ForwardsCookies);
+        ForwardingSettings.ReadCookies(block, behavior);
         var query = Spellings.OfNames("query", behavior.QueryParts ?? [], "write [] for none, or leave it out for all");
         foreach (var line in new[] { Spellings.OfPattern(behavior.Path), query }.OfType<string>())
             notice($"warning: {block.Path}.{line}");

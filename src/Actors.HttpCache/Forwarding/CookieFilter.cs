@@ -1,0 +1,53 @@
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.HttpCache.Forwarding;
+
+/// <summary>The cookies that an origin gets. It may set only these: it would replace a session that it cannot see by a new one.</summary>
+/// <param name="Named">Null for all.</param>
+/// <param name="DropsAnalytics">Leaves out the cookies of analytics scripts, unless they are named.</param>
+internal readonly record struct CookieFilter(IReadOnlyList<string>? Named, bool DropsAnalytics)
+{
+    private static readonly string[] Analytics = ["_ga", "_gid", "_gat", "_fbp", "_fbc", "_clck", "_clsk", "_uetsid", "_uetvid"];
+    private static readonly string[] AnalyticsPrefixes = ["_ga_", "_gat_", "_gac_", "_gcl_", "__utm", "_hj", "_pk_"];
+
+    public bool PassesAll => Named is null && !DropsAnalytics;
+
+    /// <summary>Analytics cookies disturb only the requests that a cache can answer.</summary>
+    public static CookieFilter For(string method, IReadOnlyList<string>? named, bool dropsAnalytics) =>
+        new(named, dropsAnalytics && method is "GET" or "HEAD");
+
+    public static IEnumerable<string> CookiesOf(HttpRequest request) =>
+        request.Headers.Cookie.SelectMany(line => line!.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+
+    /// <param name="cookie">A part of <c>Cookie</c>, or a line of <c>Set-Cookie</c>.</param>
+    public bool Passes(string? cookie)
+    {
+        var name = (cookie ?? "").Split('=', 2)[0].Trim();
+        return Named?.Contains(name) ?? !(DropsAnalytics && IsAnalytics(name));
+    }
+
+    public void Apply(HttpRequest request)
+    {
+        if (!PassesAll && request.Headers.Cookie.Count > 0 && !CookiesOf(request).All(Passes))
+            request.Headers.Cookie = string.Join("; ", CookiesOf(request).Where(Passes)) is { Length: > 0 } kept ? kept : null;
+    }
+
+    /// <summary>Filters the cookies that are set from now on, and makes named cookies a part of the key.</summary>
+    public void Watch(HttpResponse response)
+    {
+        if (PassesAll)
+            return;
+        var (filter, earlier) = (this, response.Headers.SetCookie);
+        response.OnStarting(() =>
+        {
+            if (response.Headers.SetCookie is { Count: > 0 } cookies)
+                response.Headers.SetCookie = cookies.Where(cookie => filter.Passes(cookie) || earlier.Contains(cookie)).ToArray();
+            if (filter.Named is [_, ..])
+                response.Headers.Append("Vary", "Cookie");
+            return Task.CompletedTask;
+        });
+    }
+
+    private static bool IsAnalytics(string name) =>
+        Analytics.Contains(name) || Array.Exists(AnalyticsPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+}

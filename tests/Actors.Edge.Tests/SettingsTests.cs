@@ -53,6 +53,13 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void Host_among_the_headers_is_misleading_unless_the_origin_gets_another_host()
+    {
+        Assert.Contains("write origin-host = viewer", Read("headers = [Host]").Misleading.Single(), StringComparison.Ordinal);
+        Assert.Empty(Read("headers = [Host], origin-host = viewer").Misleading);
+    }
+
+    [Fact]
     public void A_change_adds_changes_and_removes_a_behavior()
     {
         var settings = SettingsDocument.Change([], SettingsDocument.Parse("cache = off, query = a"), "/a");

@@ -52,7 +52,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
         return new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
         {
-            Misleading = misleading,
+            Misleading = [.. misleading, .. behaviors.Append(usual).Select(Spellings.OfHostHeader).OfType<string>().Distinct()],
         };
     }
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Actors.Hosting.Configuration;
+using Actors.HttpCache.Forwarding;
 
 namespace Actors.Edge.Settings;
 
@@ -15,6 +16,12 @@ internal static partial class Spellings
             ? lines.OfType<string>()
             : lines.OfType<string>().Select(line => $"{line} (for {path})").Prepend(OfPattern(path)).OfType<string>();
     }
+
+    /// <summary>In CloudFront, this sends the viewer's host to the origin.</summary>
+    public static string? OfHostHeader(Behavior behavior) =>
+        behavior.OriginHost == OriginHosts.Origin && behavior.Headers.Contains("Host", StringComparer.OrdinalIgnoreCase)
+            ? "headers has Host, which is always in the key: leave it out, and write origin-host = viewer to send it to the origin"
+            : null;
 
     public static string? OfPattern(string path) =>
         SeveralPatterns().IsMatch(path) ? $"path = {path} is read as one pattern: write a behavior for each pattern"

@@ -72,6 +72,9 @@ public sealed class HttpCacheOptions
     /// <summary>See <see cref="CookieFilter"/>. An edge does so, and the cache of an application does not.</summary>
     internal bool DropsAnalyticsCookies { get; set; }
 
+    /// <summary>See <see cref="InternalHeaders"/>. An application does not, because an edge in front of it needs its tags.</summary>
+    internal bool HidesInternalHeaders { get; set; }
+
     /// <summary>Null unless the cache is an edge of a delivery network.</summary>
     internal IEdgeRules? Edge { get; set; }
 

@@ -54,6 +54,7 @@ internal sealed class EdgeNode
 
     public async Task ServeViewerAsync(HttpContext context)
     {
+        InternalHeaders.HideFrom(context.Response);
         var isByProxy = _node.Settings.TrustedProxies.Unwrap(context.Request);
 
         // The lease is read first: it vouches only for settings and copies that are read after it.

@@ -89,10 +89,10 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
     }
 
     /// <summary>Status and headers without those that differ from hit to hit. Empty if the server must decide whether they can be sent.</summary>
-    private static byte[] HeadOf(StoredResponse stored)
+    private byte[] HeadOf(StoredResponse stored)
     {
         var head = new StringBuilder($"HTTP/1.1 {stored.Status} {ReasonPhrases.GetReasonPhrase(stored.Status)}\r\n");
-        foreach (var (name, lines) in stored.Headers)
+        foreach (var (name, lines) in options.HidesInternalHeaders ? InternalHeaders.Without(stored.Headers) : stored.Headers)
         {
             if (name.ToLowerInvariant() is "content-length" or "age")
                 continue;

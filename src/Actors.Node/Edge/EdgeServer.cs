@@ -44,6 +44,7 @@ internal static class EdgeServer
             var edge = builder.Build();
             edge.MapWhen(context => context.Connection.LocalPort == management, branch => Manage(branch, management));
             edge.UseTrustedProxies(settings.Cache);
+            edge.HideInternalHeaders();
             if (settings.Hosts.Count > 0)
                 edge.Use(next => context => settings.Hosts.Any(host => FileSystemName.MatchesSimpleExpression(host, context.Request.Host.Host)) ? next(context) : RefuseHostAsync(context));
             edge.UseRouting();

@@ -103,6 +103,25 @@ public sealed class EdgeCommandTests
     }
 
     [Fact]
+    public async Task A_client_gets_neither_tags_nor_the_key()
+    {
+        await using var origin = await StartOriginAsync(context =>
+        {
+            var headers = context.Response.Headers;
+            (headers.CacheControl, headers["Cache-Tag"], headers["Surrogate-Key"]) = ("max-age=60", "secret", "secret");
+            return context.Response.WriteAsync("hello");
+        });
+        await using var edge = await RunningEdge.StartAsync(origin, "edge.memory = 64 MiB");
+        using var client = new HttpClient();
+        foreach (var method in new[] { HttpMethod.Get, HttpMethod.Get, HttpMethod.Head, HttpMethod.Post })
+        {
+            using var request = new HttpRequestMessage(method, $"http://127.0.0.1:{edge.Port}/");
+            using var response = await client.SendAsync(request);
+            Assert.DoesNotMatch("secret|key=", response.EnsureSuccessStatusCode().Headers.ToString());
+        }
+    }
+
+    [Fact]
     public async Task A_request_for_a_name_that_the_edge_does_not_serve_is_misdirected()
     {
         await using var origin = await StartOriginAsync(context => context.Response.WriteAsync("hello"));

@@ -20,6 +20,15 @@ public sealed class ViewerTests
     }
 
     [Fact]
+    public void A_host_with_a_final_dot_is_the_same_host()
+    {
+        using var network = new TestNetwork();
+
+        Assert.Equal(["old", "old"], [network.Get("e1", "http://site.test./a"), network.Get("e1")]);
+        Assert.Equal("site.test", Assert.Single(network.Asked).Header("X-Forwarded-Host"));
+    }
+
+    [Fact]
     public void An_answer_to_cookies_outside_the_key_is_not_shared_unless_the_origin_states_a_time()
     {
         using var network = new TestNetwork { Origin = (asked, response) => response.Content = new StringContent(asked.Header("Cookie")!) };

@@ -89,7 +89,11 @@ internal sealed class Sites
     public Site? Find(ReadOnlySpan<char> id) => _byId.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(id, out var site) ? site : null;
 
     /// <param name="host">In lower case, without a port. Also <c>ID.EDGE.DOMAIN</c>, the name of a distribution at one edge.</param>
-    public Site? AtHost(ReadOnlySpan<char> host) => _byHost.TryGetValue(host, out var site) ? site : host.EndsWith(_domain) ? Find(host[..host.IndexOf('.')]) : null;
+    public Site? AtHost(ReadOnlySpan<char> host)
+    {
+        host = host.EndsWith('.') ? host[..^1] : host;
+        return _byHost.TryGetValue(host, out var site) ? site : host.EndsWith(_domain) ? Find(host[..host.IndexOf('.')]) : null;
+    }
 
     public PemKey? Key(string id, string group) => _keys.TryGetValue(id, out var key) && key.Record.Group == group ? key.Key : null;
 

@@ -70,7 +70,8 @@ internal sealed class ViewerGate(NetworkNode node)
         && route.Site.Settings.Behaviors.First(other => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(other.Cache.Path), request.Path.Value, ignoreCase: false)).SignedBy == route.Behavior.SignedBy;
 
     /// <summary>The request came by <c>ID.EDGE.DOMAIN</c>. This name also marks a request that was redirected.</summary>
-    private static bool IsByEdgeName(HttpRequest request, Site site) => request.Host.Host.ToLowerInvariant() is var host && host != site.Host && !site.Settings.Hosts.Contains(host);
+    private static bool IsByEdgeName(HttpRequest request, Site site) =>
+        request.Host.Host.TrimEnd('.').ToLowerInvariant() is var host && host != site.Host && !site.Settings.Hosts.Contains(host);
 
     private static int? PortOf(EdgeAddress edge, HttpRequest request) => request.IsHttps ? edge.Tls?.Port : edge.Viewers.Port;
 

@@ -45,8 +45,9 @@ internal static class EdgeServer
             edge.MapWhen(context => context.Connection.LocalPort == management, branch => Manage(branch, management));
             edge.UseTrustedProxies(settings.Cache);
             edge.HideInternalHeaders();
+            edge.Use(DropFinalDot);
             if (settings.Hosts.Count > 0)
-                edge.Use(next => context => settings.Hosts.Any(host => FileSystemName.MatchesSimpleExpression(host, context.Request.Host.Host)) ? next(context) : RefuseHostAsync(context));
+                edge.Use(next => context => settings.Hosts.Any(host => FileSystemName.MatchesSimpleExpression(host.TrimEnd('.'), context.Request.Host.Host)) ? next(context) : RefuseHostAsync(context));
             edge.UseRouting();
             edge.MapCachedOrigin("/", settings.Origin.AbsoluteUri);
             return edge;
@@ -67,6 +68,15 @@ internal static class EdgeServer
             listen.UseHttpCacheHits();
         });
         server.Listen(IPAddress.Loopback, management);
+    }
+
+    /// <summary><c>shop.test.</c> is the same host as <c>shop.test</c>, also for the key and for purges.</summary>
+    private static Task DropFinalDot(HttpContext context, RequestDelegate next)
+    {
+        var host = context.Request.Headers.Host.ToString();
+        if (new HostString(host).Host is [_, .., '.'] name)
+            context.Request.Headers.Host = host.Remove(name.Length - 1, 1);
+        return next(context);
     }
 
     private static Task RefuseHostAsync(HttpContext context)

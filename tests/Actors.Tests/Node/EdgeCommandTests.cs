@@ -127,7 +127,8 @@ public sealed class EdgeCommandTests
         await using var origin = await StartOriginAsync(context => context.Response.WriteAsync("hello"));
         await using var edge = await RunningEdge.StartAsync(origin, "edge.hosts = [shop.test, \"*.shop.test\"]");
         using var client = new HttpClient();
-        foreach (var (host, status) in new[] { ("Shop.test:80", 200), ("www.shop.test", 200), ("shop.test.evil.test", 421), ($"127.0.0.1:{edge.Port}", 421) })
+        foreach (var (host, status) in new[] { ("Shop.test:80", 200), ("www.shop.test", 200),
+            ("shop.test.:80", 200), ("shop.test.evil.test", 421), ($"127.0.0.1:{edge.Port}", 421) })
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{edge.Port}/") { Headers = { Host = host } };
             using var response = await client.SendAsync(request);

@@ -85,6 +85,12 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 if (await WaitAsync(context, fetch) is not { } arrived)
                     return;
                 answer = arrived;
+                if (joined && fetch.IsSharedError && !HarmlessHeaders.AreAllOutsideKey(context.Request.Headers, answer.Headers))
+                {
+                    mayWait = false;
+                    continue;
+                }
+
                 if (joined && !(fetch.MayJoin && answer.Vary.Matches(context.Request.Headers) && answer.AskedAt >= options.TrustedFrom(context)))
                 {
                     // The response is for other requests, or outdated. This client waits again only if the next one can be for it.

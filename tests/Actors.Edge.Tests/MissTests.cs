@@ -21,6 +21,20 @@ public sealed class MissTests
     }
 
     [Theory]
+    [InlineData(HttpStatusCode.Forbidden)]
+    [InlineData(HttpStatusCode.InternalServerError)]
+    public void Each_crowd_shares_one_error_which_is_not_stored(HttpStatusCode status)
+    {
+        using var network = new TestNetwork("shield = us") { LatencyMs = _ => 500, Origin = (_, response) => response.StatusCode = status };
+
+        for (var crowds = 1; crowds <= 2; crowds++)
+        {
+            Assert.Equal([$"{(int)status}"], network.GetAtOnce(Crowd, "/a").Distinct());
+            Assert.Equal(crowds, network.Asked.Count);
+        }
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("second-origin = \"http://down\"")]
     public void Only_the_shield_waits_for_a_slow_origin(string settings)

@@ -23,6 +23,34 @@ public sealed class SharedFetchTests
         Assert.Equal(1, site.Requests);
     }
 
+    [Theory]
+    [InlineData(403, "", "Accept", "Accept", 1)]
+    [InlineData(503, "", "Accept", "Accept", 1)]
+    [InlineData(400, "", "Accept", "Accept", 5)]
+    [InlineData(403, "private", "Accept", "Accept", 5)]
+    [InlineData(403, "", "Accept", "Authorization", 5)]
+    [InlineData(403, "", "Accept", "Cookie", 5)]
+    [InlineData(500, "", "X-Api-Key", "X-Api-Key", 5)]
+    public async Task Only_clients_that_could_share_a_200_share_an_error(int status, string control, string first, string later, int asked)
+    {
+        var release = new TaskCompletionSource();
+        await using var site = await Site.StartAsync(
+            async context =>
+            {
+                await release.Task;
+                context.Response.StatusCode = status;
+                await Site.Text("no", control)(context);
+            },
+            options => options.Behaviors.Add(new HttpCacheBehavior { DefaultTime = TimeSpan.FromHours(1) }));
+        var leader = site.GetAsync("/", (first, "a"));
+        await Site.UntilAsync(() => site.Requests == 1);
+        var clients = Enumerable.Range(0, 4).Select(_ => site.GetAsync("/", (later, "b"))).Append(leader).ToArray();
+        await Site.UntilAsync(() => site.Waiting == 5);
+        release.SetResult();
+        Assert.All(await Task.WhenAll(clients), answer => Assert.Equal((status, "no"), ((int)answer.Status, answer.Text)));
+        Assert.Equal(asked, site.Requests);
+    }
+
     [Fact]
     public async Task A_thousand_clients_get_one_cold_object_as_it_arrives()
     {

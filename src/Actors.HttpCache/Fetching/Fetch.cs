@@ -48,6 +48,9 @@ internal sealed class Fetch
     /// <summary>The response is not stored, and the client's own headers may be the reason. It says nothing about others.</summary>
     public bool IsPersonal { get; set; }
 
+    /// <summary>The response is an error that is not stored. Waiting clients get it, unless a header may say who they are.</summary>
+    public bool IsSharedError { get; set; }
+
     /// <summary>What the origin said, which differs from the answer's status if a stored response is used.</summary>
     public int? OriginStatus { get; private set; }
 

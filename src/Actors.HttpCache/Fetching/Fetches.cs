@@ -218,7 +218,13 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
             isStorable &= !NotePersonal(fetch, request, headers, isStorable, freshness.IsImposed && part is null);
             if (!isStorable || !fits)
                 fetch.Body.StopKeeping();
-            if (!isStorable && !fetch.IsPersonal && !Storability.AllowsForAnybody(statusOfWhole, headers, freshness))
+            fetch.IsSharedError = !isStorable && part is null && MayShareError(fetch, request, status, headers, now);
+            if (fetch.IsSharedError)
+            {
+                if (!IsFailure(status) && !fetch.IsPersonal)
+                    store.Remove(fetch.Key);
+            }
+            else if (!isStorable && !fetch.IsPersonal && !Storability.AllowsForAnybody(statusOfWhole, headers, freshness))
                 RememberUnstorable(fetch.Key, request, isReplaced: !IsFailure(status));
             else if (!fits && !fetch.IsPersonal)
                 store.Remove(fetch.Key); // what is stored is older
@@ -227,7 +233,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         var coding = options.Compress && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
         var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
         var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes || !context.Features.Get<FetchResponse>()!.IsKeptElsewhere;
-        fetch.Reply(answer, status, isStorable && fits && isWanted, mayJoin: isOwnError || (isStorable && (freshness.MayBeShared || part is not null)));
+        fetch.Reply(answer, status, isStorable && fits && isWanted,
+            mayJoin: isOwnError || fetch.IsSharedError || (isStorable && (freshness.MayBeShared || part is not null)));
         return coding;
     }
 
@@ -264,6 +271,20 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         if (fetch.IsPersonal)
             Remember(_personal, fetch.Key);
         return fetch.IsPersonal;
+    }
+
+    /// <summary>Whether the clients that wait would have shared a 200 with the same headers.</summary>
+    private bool MayShareError(Fetch fetch, FetchContext request, int status, HeaderDictionary headers, DateTimeOffset now)
+    {
+        const int Ok = StatusCodes.Status200OK;
+        if (status is not (StatusCodes.Status403Forbidden or >= 500) || !HarmlessHeaders.AreAllOutsideKey(request.RequestHeaders, headers))
+            return false;
+        var freshness = options.Adjust(fetch.Key, Ok, Freshness.Of(Ok, headers, request.Began, now));
+
+        // An error seldom states a lifetime. The stale copy shows that of a 200.
+        if (!freshness.IsExplicit && request.Stored is { Freshness.MayBeShared: true } stored)
+            freshness = freshness with { Lifetime = stored.Freshness.Lifetime };
+        return freshness.MayBeShared && Storability.Allows(request.RequestHeaders, Ok, headers, freshness);
     }
 
     /// <summary>The status tells of the origin's condition, and not of the object.</summary>

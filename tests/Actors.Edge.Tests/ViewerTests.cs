@@ -20,6 +20,16 @@ public sealed class ViewerTests
     }
 
     [Fact]
+    public void A_cookie_in_UTF8_keeps_its_last_byte()
+    {
+        using var network = new TestNetwork();
+
+        network.Get("e1", "/a", "Cookie: a=voil\u00C3\u00A0; b=1");
+
+        Assert.Equal("a=voil\u00C3\u00A0; b=1", network.Asked.Single().Header("Cookie"));
+    }
+
+    [Fact]
     public void A_host_with_a_final_dot_is_the_same_host()
     {
         using var network = new TestNetwork();

@@ -17,7 +17,9 @@ internal readonly record struct CookieFilter(IReadOnlyList<string>? Named, bool 
         new(named, dropsAnalytics && method is "GET" or "HEAD");
 
     public static IEnumerable<string> CookiesOf(HttpRequest request) =>
-        request.Headers.Cookie.SelectMany(line => line!.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+        request.Headers.Cookie.SelectMany(line => line!.Split(';'))
+            .Select(cookie => cookie.Trim(' ', '\t'))      // other white space may be the last byte of a letter in UTF-8
+            .Where(cookie => cookie.Length > 0);
 
     /// <param name="cookie">A part of <c>Cookie</c>, or a line of <c>Set-Cookie</c>.</param>
     public bool Passes(string? cookie)

@@ -21,14 +21,21 @@ public sealed class HttpCachePurge
     /// <returns>The number of URLs that had stored responses; for more than one URL, of those in memory.</returns>
     /// <exception cref="ArgumentException">The target is neither an absolute HTTP URL nor a tag.</exception>
     /// <exception cref="IOException">The disk takes no writes, so that purged responses may come back after a restart.</exception>
-    public async Task<int> PurgeAsync(string target, bool soft = false)
+    public Task<int> PurgeAsync(string target, bool soft = false) => PurgeAllAsync([target], soft);
+
+    /// <summary>Purges several targets, with one search for all tags and one sync of the disk.</summary>
+    /// <param name="targets">Each as for <see cref="PurgeAsync"/>. If one is wrong, nothing is purged.</param>
+    /// <param name="soft">Responses in memory stay and are stale.</param>
+    /// <inheritdoc cref="PurgeAsync"/>
+    public async Task<int> PurgeAllAsync(IReadOnlyList<string> targets, bool soft = false)
     {
-        var purge = PurgeTarget.Parse(target);
-        DateTimeOffset? staleFrom = soft ? _options.Clock.Now : null;
-        var count = _fetches.Purge(purge, staleFrom);
-        if (purge.Kind == PurgeKind.Url)
-            count = Math.Max(count, _fetches.Purge(purge.OfParts(), staleFrom));
-        _options.Events.OnPurged?.Invoke(target);
-        return await _store.SyncAsync() ? count : throw new IOException($"{target} is purged, but its responses may come back after a restart: the disk takes no writes.");
+        ArgumentNullException.ThrowIfNull(targets);
+        var count = _fetches.Purge([.. targets.Select(PurgeTarget.Parse)], soft ? _options.Clock.Now : null);
+        foreach (var target in targets)
+            _options.Events.OnPurged?.Invoke(target);
+        if (await _store.SyncAsync())
+            return count;
+        var what = targets is [var only] ? only : "Each target";
+        throw new IOException($"{what} is purged, but its responses may come back after a restart: the disk takes no writes.");
     }
 }

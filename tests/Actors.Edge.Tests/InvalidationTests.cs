@@ -22,6 +22,23 @@ public sealed class InvalidationTests
         Assert.All(TestNetwork.Edges, edge => Assert.Equal(removed.Split(' '), targets.Where(each => network.Get(edge, each) == "new")));
     }
 
+    [Theory]
+    [InlineData("/logo@2x.png")]
+    [InlineData("/logo%402x.png")]
+    [InlineData("/logo@*")]
+    [InlineData("/%6cogo%40*")]
+    public void An_invalidation_removes_all_spellings_of_its_path(string target)
+    {
+        string[] targets = ["/logo@2x.png", "/logo%402x.png", "/logo%402x.png?v=1", "/logo.png"];
+        using var network = new TestNetwork();
+        Array.ForEach(targets, network.Warm);
+        network.Content = "new";
+
+        network.Invalidate(target);
+
+        Assert.All(TestNetwork.Edges, edge => Assert.Equal(targets[..^1], targets.Where(each => network.Get(edge, each) == "new")));
+    }
+
     [Fact]
     public void A_request_that_waited_during_an_invalidation_does_not_let_the_origin_confirm_the_old_copy()
     {

@@ -60,6 +60,33 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal(6, site.Requests);
     }
 
+    [Theory]
+    [InlineData("/a@b,c", false)]
+    [InlineData("/a@b,c", true)]
+    [InlineData("/a%40b%2cc", true)]
+    [InlineData("/a@b%2C*", false)]
+    [InlineData("/a@b%2C*", true)]
+    public async Task A_purge_removes_all_spellings_of_its_path(string target, bool restarts)
+    {
+        void OnDisk(HttpCacheOptions options) => options.DiskPath = _folder;
+        await using var site = await Site.StartAsync(Site.Text("hello", "max-age=60"), OnDisk);
+        string[] paths = ["/a@b,c", "/a%40b,c", "/a@b%2Cc", "/a%2540b,c", "/a@b"];
+        foreach (var path in paths)
+            await site.GetAsync(path, Host);
+        await Site.UntilAsync(() => site.IsIdle);
+        Assert.Equal(5, site.Requests);
+
+        await site.PurgeAsync("http://shop.test" + target);
+        if (restarts)
+            await site.RestartEdgeAsync(OnDisk);
+
+        foreach (var path in paths)
+        {
+            var answer = await site.GetAsync(path, Host);
+            Assert.Contains(paths.Take(3).Contains(path) ? "miss" : "; hit", answer.Cache, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task A_miss_is_answered_while_a_purge_searches_the_store()
     {

@@ -18,7 +18,6 @@ internal static class InvalidationTarget
         if (target.StartsWith(Tag, StringComparison.Ordinal))
             return [PurgeTarget.OfTag(prefix + "/", target[Tag.Length..].Trim())];
         var url = prefix + UrlText.Of(new Uri(prefix + target)).Split('?')[0];
-        var exact = new PurgeTarget(PurgeKind.Url, url);
-        return url.EndsWith('*') ? [new(PurgeKind.Prefix, url[..^1])] : [exact, exact.OfParts(), new(PurgeKind.Prefix, url + "?")];
+        return url.EndsWith('*') ? [new(PurgeKind.Prefix, url[..^1])] : [new(PurgeKind.Url, url), new(PurgeKind.Prefix, url + "?")];
     }
 }

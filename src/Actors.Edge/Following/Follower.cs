@@ -123,8 +123,7 @@ internal sealed class Follower
         // The fence rises first. A fetch that begins after the purge is stored, so it must not take its response from an edge that is behind.
         Volatile.Write(ref _fence, news.Through);
         var purges = news.After == 0 ? [Site.Everything] : news.Changes.Where(change => change.Revision > before.Revision).SelectMany(next.PurgesOf).Distinct();
-        foreach (var purge in purges)
-            _fetches.Purge(purge, staleFrom: null);
+        _fetches.Purge([.. purges], staleFrom: null);
         await UseAsync(next);
     });
 

@@ -16,7 +16,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     private readonly Dictionary<CacheKey, List<Fetch>> _running = [];
     private readonly Dictionary<(CacheKey, string? Site), DateTimeOffset> _unstorable = [];
     private readonly Dictionary<CacheKey, DateTimeOffset> _personal = [];
-    private readonly List<PurgeTarget> _purging = [];
+    private readonly List<IReadOnlyList<PurgeTarget>> _purging = [];
 
     /// <summary>Of the URLs that are fetched or stored at the moment.</summary>
     public int Count
@@ -96,29 +96,29 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     /// <summary>The same for what a purge names. The tags of a response that has not begun are unknown, so that it is not stored either.</summary>
     /// <param name="staleFrom">If given, responses in memory stay and are stale from then on.</param>
     /// <returns>The number of URLs that had stored responses.</returns>
-    public int Purge(PurgeTarget target, DateTimeOffset? staleFrom)
+    public int Purge(IReadOnlyList<PurgeTarget> targets, DateTimeOffset? staleFrom)
     {
         lock (_gate)
         {
             foreach (var fetch in _running.Values.SelectMany(running => running))
             {
                 var headers = fetch.Answer.IsCompletedSuccessfully ? fetch.Answer.Result.Headers : null;
-                if (target.Matches(fetch.Key, headers))
+                if (targets.Any(target => target.Matches(fetch.Key, headers)))
                     fetch.Outdate();
             }
 
-            _purging.Add(target);
+            _purging.Add(targets);
         }
 
         // Without the lock, so that misses do not wait while the store is searched.
         try
         {
-            return store.Purge(target, staleFrom);
+            return store.Purge(targets, staleFrom);
         }
         finally
         {
             lock (_gate)
-                _purging.Remove(target);
+                _purging.Remove(targets);
         }
     }
 
@@ -126,7 +126,10 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     private bool IsStillStored(CacheKey key, StoredResponse stored)
     {
         lock (_gate)
-            return !_purging.Exists(target => target.Matches(key, stored.Headers)) && store.Variants(key).Any(variant => variant.Body == stored.Body);
+        {
+            return !_purging.Exists(targets => targets.Any(target => target.Matches(key, stored.Headers)))
+                && store.Variants(key).Any(variant => variant.Body == stored.Body);
+        }
     }
 
     private void Start(Fetch fetch, HttpContext client, StoredResponse? stored, Part? part, RequestDelegate origin)

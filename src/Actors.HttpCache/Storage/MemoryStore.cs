@@ -11,11 +11,16 @@ namespace Actors.HttpCache.Storage;
 /// </remarks>
 internal sealed class MemoryStore
 {
+    /// <summary>A purge holds the lock while it finds this many entries.</summary>
+    private const int PurgeBatch = 256;
+
     private readonly long _capacity;
     private readonly int _maxVariants;
     private readonly ConcurrentDictionary<CacheKey, Entry> _entries = new(new UrlComparer());
     private readonly ConcurrentDictionary<CacheKey, Entry>.AlternateLookup<ReadOnlySpan<char>> _byUrl;
     private readonly Lock _gate = new();
+    private readonly SortedSet<Entry> _byName = new(Comparer<Entry>.Create(static (x, y) =>
+        string.CompareOrdinal(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Key.Url, y.Key.Url)));
     private readonly LinkedList<Entry> _small = new();
     private readonly LinkedList<Entry> _main = new();
     private readonly Queue<int> _ghosts = new();
@@ -77,7 +82,8 @@ internal sealed class MemoryStore
         {
             if (!_entries.TryGetValue(key, out var entry))
             {
-                entry = new Entry(key);
+                entry = new Entry(key, PurgeName.Of(key.Url));
+                _byName.Add(entry);
                 Enqueue(entry, isMain: _isGhost.Remove(key.GetHashCode()));
             }
 
@@ -123,23 +129,40 @@ internal sealed class MemoryStore
         }
     }
 
-    /// <summary>Removes what a purge names.</summary>
+    /// <summary>Removes a URL, or all with a prefix. The other entries cost no time.</summary>
     /// <param name="staleFrom">If given, the responses stay and are stale from then on.</param>
+    /// <param name="tags">If given, only URLs with one of them go.</param>
     /// <returns>The URLs that had responses.</returns>
-    public int Purge(PurgeTarget target, DateTimeOffset? staleFrom)
+    public int Purge(PurgeTarget urls, DateTimeOffset? staleFrom, HashSet<string>? tags = null)
     {
-        if (target.Kind == PurgeKind.Url)
-            return _entries.TryGetValue(new CacheKey(target.Text), out var only) && Purge(only, staleFrom) ? 1 : 0;
-
-        // Enumerating takes no lock, so that clients get their answers meanwhile.
+        var lookup = tags?.GetAlternateLookup<ReadOnlySpan<char>>();
+        Predicate<StoredResponse> isNamed = variant => lookup is not { } some || PurgeTarget.HasAny(variant.Headers, some);
         var count = 0;
-        foreach (var (key, entry) in _entries)
+        foreach (var entry in Between(urls.Prefix, urls.Last))
         {
-            if (entry.Variants.Any(variant => target.Matches(key, variant.Headers)) && Purge(entry, staleFrom) && !key.IsPart)
+            if (urls.Covers(entry.Name) && Array.Exists(entry.Variants, isNamed) && Purge(entry, staleFrom) && !entry.Key.IsPart)
                 count++;
         }
 
         return count;
+    }
+
+    /// <summary>The entries in a range of names. Responses can be stored and removed meanwhile.</summary>
+    private IEnumerable<Entry> Between(string first, string last)
+    {
+        var (from, to) = (new Entry(default, first), new Entry(default, last));
+        var batch = new List<Entry>();
+        while (true)
+        {
+            lock (_gate)
+                batch.AddRange(_byName.GetViewBetween(from, to).Take(PurgeBatch + 1));
+            foreach (var entry in batch.Take(PurgeBatch))
+                yield return entry;
+            if (batch.Count <= PurgeBatch)
+                yield break;
+            from = batch[^1];
+            batch.Clear();
+        }
     }
 
     /// <summary>The newest first, and of equal ones that which was stored last (RFC 9111, section 4.1).</summary>
@@ -210,6 +233,7 @@ internal sealed class MemoryStore
         Replace(entry, []);
         entry.Node!.List!.Remove(entry.Node);
         _entries.TryRemove(entry.Key, out _);
+        _byName.Remove(entry);
     }
 
     private void Replace(Entry entry, StoredResponse[] variants)
@@ -264,11 +288,14 @@ internal sealed class MemoryStore
         public CacheKey Create(ReadOnlySpan<char> url) => new(url.ToString());
     }
 
-    private sealed class Entry(CacheKey key)
+    private sealed class Entry(CacheKey key, string name)
     {
         public CacheKey Key { get; } = key;
 
-        public int KeySize => sizeof(char) * Key.Url.Length;
+        /// <summary>Its <see cref="PurgeName"/>, which is mostly the key's own string.</summary>
+        public string Name { get; } = name;
+
+        public int KeySize => sizeof(char) * (Key.Url.Length + (ReferenceEquals(Name, Key.Url) ? 0 : Name.Length));
 
         /// <summary>The newest first; replaced as a whole, so that readers need no lock.</summary>
         public volatile StoredResponse[] Variants = [];

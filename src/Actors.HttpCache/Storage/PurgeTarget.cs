@@ -5,6 +5,7 @@ namespace Actors.HttpCache.Storage;
 
 internal enum PurgeKind : byte
 {
+    /// <summary>One URL, with its parts if it is a large object.</summary>
     Url,
 
     /// <summary>All URLs with the same beginning.</summary>
@@ -14,7 +15,7 @@ internal enum PurgeKind : byte
     Tag,
 }
 
-/// <summary>What a purge removes.</summary>
+/// <summary>What a purge removes, in all spellings of a path.</summary>
 internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
 {
     private const string TagPrefix = "tag:";
@@ -27,8 +28,15 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     /// <summary>The responses with a tag, of the URLs that begin with <paramref name="prefix"/>.</summary>
     public static PurgeTarget OfTag(string prefix, string tag) => new(PurgeKind.Tag, prefix.Length == 0 ? tag : prefix + Within + tag);
 
-    /// <summary>All URLs that the purge names begin with this.</summary>
-    public ReadOnlySpan<char> Prefix => Kind is PurgeKind.Tag ? Text.AsSpan(0, Math.Max(0, TagStart - 1)) : Text;
+    /// <summary>The <see cref="PurgeName"/> of each URL that the purge names begins with this.</summary>
+    public string Prefix { get; } =
+        PurgeName.Of(Kind is PurgeKind.Tag ? Text[..Math.Max(0, Text.IndexOf(Within, StringComparison.Ordinal))] : Text);
+
+    /// <summary>No name that the purge covers sorts after this.</summary>
+    public string Last => Prefix + (Kind is PurgeKind.Url ? "#\uffff" : "\uffff");
+
+    /// <summary>Null for a purge of URLs.</summary>
+    public string? Tag { get; } = Kind is PurgeKind.Tag ? Text[(Text.IndexOf(Within, StringComparison.Ordinal) + 1)..] : null;
 
     public static IEnumerable<string> TagsOf(IHeaderDictionary response) =>
         TagHeaders.SelectMany(header => response[header.Name].SelectMany(line => line!.Split(header.Separator, StringSplitOptions.TrimEntries)));
@@ -46,21 +54,16 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
         return new PurgeTarget(isPrefix ? PurgeKind.Prefix : PurgeKind.Url, CacheKey.Of(url).Url);
     }
 
-    /// <summary>The parts of a large object, and what is known about it.</summary>
-    public PurgeTarget OfParts() => new(PurgeKind.Prefix, new CacheKey(Text).OfParts().Url);
-
     /// <param name="response">The response's headers. Null if they are not known yet, so that it may have any tag.</param>
-    public bool Matches(CacheKey key, IHeaderDictionary? response) => Kind switch
-    {
-        PurgeKind.Url => key.Url == Text,
-        PurgeKind.Prefix => key.Url.StartsWith(Text, StringComparison.Ordinal),
-        _ => key.Url.AsSpan().StartsWith(Prefix) && (response is null || HasTag(response)),
-    };
+    public bool Matches(CacheKey key, IHeaderDictionary? response) =>
+        Covers(PurgeName.Of(key.Url)) && (Tag is null || response is null || TagsOf(response).Contains(Tag));
 
-    private int TagStart => Text.IndexOf(Within, StringComparison.Ordinal) + 1;
+    /// <summary>Whether the purge concerns a <see cref="PurgeName"/>, whatever tags it has.</summary>
+    public bool Covers(string name) => name.StartsWith(Prefix, StringComparison.Ordinal)
+        && (Kind is not PurgeKind.Url || name.Length == Prefix.Length || name[Prefix.Length] == '#');
 
-    /// <summary>A purge asks this of each response in memory, so it makes no strings.</summary>
-    private bool HasTag(IHeaderDictionary response)
+    /// <summary>A purge asks this of many responses in memory, so it makes no strings.</summary>
+    public static bool HasAny(IHeaderDictionary response, HashSet<string>.AlternateLookup<ReadOnlySpan<char>> tags)
     {
         foreach (var (name, separator) in TagHeaders)
         {
@@ -68,7 +71,7 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
             {
                 foreach (var tag in line.AsSpan().Split(separator))
                 {
-                    if (line.AsSpan(tag).Trim().SequenceEqual(Text.AsSpan(TagStart)))
+                    if (tags.Contains(line.AsSpan(tag).Trim()))
                         return true;
                 }
             }

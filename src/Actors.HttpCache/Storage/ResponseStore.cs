@@ -82,17 +82,29 @@ internal sealed class ResponseStore : IDisposable
 
     /// <summary>Removes what a purge names.</summary>
     /// <param name="staleFrom">If given, responses in memory stay and are stale from then on.</param>
-    /// <returns>The URLs that had responses. For more than one URL, only those in memory count.</returns>
-    public int Purge(PurgeTarget target, DateTimeOffset? staleFrom)
+    /// <returns>The URLs that had responses. For a prefix or tag, only those in memory count.</returns>
+    public int Purge(IReadOnlyList<PurgeTarget> targets, DateTimeOffset? staleFrom)
     {
-        if (target.Kind != PurgeKind.Url)
+        var count = 0;
+        foreach (var target in targets)
         {
+            if (target.Kind is PurgeKind.Url)
+            {
+                var key = new CacheKey(target.Text);
+                var wasOnDisk = _disk?.Remove(key) == true;
+                _disk?.RemoveAll(WidePurges.Around(key));
+                count += _memory.Purge(target, staleFrom) > 0 || wasOnDisk ? 1 : 0;
+                continue;
+            }
+
             _disk?.RemoveAll(target);
-            return _memory.Purge(target, staleFrom);
+            if (target.Kind is PurgeKind.Prefix)
+                count += _memory.Purge(target, staleFrom);
         }
 
-        var wasOnDisk = _disk?.Remove(new CacheKey(target.Text)) == true;
-        return _memory.Purge(target, staleFrom) > 0 || wasOnDisk ? 1 : 0;
+        // Tags have no index, so they share one search.
+        return count + targets.Where(target => target.Kind is PurgeKind.Tag).GroupBy(target => target.Prefix, target => target.Tag!)
+            .Sum(tags => _memory.Purge(new PurgeTarget(PurgeKind.Prefix, tags.Key), staleFrom, [.. tags]));
     }
 
     /// <summary>Waits until what was removed stays removed after a restart. False if the disk does not allow it.</summary>

@@ -118,11 +118,10 @@ internal static class EdgeServer
         var targets = body.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (targets.Length == 0)
             throw new ProblemException(new Problem(400, "bad-request", "the body must have a target on each line: http://shop.test/a, http://shop.test/images/* or tag:NAME"));
-        var count = 0;
+        int count;
         try
         {
-            foreach (var target in targets)
-                count += await purge.PurgeAsync(target, isSoft);
+            count = await purge.PurgeAllAsync(targets, isSoft);
         }
         catch (ArgumentException e)
         {

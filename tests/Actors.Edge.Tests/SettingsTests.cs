@@ -75,6 +75,29 @@ public sealed class SettingsTests
         AnyOf("[]", "{}", "[[]]", "[{}]", "[null]", "{a=1}", "\"\"", "\",\"", "null", "0", "1e99 d", "9999999 d", "all", "none", "per day", "[a, [b]]", "\"http://\u00e4\u202e\""))
         .Sample((key, value) => Record.Exception(() => Read($"{key} = {value}")) is null or ConfigurationException, iter: 3_000);
 
+    [Theory]
+    [InlineData("listen = 8090", "listen has '8090': write IP addresses")]
+    [InlineData("listen = \"[::1]:8090\"", "listen has '[::1]:8090'")]
+    [InlineData("publish = \"::\"", "publish has '::'")]
+    [InlineData("publish = [\"192.0.2.1\", \"192.0.2.2\"]", "publish has two addresses of one kind")]
+    [InlineData("peers-listen = \"0.0.0.0\"", "peers-listen = 0.0.0.0 is refused")]
+    public void A_wrong_address_of_an_edge_is_refused(string setting, string error) =>
+        AssertRefused(error, () => Network($"nodes.n1.{setting}"));
+
+    [Theory]
+    [InlineData("[]", "127.0.0.1:8090")]
+    [InlineData("[\"0.0.0.0\", \"::\"]", "[::]:8090")]
+    [InlineData("[\"10.0.0.1\", \"0.0.0.0\", \"::1\"]", "0.0.0.0:8090 [::1]:8090")]
+    public void An_edge_listens_once_at_each_address(string listen, string addresses)
+    {
+        var edge = Network($"nodes.n1.listen = {listen}").Self!;
+        Assert.Equal(addresses, string.Join(' ', EdgeHosts.At(edge.Hosts.Listen, edge.Viewers)));
+    }
+
+    [Fact]
+    public void A_published_address_is_no_origin() => AssertRefused("is an edge or node", () =>
+        Distribution.Read("""{"origin": "http://192.0.2.1:8090"}""", Network("nodes.n1.publish = \"192.0.2.1\"")));
+
     [Fact]
     public void Different_revisions_give_different_ids() => Gen.Select(Gen.Long[0, 1L << 44], Gen.Int[0, 43]).Sample((revision, bit) =>
         DistributionId.IsId(DistributionId.Of(revision)) && DistributionId.Of(revision) != DistributionId.Of(revision + (1L << bit)));

@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using Actors.Edge.Control;
 using Actors.Edge.Fetching;
 using Actors.Edge.Serving;
+using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.HttpCache;
 using Akka.Configuration;
@@ -82,9 +83,14 @@ internal sealed class EdgeListeners : IHostLifetime
 
         void At(string key, NodeAddress address, Action<ListenOptions> configure)
         {
-            if (!address.CanListen(out var error))
-                throw new ConfigurationException($"actors.edges.nodes.{self.Name}.{key} = {address}: cannot listen there: {error}");
-            server.Listen(address.EndPoint, configure);
+            var (setting, hosts) = key == "peers" ? ("peers-listen", self.Hosts.PeersListen) : ("listen", self.Hosts.Listen);
+            foreach (var own in EdgeHosts.At(hosts, address))
+            {
+                var place = hosts.Count == 0 ? "there" : $"at {own} (from {setting})";
+                if (!own.CanListen(out var error))
+                    throw new ConfigurationException($"actors.edges.nodes.{self.Name}.{key} = {address}: cannot listen {place}: {error}");
+                server.Listen(own.EndPoint, configure);
+            }
         }
     }
 

@@ -7,7 +7,11 @@ namespace Actors.Edge.Peers;
 /// <param name="Warnings">One line each.</param>
 internal sealed record EdgeStatus(
     string Name, string Region, string Viewers, string State, long Revision, DateTimeOffset? ConfirmedAt, int Load, Traffic Traffic,
-    IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyList<string> Near, IReadOnlyList<string> Warnings);
+    IReadOnlyDictionary<string, double> RoundTrips, IReadOnlyList<string> Near, IReadOnlyList<string> Warnings)
+{
+    /// <summary>The IP addresses that DNS names in place of the host of <see cref="Viewers"/>.</summary>
+    public IReadOnlyList<string> Publish { get; init; } = [];
+}
 
 /// <summary>The body of <c>GET /v1/edges</c>. It comes from the latest reports, so it needs no control group.</summary>
 internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork> Networks, IReadOnlyList<EdgeStatus> Edges)
@@ -27,7 +31,10 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             var roundTrips = edge.Report?.RoundTrips ?? new Dictionary<string, double>();
             return new EdgeStatus(
                 edge.Name, edge.Address.Region, edge.Address.Viewers.ToString(), StateOf(edge), edge.Report?.Revision ?? 0, edge.Report?.ConfirmedAt, edge.Report?.Load ?? 0,
-                edge.Report?.Traffic ?? default, roundTrips, [.. roundTrips.Where(trip => trip.Value <= roundTrips.Values.Min() + NearMs).Select(trip => trip.Key)], [.. WarningsOf(edge)]);
+                edge.Report?.Traffic ?? default, roundTrips, [.. roundTrips.Where(trip => trip.Value <= roundTrips.Values.Min() + NearMs).Select(trip => trip.Key)], [.. WarningsOf(edge)])
+            {
+                Publish = [.. edge.Address.Hosts.Publish.Select(address => address.ToString())],
+            };
         })]);
 
         string StateOf(WatchedEdge edge) =>

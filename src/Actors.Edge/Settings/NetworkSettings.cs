@@ -12,7 +12,14 @@ namespace Actors.Edge.Settings;
 /// <param name="Viewers">For viewers, in plain text.</param>
 /// <param name="Peers">For the other nodes.</param>
 /// <param name="Tls">For viewers, with TLS.</param>
-internal sealed record EdgeAddress(string Name, string Region, NodeAddress Viewers, NodeAddress Peers, NodeAddress? Tls = null);
+internal sealed record EdgeAddress(string Name, string Region, NodeAddress Viewers, NodeAddress Peers, NodeAddress? Tls = null)
+{
+    public EdgeHosts Hosts { get; init; } = EdgeHosts.None;
+
+    /// <summary>Where DNS sends viewers.</summary>
+    public IEnumerable<NodeAddress> Published =>
+        new[] { Viewers, Tls }.OfType<NodeAddress>().SelectMany(address => EdgeHosts.At(Hosts.Publish, address));
+}
 
 /// <summary>The HOCON block <c>actors.edges</c>, as one node sees it.</summary>
 internal sealed record NetworkSettings(string Cluster, string Node, string Region, IReadOnlyList<EdgeAddress> Edges)
@@ -89,6 +96,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         };
         if (settings.Listeners.GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } twice)
             throw block.Fault("nodes", $"uses {twice.Key}, which another listener has too: each listener needs its own address");
+        settings = settings with { Listeners = [.. settings.Listeners.Union(settings.Edges.SelectMany(edge => edge.Published))] };
         foreach (var (name, document) in settings.Distributions)
             Distribution.Read(document.ToJsonString(), settings, $"{Path}.distributions.{name}");
         return settings;
@@ -100,16 +108,18 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     {
         if (!options.Nodes.ContainsKey(name))
             throw nodes.Fault(name, $"is not one of actors.nodes: {string.Join(", ", options.Nodes.Keys)}");
-        var block = nodes.Block(name, "viewers", "peers", "tls");
+        var block = nodes.Block(name, "viewers", "peers", "tls", "listen", "peers-listen", "publish");
         var edge = new EdgeAddress(name, RegionOf(options, name), Address("viewers"), Address("peers"), block.Has("tls") ? Address("tls") : null);
-        Listening.RequireAllowed($"{block.Path}.peers", edge.Peers.ToString(), edge.Peers.Host, options.Insecure || options.TlsFolder.Length > 0);
-        return edge;
+        var mayLeaveLoopback = options.Insecure || options.TlsFolder.Length > 0;
+        Listening.RequireAllowed($"{block.Path}.peers", edge.Peers.ToString(), edge.Peers.Host, mayLeaveLoopback);
+        return edge with { Hosts = EdgeHosts.Read(block, mayLeaveLoopback) };
 
         NodeAddress Address(string key)
         {
             var text = block.Text(key, $"the address at which the edge listens for {key}, such as \"127.0.0.1:8090\"");
             return !NodeAddress.TryParse(text, out var address, out var error) ? throw block.Fault(key, $"= {text} {error}")
-                : address.IsWildcard ? throw block.Fault(key, $"= {text} is not an address that others can connect to: write the address of the machine")
+                : address.IsWildcard ? throw block.Fault(key, $"= {text} is not an address that others can connect to: "
+                    + $"write the address of the machine, and {(key == "peers" ? "peers-listen" : "listen")} = \"{address.Host}\"")
                 : address;
         }
     }

@@ -14,4 +14,8 @@ internal sealed class RegionTable(IReadOnlyList<RegionNetwork> rows)
     public IReadOnlyList<RegionNetwork> Rows => rows;
 
     public string? RegionOf(IPAddress? address) => address is null ? null : Array.Find(_networks, row => row.Network.Contains(address)).Region;
+
+    /// <summary>How many bits of an address in the subnet decide its region. More than its own if a network divides it.</summary>
+    public int ScopeOf(IPNetwork subnet) =>
+        Math.Max(subnet.PrefixLength, Array.Find(_networks, row => subnet.Contains(row.Network.BaseAddress)).Network.PrefixLength);
 }

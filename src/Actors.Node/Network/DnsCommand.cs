@@ -16,20 +16,33 @@ internal static class DnsCommand
     public static Command Create(Terminal terminal)
     {
         var listen = new Option<string>("--listen") { Description = "The address for UDP and TCP", DefaultValueFactory = _ => "127.0.0.1:8053", HelpName = "HOST:PORT" };
-        return ClientCommand.Create(terminal, "dns", "Answers DNS queries with the two best edges for the asker's region, until Ctrl-C", [listen], async context =>
+        var names = new Option<string[]>("--name-server")
+        {
+            Description = "Once for each server that the domain is delegated to; a name inside the domain needs its addresses",
+            HelpName = "NAME[=IP,IP]",
+        };
+        const string Description = "Answers DNS queries with the two best edges for the asker's region, until Ctrl-C";
+        return ClientCommand.Create(terminal, "dns", Description, [listen, names], async context =>
         {
             if (!NodeAddress.TryParse(context.Parsed.GetValue(listen)!, out var address, out var error) || !address.CanListen(out error))
                 throw new CommandException(ExitCode.Usage, $"--listen {context.Parsed.GetValue(listen)}: {error}");
             using var stop = new StopSignals();
             var status = await StatusAsync(context);
-            var zone = new EdgeZone(status, Random.Shared);
+
+            // Resolvers prefer the zone's own NS records to the parent's, so a wrong guess would end a delegation that works.
+            var texts = context.Parsed.GetValue(names) is [_, ..] given ? given
+                : address.IsLoopback ? [$"ns.{status.Domain}={address.EndPoint.Address}"] : [];
+            var servers = Array.ConvertAll(texts, text => NameServer.Parse(text, status.Domain));
+            if (servers.Length == 0)
+                await terminal.Error.WriteLineAsync("warning: the zone has no NS records: name each of its servers with --name-server");
+            var zone = new EdgeZone(status, servers, Random.Shared);
             using var server = Start(address, () => zone);
             await terminal.Error.WriteLineAsync($"answering for {status.Domain} at {address}; try: dig @{address.EndPoint.Address} -p {address.Port} any.{status.Domain}");
             for (var isTold = false; !stop.First.IsCancellationRequested; await Task.Delay(Interval, stop.First).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing))
             {
                 try
                 {
-                    (zone, isTold) = (new EdgeZone(await StatusAsync(context), Random.Shared), false);
+                    (zone, isTold) = (new EdgeZone(await StatusAsync(context), servers, Random.Shared), false);
                 }
                 catch (Exception e) when (e is CommandException or SocketException)
                 {
@@ -49,7 +62,9 @@ internal static class DnsCommand
     {
         try
         {
-            var server = new DnsServer(new UdpServerTransport(address.EndPoint), new TcpServerTransport(address.EndPoint));
+            var server = new DnsServer(
+                new CheckedTransport(new UdpServerTransport(address.EndPoint)),
+                new CheckedTransport(new TcpServerTransport(address.EndPoint)));
             server.QueryReceived += (_, received) =>
             {
                 received.Response = received.Query is DnsMessage query ? zone().Answer(query, received.RemoteEndpoint.Address) : null;

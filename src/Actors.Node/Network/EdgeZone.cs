@@ -10,42 +10,75 @@ namespace Actors.Node.Network;
 
 /// <summary>The DNS zone of a delivery network. Each name in it has the addresses of the two best edges for the asker.</summary>
 /// <param name="random">Spreads the viewers over edges that are equally good.</param>
-internal sealed class EdgeZone(NetworkStatus status, Random random)
+internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> servers, Random random)
 {
     private const int Seconds = 20;
+    private const int ServerSeconds = 3600;
 
     private readonly DomainName _domain = DomainName.Parse(status.Domain);
     private readonly RegionTable _networks = new(status.Networks);
-    private readonly (EdgeStatus Edge, IPAddress Address)[] _edges =
-        [.. status.Edges.Select(edge => (edge, NodeAddress.TryParse(edge.Viewers, out var address) ? address.EndPoint.Address : IPAddress.None))];
+    private readonly ILookup<DomainName, NameServer> _servers = servers.ToLookup(server => server.Name);
+    private readonly (EdgeStatus Edge, IPAddress[] Addresses)[] _edges = [.. status.Edges.Select(edge => (edge, AddressesOf(edge)))];
 
+    private SoaRecord Start => new(
+        _domain, Seconds, servers is [var first, ..] ? first.Name : _domain, DomainName.Parse($"hostmaster.{status.Domain}"),
+        1, 3600, 600, 86_400, Seconds);
+
+    /// <param name="query">It has passed <see cref="QueryCheck"/>.</param>
     /// <param name="sender">Counts when the query names no client subnet (RFC 7871).</param>
     public DnsMessage Answer(DnsMessage query, IPAddress sender)
     {
         var answer = query.CreateResponseInstance();
-        if (query is not { OperationCode: OperationCode.Query, Questions: [{ RecordClass: RecordClass.INet } question] } || !question.Name.IsEqualOrSubDomainOf(_domain))
-        {
+        answer.EDnsOptions?.UdpPayloadSize = QueryCheck.UdpBytes;
+        var question = query.Questions[0];
+        var subnet = query.EDnsOptions?.Options.OfType<ClientSubnetOption>().FirstOrDefault();
+        if (question is { RecordClass: RecordClass.INet, RecordType: not (RecordType.Axfr or RecordType.Ixfr) }
+            && question.Name.IsEqualOrSubDomainOf(_domain))
+            Fill(answer, question, _networks.RegionOf(subnet is { SourceNetmask: > 0 } ? subnet.Address : sender));
+        else
             answer.ReturnCode = ReturnCode.Refused;
-            return answer;
+        if (subnet is not null)
+        {
+            // Only the addresses of edges depend on the asker (RFC 7871, sections 7.2.1 and 7.4).
+            var isTailored = subnet.SourceNetmask > 0 && answer.AnswerRecords is [AddressRecordBase, ..]
+                && !_servers.Contains(question.Name);
+            var scope = isTailored ? _networks.ScopeOf(new IPNetwork(subnet.Address, subnet.SourceNetmask)) : 0;
+            answer.EDnsOptions!.Options.Add(new ClientSubnetOption(subnet.SourceNetmask, (byte)scope, subnet.Address));
         }
 
-        var subnet = query.EDnsOptions?.Options.OfType<ClientSubnetOption>().FirstOrDefault();
-        if (subnet is not null)
-            answer.EDnsOptions!.Options.Add(new ClientSubnetOption(subnet.SourceNetmask, subnet.SourceNetmask, subnet.Address));
-        var addresses = InOrder(question.Name, _networks.RegionOf(subnet is { SourceNetmask: > 0 } ? subnet.Address : sender)).ToLookup(address => address.AddressFamily);
-        var start = new SoaRecord(_domain, Seconds, _domain, _domain, 1, 3600, 600, 86_400, Seconds);
-        (answer.ReturnCode, answer.IsAuthoritiveAnswer) = (ReturnCode.NoError, true);
-        answer.AnswerRecords.AddRange(question.RecordType switch
-        {
-            RecordType.A => addresses[AddressFamily.InterNetwork].Take(2).Select(address => new ARecord(question.Name, Seconds, address)),
-            RecordType.Aaaa => addresses[AddressFamily.InterNetworkV6].Take(2).Select(address => new AaaaRecord(question.Name, Seconds, address)),
-            RecordType.Soa when question.Name.Equals(_domain) => [start],
-            _ => [],
-        });
-        if (answer.AnswerRecords.Count == 0)
-            answer.AuthorityRecords.Add(start);
         return answer;
     }
+
+    private static IPAddress[] AddressesOf(EdgeStatus edge) => edge.Publish is [_, ..] ? [.. edge.Publish.Select(IPAddress.Parse)]
+        : NodeAddress.TryParse(edge.Viewers, out var address) ? [address.EndPoint.Address] : [];
+
+    /// <summary>A set has no record twice (RFC 2181, section 5).</summary>
+    private static IEnumerable<DnsRecordBase> Records(DomainName name, int seconds, IEnumerable<IPAddress> addresses) =>
+        addresses.Distinct().Select(DnsRecordBase (address) => address.AddressFamily is AddressFamily.InterNetwork
+            ? new ARecord(name, seconds, address)
+            : new AaaaRecord(name, seconds, address));
+
+    private void Fill(DnsMessage answer, DnsQuestion question, string? region)
+    {
+        var name = question.Name;
+        var records = (_servers.Contains(name) ? OfServer(name) : OfEdges(name, region)).ToList();
+        if (name.Equals(_domain))
+            records.AddRange([Start, .. _servers.Select(server => new NsRecord(name, ServerSeconds, server.Key))]);
+
+        // ANY gets one set of records (RFC 8482, section 4.1).
+        var type = question.RecordType is RecordType.Any ? records.FirstOrDefault()?.RecordType : question.RecordType;
+        (answer.ReturnCode, answer.IsAuthoritiveAnswer) = (ReturnCode.NoError, true);
+        answer.AnswerRecords.AddRange(records.Where(record => record.RecordType == type));
+        answer.AdditionalRecords.AddRange(answer.AnswerRecords.OfType<NsRecord>().SelectMany(record => OfServer(record.NameServer)));
+        if (answer.AnswerRecords.Count == 0)
+            answer.AuthorityRecords.Add(Start);
+    }
+
+    private IEnumerable<DnsRecordBase> OfServer(DomainName name) =>
+        Records(name, ServerSeconds, _servers[name].SelectMany(server => server.Addresses));
+
+    private IEnumerable<DnsRecordBase> OfEdges(DomainName name, string? region) =>
+        Records(name, Seconds, InOrder(name, region)).GroupBy(record => record.RecordType).SelectMany(set => set.Take(2));
 
     /// <summary>
     /// The edges of the best region, and those of the next if it has only one. A name <c>ID.EDGE.DOMAIN</c> has that edge alone while it answers. When all edges
@@ -54,11 +87,11 @@ internal sealed class EdgeZone(NetworkStatus status, Random random)
     private IEnumerable<IPAddress> InOrder(DomainName name, string? region)
     {
         var live = Array.FindAll(_edges, each => each.Edge.State != NetworkStatus.Silent) is [_, ..] some ? some : [.. _edges];
-        if (name.LabelCount == _domain.LabelCount + 2 && Array.Find(live, each => each.Edge.Name.Equals(name.Labels[1], StringComparison.OrdinalIgnoreCase)).Address is { } named)
-            return [named];
+        if (name.LabelCount == _domain.LabelCount + 2 && Array.Find(live, each => each.Edge.Name.Equals(name.Labels[1], StringComparison.OrdinalIgnoreCase)).Addresses is { } named)
+            return named;
         random.Shuffle(live);
         var ranked = live.OrderBy(each => each.Edge.State != NetworkStatus.Serving).ThenBy(each => Distance(region, each.Edge)).ToList();
-        return ranked.TakeWhile((each, place) => place < 2 || region is null || each.Edge.Region == ranked[1].Edge.Region).Select(each => each.Address);
+        return ranked.TakeWhile((each, place) => place < 2 || region is null || each.Edge.Region == ranked[1].Edge.Region).SelectMany(each => each.Addresses);
     }
 
     /// <summary>The shortest round trip between two regions that any edge has measured.</summary>

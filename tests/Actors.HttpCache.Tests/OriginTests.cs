@@ -28,6 +28,16 @@ public sealed class OriginTests
         Assert.Equal(HttpStatusCode.BadGateway, (await site.GetAsync("/")).Status);
     }
 
+    [Fact]
+    public async Task A_tag_in_UTF8_can_be_purged()
+    {
+        await using var site = await Site.StartRawAsync((_, stream) => stream.WriteAsync(
+            "HTTP/1.1 200 OK\r\nCache-Tag: стих, a\r\nCache-Control: max-age=60\r\nConnection: close\r\n\r\n"u8.ToArray()).AsTask());
+        await site.GetAsync("/");
+        await Site.UntilAsync(() => site.IsIdle);
+        Assert.Equal(1, await site.PurgeAsync("tag:стих"));
+    }
+
     [Theory]
     [InlineData("HTTP/1.1 401 No\r\nConnection: close\r\nContent-Length: 6\r\n\r\nlog in", 401, "log in")]
     [InlineData("", 502, "The origin does not answer.\n")]

@@ -39,7 +39,8 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     public string? Tag { get; } = Kind is PurgeKind.Tag ? Text[(Text.IndexOf(Within, StringComparison.Ordinal) + 1)..] : null;
 
     public static IEnumerable<string> TagsOf(IHeaderDictionary response) =>
-        TagHeaders.SelectMany(header => response[header.Name].SelectMany(line => line!.Split(header.Separator, StringSplitOptions.TrimEntries)));
+        TagHeaders.SelectMany(header => response[header.Name]
+            .SelectMany(line => HeaderText.Decode(line!).Split(header.Separator, StringSplitOptions.TrimEntries)));
 
     /// <summary>Reads <c>http://shop.test/a</c>, <c>http://shop.test/images/*</c> or <c>tag:NAME</c>.</summary>
     /// <exception cref="ArgumentException">The text is none of them.</exception>
@@ -67,8 +68,9 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     {
         foreach (var (name, separator) in TagHeaders)
         {
-            foreach (var line in response[name])
+            foreach (var value in response[name])
             {
+                var line = HeaderText.Decode(value ?? "");
                 foreach (var tag in line.AsSpan().Split(separator))
                 {
                     if (tags.Contains(line.AsSpan(tag).Trim()))

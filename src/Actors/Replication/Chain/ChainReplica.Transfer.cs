@@ -33,7 +33,7 @@ internal sealed partial class ChainReplica
             return;
         if (_transfers.OfferTo(m.Learner)?.Position.Index < m.AtLeast)
             StopSender(m.Learner);      // the tail was restarted, and has cut more of its log
-        if (_applier.FlushedIndex >= m.AtLeast)
+        if (_applier.StoredIndex >= m.AtLeast)
             OfferState(m.Learner);
         else
             FlushState();       // the tail asks again at its next heartbeat

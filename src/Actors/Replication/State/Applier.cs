@@ -111,8 +111,11 @@ internal sealed partial class Applier
     /// <summary>The latest published changes.</summary>
     public EventRing Events { get; }
 
-    /// <summary>The index up to which the store has the state.</summary>
+    /// <summary>The index up to which the state is in the store, or on its way there.</summary>
     public long FlushedIndex { get; private set; }
+
+    /// <summary>The index up to which a snapshot of the store has the state.</summary>
+    public long StoredIndex { get; private set; }
 
     /// <summary>True when there are changes to flush and no flush is under way.</summary>
     public bool NeedsFlush => !_space.IsFlushing && Position.Index > FlushedIndex;
@@ -151,7 +154,7 @@ internal sealed partial class Applier
         _hold = Level >= GroupLevel.Backups ? _space.GetFull(HoldKey) : null;
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
-        FlushedIndex = Position.Index;
+        StoredIndex = FlushedIndex = Position.Index;
     }
 
     /// <summary>Reads position, hash and log time from the record under <see cref="PositionKey"/>.</summary>
@@ -253,7 +256,11 @@ internal sealed partial class Applier
     }
 
     /// <summary>Notes that the batch is in the store.</summary>
-    public void Flushed() => _space.Flushed();
+    public void Flushed()
+    {
+        _space.Flushed();
+        StoredIndex = FlushedIndex;
+    }
 
     /// <summary>The present state, for reads that take long.</summary>
     public FrozenState Freeze()

@@ -73,7 +73,8 @@ internal sealed class ViewInvariants
     /// <summary>An actor sends a message to an actor on its own node.</summary>
     public void OnTold(object message)
     {
-        if (message is LogEvent || Running is not { } run)
+        // A replica that stops looks at its clock after each message, also after one that it has dropped.
+        if (message is LogEvent or ReadyToStop || Running is not { } run)
             return;
         RequireNotStale(run, message);
         if (message is not StoreWrite write)

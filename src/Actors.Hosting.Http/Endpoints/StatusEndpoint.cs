@@ -107,7 +107,7 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
 
-    /// <summary>Left out while there is nothing to say, and for one group, whose token may not know of others.</summary>
+    /// <summary>Null when there is nothing to report. Also null for one group, because a token may be limited to it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BackupState? Backup { get; init; }
 }

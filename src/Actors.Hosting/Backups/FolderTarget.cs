@@ -82,7 +82,7 @@ public sealed class FolderTarget(string path) : IBackupTarget
         }
     }
 
-    // Without the sync, a power failure could bring back a manifest whose chunks are gone.
+    // Without the sync, a power failure could bring a manifest back after its chunks were deleted.
     private static bool Delete(string file)
     {
         try

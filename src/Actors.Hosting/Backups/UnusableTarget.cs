@@ -2,7 +2,7 @@ using Actors.Backups;
 
 namespace Actors.Hosting;
 
-/// <summary>Stands for a target whose settings are wrong, so that the mistake counts only when the target is needed.</summary>
+/// <summary>Replaces a target with wrong settings. The node reports the mistake only when it uses the target.</summary>
 internal sealed class UnusableTarget(string why) : IBackupTarget
 {
     public string Name => "correct the settings and restart the nodes";

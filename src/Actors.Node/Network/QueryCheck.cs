@@ -24,7 +24,7 @@ internal ref struct QueryCheck
     private ReadOnlySpan<byte> _question;
     private bool _hasEdns;
 
-    /// <summary>Anything else gets no answer, or two servers could answer each other for ever.</summary>
+    /// <summary>The server answers only queries. Otherwise two servers could answer each other without an end.</summary>
     public static bool IsQuery(ReadOnlySpan<byte> message) => message.Length >= HeaderBytes && (message[2] & Response) == 0;
 
     /// <summary>The answer to a query that the zone must not get. It is never longer than the query. Null for a good query.</summary>

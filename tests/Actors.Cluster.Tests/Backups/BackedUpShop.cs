@@ -60,7 +60,7 @@ internal static class BackedUpShop
         return string.Join(' ', events.Where(item => item.Event is Cart.Added).Select(item => item.Offset));
     }
 
-    /// <summary>Takes the lease anew and keeps it. Returns the fencing token, or the failure.</summary>
+    /// <summary>Takes the lease again and keeps it. Returns the fencing token, or the failure.</summary>
     private static async Task<string> TakeTurnAsync(ActorSystem system)
     {
         var lease = (ReplicatedLease)LeaseProvider.Get(system).GetLease("turn", ReplicatedLease.ConfigPath, "shop");

@@ -12,7 +12,7 @@ public sealed class FailedSeedsTests
     [InlineData("broadcast", 80)]           // a member gave up its state while the givers were only behind
     [InlineData("broadcast", 6610192)]      // each acknowledgement checked all waiting messages, so a busy group got slower and slower
     [InlineData("broadcast", 6610195)]      // a removal ended while the final check asked the nodes for their views
-    [InlineData("chain", 820493)]           // a link lent a state whose flush had not reached the store
+    [InlineData("chain", 820493)]           // a link lent its state before the store had it
     [InlineData("chain", 820890)]           // the check took the time-out of a stop for the effect of an old message
     [InlineData("cluster", 11142)]          // the swarm did not listen again after the restart of a participant
     [InlineData("cluster", 11934)]          // the head of a chain missed the removal of a node outside its view

@@ -32,7 +32,7 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
 }
 
 /// <summary>What the root and the maps say about the data of a backup.</summary>
-/// <param name="Unknown">The keyspaces whose maps cannot be read, with the reason.</param>
+/// <param name="Unknown">Each keyspace without a readable map, and the reason.</param>
 internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, IReadOnlyList<(string Name, string Why)> Unknown)
 {
     /// <summary>The keyspaces that were taken from all configurations.</summary>

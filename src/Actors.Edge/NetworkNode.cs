@@ -24,8 +24,17 @@ internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup gro
     /// <param name="isControl">The node is a member of the control group.</param>
     public void Start(bool isControl)
     {
-        foreach (var edge in Edges.All)
-            Repeat(() => Edges.ProbeAsync(edge));
+        // The few nodes that judge roll-outs or are no edges always have fresh reports of all edges.
+        if (isControl || settings.Self is null || Edges.All.Count <= ProbeRounds.Size)
+        {
+            foreach (var edge in Edges.All)
+                Repeat(() => Edges.ProbeAsync(edge));
+        }
+        else
+        {
+            Repeat(BeginRoundAsync);
+        }
+
         if (isControl)
             Repeat(new RollOuts(Control, Edges, settings, time).LookAsync);
     }
@@ -39,6 +48,14 @@ internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup gro
     /// <summary>Does some work again and again, with a pause in between, until the node stops.</summary>
     public void Repeat(Func<Task> work, int pauses = 1, [CallerArgumentExpression(nameof(work))] string name = "") =>
         Jobs.Repeat(name, pauses * Interval, _ => work());
+
+    /// <summary>Waits for no answer, so that silent edges do not delay the next round.</summary>
+    private Task BeginRoundAsync()
+    {
+        foreach (var edge in Edges.Rounds.Next())
+            Jobs.Start(nameof(Edges.ProbeInTurnAsync), _ => Edges.ProbeInTurnAsync(edge));
+        return Task.CompletedTask;
+    }
 
     private void Report(string job, Exception failure, bool isPassing) =>
         Log.Log(isPassing ? LogLevel.Debug : LogLevel.Error, failure, "a job of the delivery network failed, and runs again: {Job}", job);

@@ -28,9 +28,9 @@ internal sealed class TestNetwork : IDisposable
 
     private readonly SimEdges _edges;
 
-    public TestNetwork(string settings = "", Func<NetworkSettings, NetworkSettings>? settingsAt = null)
+    public TestNetwork(string settings = "", Func<NetworkSettings, NetworkSettings>? settingsAt = null, NetworkSettings? layout = null)
     {
-        _edges = new SimEdges(Simulation, Settings, AnswerAsync) { SettingsAt = settingsAt ?? (same => same) };
+        _edges = new SimEdges(Simulation, layout ?? Settings, AnswerAsync) { SettingsAt = settingsAt ?? (same => same) };
         _edges.Start(members: 1, () => new ControlMachine());
         Wait(3);
         Change(control => control.CreateAsync(SettingsDocument.Parse($"hosts = [{Host}], origin = \"http://first\"\n{settings}")));
@@ -91,7 +91,7 @@ internal sealed class TestNetwork : IDisposable
     /// <summary>Requests an object so often that each edge has a copy.</summary>
     public void Warm(string target = "/a")
     {
-        foreach (var edge in Edges)
+        foreach (var edge in _edges["c1"].Node.Edges.All.Select(each => each.Name))
             Assert.Contains(Enumerable.Range(0, 200), _ => Send(edge, "GET", target).Headers.GetValues("Cache-Status").Last().Contains("hit", StringComparison.Ordinal));
         Asked.Clear();
     }

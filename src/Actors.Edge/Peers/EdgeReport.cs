@@ -7,12 +7,12 @@ internal readonly record struct Trial(long Requests, long Errors);
 /// <param name="Hits">Requests of viewers that caused no request to an origin.</param>
 internal readonly record struct Traffic(long Requests, long Hits, long BytesToViewers, long BytesFromOrigins);
 
-/// <summary>The state of one edge. Each node asks each edge for it once a second.</summary>
+/// <summary>The state of one edge. See <see cref="EdgeWatch"/>.</summary>
 /// <param name="History">See <see cref="Control.News.History"/>.</param>
 /// <param name="Revision">The latest change that the edge has confirmed.</param>
 /// <param name="Clock">The edge's wall clock, without a correction.</param>
 /// <param name="Load">The requests that the edge works on now.</param>
-/// <param name="RoundTrips">To the edges that answer, in milliseconds.</param>
+/// <param name="RoundTrips">See <see cref="EdgeWatch.RoundTrips"/>.</param>
 /// <param name="OriginLatencies">Of the origins that the edge has asked lately, in milliseconds.</param>
 /// <param name="Refusals">Why the edge cannot load the latest settings, by distribution.</param>
 /// <param name="Trials">For the distributions with staged settings.</param>
@@ -24,6 +24,9 @@ internal sealed record EdgeReport(
 {
     /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>. Null from an older program.</summary>
     public TimeSpan? Bound { get; init; }
+
+    /// <summary>Some edges that have lately returned (true) or fallen silent (false). Empty from an edge that asks all others.</summary>
+    public IReadOnlyDictionary<string, bool> Rumours { get; init; } = new Dictionary<string, bool>();
 
     /// <summary>The first misleading setting of some distributions, by id. See <see cref="Settings.Spellings"/>.</summary>
     public IReadOnlyDictionary<string, string> Misleading { get; init; } = new Dictionary<string, string>();

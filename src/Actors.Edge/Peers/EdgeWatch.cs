@@ -41,6 +41,29 @@ internal sealed class EdgeWatch(NetworkSettings network, IEdgeLinks links, Netwo
 
     public IEnumerable<WatchedEdge> Live => All.Where(edge => edge.IsLive);
 
+    public ProbeRounds Rounds => LazyInitializer.EnsureInitialized(ref field, () => new ProbeRounds(network, All));
+
+    /// <summary>In milliseconds, to the nearest edges that answer, and to the nearest one of each region.</summary>
+    public Dictionary<string, double> RoundTrips()
+    {
+        var others = Live.Where(edge => edge.Name != network.Node).OrderBy(edge => edge.RoundTrip).ToList();
+        return All.Intersect(others.Take(ProbeRounds.Size).Concat(others.DistinctBy(edge => edge.Address.Region)))
+            .ToDictionary(edge => edge.Name, edge => Math.Round(edge.RoundTrip.TotalMilliseconds, 1));
+    }
+
+    /// <summary>Asks an edge that <see cref="Rounds"/> has chosen.</summary>
+    public async Task ProbeInTurnAsync(WatchedEdge edge)
+    {
+        try
+        {
+            await ProbeAsync(edge);
+        }
+        finally
+        {
+            Rounds.End(edge);
+        }
+    }
+
     public async Task ProbeAsync(WatchedEdge edge)
     {
         var began = time.GetTimestamp();

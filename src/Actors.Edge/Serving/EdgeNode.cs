@@ -97,10 +97,11 @@ internal sealed class EdgeNode
         return new EdgeReport(
             _node.Settings.Node, sites.State.History, confirmed.Revision, confirmed.At, Follower.HasControl, Follower.HasLease, _node.Time.OwnClock, _load,
             new Traffic(paths.Sum(path => path.Requests), paths.Sum(path => path.Hits), _statistics.BytesSent, _node.Links.OriginBytes),
-            _node.Edges.Live.Where(edge => edge.Name != _node.Settings.Node).ToDictionary(edge => edge.Name, edge => Math.Round(edge.RoundTrip.TotalMilliseconds, 1)),
+            _node.Edges.RoundTrips(),
             _origins.Latencies(), sites.Refusals, sites.Trials, sites.State.Changes.LastOrDefault(change => change.Key is { PublicKey: null })?.Revision ?? 0)
         {
             Bound = _node.Settings.Bound,
+            Rumours = _node.Edges.Rounds.Rumours(),
             Misleading = sites.Misleading,
         };
     }

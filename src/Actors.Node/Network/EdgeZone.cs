@@ -20,6 +20,13 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
     private readonly ILookup<DomainName, NameServer> _servers = servers.ToLookup(server => server.Name);
     private readonly (EdgeStatus Edge, IPAddress[] Addresses)[] _edges = [.. status.Edges.Select(edge => (edge, AddressesOf(edge)))];
 
+    /// <summary>The shortest round trip between two regions that any edge has measured.</summary>
+    private readonly Dictionary<(string From, string To), double> _distances = (
+        from near in status.Edges
+        from trip in near.RoundTrips
+        join far in status.Edges on trip.Key equals far.Name
+        group trip.Value by (near.Region, far.Region)).ToDictionary(trips => trips.Key, trips => trips.Min());
+
     private SoaRecord Start => new(
         _domain, Seconds, servers is [var first, ..] ? first.Name : _domain, DomainName.Parse($"hostmaster.{status.Domain}"),
         1, 3600, 600, 86_400, Seconds);
@@ -94,10 +101,6 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         return ranked.TakeWhile((each, place) => place < 2 || region is null || each.Edge.Region == ranked[1].Edge.Region).SelectMany(each => each.Addresses);
     }
 
-    /// <summary>The shortest round trip between two regions that any edge has measured.</summary>
-    private double Distance(string? region, EdgeStatus to) => to.Region == region ? 0 : (
-        from near in status.Edges
-        from far in status.Edges
-        where near.Region == region && far.Region == to.Region
-        select near.RoundTrips.GetValueOrDefault(far.Name, double.MaxValue)).DefaultIfEmpty().Min();
+    private double Distance(string? region, EdgeStatus to) =>
+        region is null || to.Region == region ? 0 : _distances.GetValueOrDefault((region, to.Region), double.MaxValue);
 }

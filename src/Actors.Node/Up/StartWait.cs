@@ -30,7 +30,10 @@ internal sealed class StartWait
     public void Observe(TimeSpan now, StatusDocument? status, IReadOnlyList<StartingNode> nodes, NetworkStatus? network = null)
     {
         var silent = nodes.Where(node => status?.Nodes.Any(known => known.Name == node.Name && known.Reachable) != true).ToArray();
-        var edges = network?.Edges.Where(edge => edge.State != NetworkStatus.Serving || edge.RoundTrips.Count < network.Edges.Count - 1).Select(edge => edge.Name).ToList();
+        var edges = network?.Edges
+            .Where(edge => edge.State != NetworkStatus.Serving
+                || edge.RoundTrips.Count < Math.Min(network.Edges.Count - 1, ProbeRounds.Size))
+            .Select(edge => edge.Name).ToList();
         Missing = !ClusterView.IsReady(status) ? Describe(status, silent) : edges is [_, ..] ? $"{string.Join(", ", edges)} to serve" : null;
 
         var delay = nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.Delay);

@@ -29,6 +29,9 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
     /// <summary>The broadcast groups that only the node itself may send to. The API does not show them.</summary>
     public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];
 
+    /// <inheritdoc cref="NodeSettings.LoopMark"/>
+    public string? LoopMark { get; init; }
+
     /// <summary>Describes a node that serves at <paramref name="url"/>, unless the options name another URL.</summary>
     /// <exception cref="ConfigurationException">An option is not valid.</exception>
     public static NodeInfo Of(NodeSettings settings, string url, ReplicationApiOptions options)
@@ -38,6 +41,8 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
         return new NodeInfo(settings.Node, url, settings.DataDirectory)
         {
             Zones = settings.Zones,
+            OwnBroadcastGroups = settings.OwnBroadcastGroups,
+            LoopMark = settings.LoopMark,
             TlsFolder = settings.TlsFolder,
             Token = settings.Tls?.Token ?? "",
             Access = new HttpAccess([.. settings.HttpAccess.Hosts, .. added.Hosts], [.. settings.HttpAccess.Origins, .. added.Origins])

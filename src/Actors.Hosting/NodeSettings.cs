@@ -69,6 +69,12 @@ internal sealed record NodeSettings(
     /// <summary>True in the node program, which serves HTTP at <see cref="Http"/>.</summary>
     public bool ServesHttp { get; init; }
 
+    /// <summary>The broadcast groups to which only the nodes themselves may send.</summary>
+    public IReadOnlyList<string> OwnBroadcastGroups { get; init; } = [];
+
+    /// <summary>The edges of this cluster mark their requests with it. Null without a delivery network.</summary>
+    public string? LoopMark { get; init; }
+
     public HttpAccess HttpAccess { get; init; } = HttpAccess.Default;
 
     /// <summary>As of <see cref="ReplicationOptions.Otlp"/>.</summary>

@@ -9,23 +9,23 @@ namespace Actors.HttpCache;
 /// <summary>Answers a request from the store, or gets the answer from its origin: the application's own endpoints or another server.</summary>
 internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts parts, HttpCacheOptions options)
 {
-    public Task InvokeAsync(HttpContext context, RequestDelegate origin)
+    public Task InvokeAsync(HttpContext context, IFetcher origin)
     {
-        var key = CacheKey.Of(context.Request);
+        var key = origin.Key;
         var stored = store.Find(key, context.Request.Headers);
         return stored is null && store.IsOnDisk(key) ? LoadAsync(context, key, origin) : AnswerAsync(context, key, stored, origin);
     }
 
-    private async Task LoadAsync(HttpContext context, CacheKey key, RequestDelegate origin) =>
+    private async Task LoadAsync(HttpContext context, CacheKey key, IFetcher origin) =>
         await AnswerAsync(context, key, await store.LoadAsync(key, context.Request.Headers), origin);
 
-    private Task AnswerAsync(HttpContext context, CacheKey key, StoredResponse? stored, RequestDelegate origin)
+    private Task AnswerAsync(HttpContext context, CacheKey key, StoredResponse? stored, IFetcher origin)
     {
         var request = context.Request;
         var control = CacheControl.OfRequest(request.Headers);
         var now = options.Clock.Now;
         var isForOrigin = IsForOrigin(context);
-        var decision = isForOrigin ? Decision.Pass : Decisions.For(request.Method, control, FreshnessFor(context, stored), stored?.StandsInUntil, now);
+        var decision = isForOrigin ? Decision.Pass : Decisions.For(request.Method, control, FreshnessFor(origin, stored), stored?.StandsInUntil, now);
         switch (decision)
         {
             case Decision.Serve:
@@ -37,7 +37,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 var isStale = stored!.Freshness.AlwaysValidate || stored.Freshness.LeftAt(now) <= TimeSpan.Zero;
                 return FetchAsync(context, key, stored, isStale ? "stale" : "request", mayWait: stored.Freshness.MayBeShared && !control.NoCache, origin);
             case Decision.Fetch when request.Headers.Range.Count > 0 && parts.Find(key, request.Headers) is { } whole
-                    && Decisions.For(request.Method, control, FreshnessFor(context, whole), null, now) == Decision.Serve:
+                    && Decisions.For(request.Method, control, FreshnessFor(origin, whole), null, now) == Decision.Serve:
                 return SendPartsAsync(context, key, whole, "partial", origin);
             case Decision.Fetch when request.Headers.Range.Count > 0 && fetches.IsPersonal(key, request.Headers):
                 return PassAsync(context, key, "uri-miss", origin);     // a fetch would bring the whole object for nobody
@@ -53,8 +53,10 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         }
     }
 
-    private Freshness? FreshnessFor(HttpContext context, StoredResponse? stored) =>
-        stored?.AskedAt < options.TrustedFrom(context) ? stored.Freshness with { AlwaysValidate = true } : stored?.Freshness;
+    private CacheKey? Shown(CacheKey key) => options.Edge is null ? key : null;
+
+    private static Freshness? FreshnessFor(IFetcher origin, StoredResponse? stored) =>
+        stored?.AskedAt < origin.TrustedFrom ? stored.Freshness with { AlwaysValidate = true } : stored?.Freshness;
 
     /// <summary>The request has a body, wants another protocol such as WebSocket, or has a condition that only the origin can check.</summary>
     private static bool IsForOrigin(HttpContext context) =>
@@ -65,7 +67,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         || context.Request.Headers.IfUnmodifiedSince.Count > 0;
 
     /// <summary>Shares one fetch with the clients that want the same response at the same time.</summary>
-    private async Task FetchAsync(HttpContext context, CacheKey key, StoredResponse? stored, string reason, bool mayWait, RequestDelegate origin)
+    private async Task FetchAsync(HttpContext context, CacheKey key, StoredResponse? stored, string reason, bool mayWait, IFetcher origin)
     {
         var vary = stored?.Vary ?? (store.Variants(key) is [var newest, ..] ? newest.Vary : VaryKey.Empty);
         mayWait &= !fetches.IsPersonal(key, context.Request.Headers);
@@ -91,7 +93,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                     continue;
                 }
 
-                if (joined && !(fetch.MayJoin && answer.Vary.Matches(context.Request.Headers) && answer.AskedAt >= options.TrustedFrom(context)))
+                if (joined && !(fetch.MayJoin && answer.Vary.Matches(context.Request.Headers) && answer.AskedAt >= origin.TrustedFrom))
                 {
                     // The response is for other requests, or outdated. This client waits again only if the next one can be for it.
                     vary = answer.Vary;
@@ -106,7 +108,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                     var now = options.Clock.Now;
                     var status = new CacheStatus(isArriving ? null : reason)
                     {
-                        Key = key,
+                        Key = Shown(key),
                         OriginStatus = isArriving ? null : fetch.OriginStatus,
                         Stored = !isArriving && fetch.IsStored,
                         Collapsed = joined && !isArriving,
@@ -173,7 +175,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     }
 
     /// <summary>Sends what a fetch brings. A client that falls behind gets the rest by itself.</summary>
-    private async Task SendAsync(HttpContext context, CacheKey key, StoredResponse answer, ByteRange range, RequestDelegate origin)
+    private async Task SendAsync(HttpContext context, CacheKey key, StoredResponse answer, ByteRange range, IFetcher origin)
     {
         try
         {
@@ -186,7 +188,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     }
 
     /// <summary>Answers a request for a range of a large object. If the origin does not send parts, its own answer has to do.</summary>
-    private async Task SendPartsAsync(HttpContext context, CacheKey key, StoredResponse whole, string reason, RequestDelegate origin)
+    private async Task SendPartsAsync(HttpContext context, CacheKey key, StoredResponse whole, string reason, IFetcher origin)
     {
         var isStored = Responder.Ranges(context.Request, whole, whole.Headers.ContentLength!.Value) is [var first, ..]
             ? await parts.BeginAsync(context, key, whole, first, origin)
@@ -198,12 +200,12 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
             await Responder.SendAsync(
                 context,
                 whole,
-                isStored.Value ? new CacheStatus { Left = whole.Freshness.LeftAt(now) } : new CacheStatus(reason) { Key = key },
+                isStored.Value ? new CacheStatus { Left = whole.Freshness.LeftAt(now) } : new CacheStatus(reason) { Key = Shown(key) },
                 now,
                 range => parts.SendAsync(context, key, whole, range, origin));
     }
 
-    private Task PassAsync(HttpContext context, CacheKey key, string reason, RequestDelegate origin)
+    private Task PassAsync(HttpContext context, CacheKey key, string reason, IFetcher origin)
     {
         // Before the client sees that its change succeeded, so that its next request gets the new state.
         context.Response.OnStarting(async () =>
@@ -212,8 +214,8 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 fetches.Invalidate(outdated);
             await store.SyncAsync();
             if (context.Response.StatusCode != StatusCodes.Status101SwitchingProtocols)
-                context.Response.Headers.Append("Cache-Status", new CacheStatus(reason) { Key = key }.ToString());
+                context.Response.Headers.Append("Cache-Status", new CacheStatus(reason) { Key = Shown(key) }.ToString());
         });
-        return origin(context);
+        return origin.PassAsync(context);
     }
 }

@@ -23,13 +23,19 @@ public sealed class HttpCacheBehavior
     public TimeSpan MaxTime { get; set; } = TimeSpan.MaxValue;
 
     /// <summary>The query parts that belong to the URL. The cache ignores others, and does not send them to the origin. Null means all.</summary>
-    public IReadOnlyList<string>? QueryParts { get; set; }
+    public IReadOnlyList<string>? QueryParts { get => Query?.Only; set => Query = value is null ? null : new NameFilter(value); }
 
     /// <summary>False keeps the clients' cookies from the origin, and the origin's <c>Set-Cookie</c> from the clients.</summary>
     public bool ForwardsCookies { get; set; } = true;
 
-    /// <summary>The only cookies that the origin gets. They belong to the key. Null means all.</summary>
-    internal IReadOnlyList<string>? Cookies { get => ForwardsCookies ? field : []; set; }
+    /// <summary>Null for all parts.</summary>
+    internal NameFilter? Query { get; set; }
+
+    /// <summary>Null leaves it to <see cref="HttpCacheOptions.Compress"/>.</summary>
+    internal bool? Compresses { get; set; }
+
+    /// <summary>The key has headers that the origin does not name, so the origin cannot choose among the variants.</summary>
+    internal bool AddsVariants { get; set; }
 
     /// <summary>How long an error such as 404 is fresh if the origin does not say. With it, the other times do not count for errors.</summary>
     internal TimeSpan? ErrorTime { get; set; }
@@ -55,9 +61,9 @@ public sealed class HttpCacheBehavior
     /// <summary>Removes the query parts that do not belong to the URL.</summary>
     internal void Apply(HttpRequest request)
     {
-        if (QueryParts is null || !request.QueryString.HasValue)
+        if (Query is null || !request.QueryString.HasValue)
             return;
-        var kept = request.QueryString.Value![1..].Split('&').Where(part => QueryParts.Contains(Uri.UnescapeDataString(part.Split('=')[0].Replace('+', ' '))));
+        var kept = request.QueryString.Value![1..].Split('&').Where(part => Query.Passes(Uri.UnescapeDataString(part.Split('=')[0].Replace('+', ' '))));
         request.QueryString = new QueryString(string.Join('&', kept) is { Length: > 0 } query ? "?" + query : "");
     }
 
@@ -69,7 +75,10 @@ public sealed class HttpCacheBehavior
         if (status >= StatusCodes.Status400BadRequest && ErrorTime is { } errorTime)
             return freshness.IsExplicit ? freshness : freshness with { Lifetime = errorTime, IsImposed = errorTime > TimeSpan.Zero };
         var lifetime = freshness.IsExplicit || DefaultTime is null || !Storability.AllowsGuess(status) ? freshness.Lifetime : DefaultTime.Value;
-        var isImposed = lifetime < MinTime || (!freshness.IsExplicit && (DefaultTime > TimeSpan.Zero || MinTime > TimeSpan.Zero));
+
+        // Even with a default time of 0, the copy could answer after a 304 or while the origin fails.
+        var isImposed = lifetime < MinTime || (!freshness.IsExplicit
+            && (DefaultTime > TimeSpan.Zero || MinTime > TimeSpan.Zero || (DefaultTime is not null && !freshness.AlwaysValidate)));
 
         // The time that a response has spent in the origin's own cache does not count against the maximum.
         var spent = AgesFromArrival ? freshness.OriginAge : freshness.StatedAge;

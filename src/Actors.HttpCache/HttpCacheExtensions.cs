@@ -3,9 +3,11 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Hits;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Telemetry;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -15,7 +17,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace Actors.HttpCache;
 
@@ -44,6 +45,7 @@ public static class HttpCacheExtensions
             .AddSingleton<ResponseStore>()
             .AddSingleton<Fetches>()
             .AddSingleton<Parts>()
+            .AddSingleton<Forwarder>()
             .AddSingleton<CachingHandler>()
             .AddSingleton<Recorder>()
             .AddSingleton<HitWriter>()
@@ -56,7 +58,15 @@ public static class HttpCacheExtensions
     public static IApplicationBuilder UseHttpCache(this IApplicationBuilder app)
     {
         var services = app.ApplicationServices;
-        return app.Use(next => CacheFor(services, next));
+        return app.Use(next =>
+        {
+            var (measured, contexts) = (RecorderOf(services).OfOrigin(next), services.GetRequiredService<IHttpContextFactory>());
+            return CacheFor(services, next, (request, cookies) => new EndpointFetcher(CacheKey.Of(request), context =>
+            {
+                cookies.Watch(context.Response);
+                return measured(context);
+            }, contexts));
+        });
     }
 
     /// <summary>Sends requests below a path to another server and caches its responses. The path is sent on unchanged.</summary>
@@ -71,12 +81,12 @@ public static class HttpCacheExtensions
         var options = services.GetRequiredService<HttpCacheOptions>();
         var kestrel = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
         var server = new Origin(
-            services.GetRequiredService<IHttpForwarder>(),
+            services.GetRequiredService<Forwarder>(),
             address,
-            options,
-            Origin.CreateHandler(options, name => kestrel.RequestHeaderEncodingSelector(name)),
+            options.OriginHost,
+            new HttpMessageInvoker(Origin.CreateHandler(options, name => kestrel.RequestHeaderEncodingSelector(name))),
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.HttpCache"));
-        var cache = CacheFor(services, server.ForwardAsync);
+        var cache = CacheFor(services, context => server.FetcherFor(context.Request, default).PassAsync(context), server.FetcherFor);
         return endpoints.Map(prefix.TrimEnd('/') + "/{**path}", context => server.HasSent(context.Request) ? Origin.RefuseLoopAsync(context) : cache(context));
     }
 
@@ -106,32 +116,26 @@ public static class HttpCacheExtensions
         return listen;
     }
 
-    private static RequestDelegate CacheFor(IServiceProvider services, RequestDelegate origin)
+    private static Recorder RecorderOf(IServiceProvider services) => services.GetService<Recorder>() ?? throw new InvalidOperationException(
+        "The HTTP cache is not registered. Call builder.Services.AddHttpCache() before builder.Build().");
+
+    private static RequestDelegate CacheFor(
+        IServiceProvider services, RequestDelegate origin, Func<HttpRequest, CookieFilter, IFetcher> fetcherFor)
     {
-        var cache = services.GetService<CachingHandler>()
-            ?? throw new InvalidOperationException("The HTTP cache is not registered. Call builder.Services.AddHttpCache() before builder.Build().");
-        var recorder = services.GetRequiredService<Recorder>();
-        var options = services.GetRequiredService<HttpCacheOptions>();
-        var measured = recorder.OfOrigin(context =>
+        var (cache, options) = (services.GetRequiredService<CachingHandler>(), services.GetRequiredService<HttpCacheOptions>());
+        var answer = RecorderOf(services).OfClients(context =>
         {
-            options.CookiesFor(context.Request, options.BehaviorFor(context.Request)).Watch(context.Response);
-            return origin(context);
+            var behavior = options.Behaviors.Count == 0 ? null : options.BehaviorFor(CacheKey.Of(context.Request));
+            var cookies = new CookieFilter(behavior is { ForwardsCookies: false } ? NameFilter.None : null, DropsAnalytics: false);
+            cookies.Apply(context.Request);
+            behavior?.Apply(context.Request);
+            var fetcher = fetcherFor(context.Request, cookies);
+            return behavior is { IsCached: false } ? fetcher.PassAsync(context) : cache.InvokeAsync(context, fetcher);
         });
-        var answer = recorder.OfClients(context => cache.InvokeAsync(context, measured));
-        if (options.Behaviors.Count > 0 || options.DropsAnalyticsCookies)
-            answer = ByPath(options, answer, recorder.OfClients(measured));
 
         // A fetch of this cache comes by again where an application caches its endpoints and an endpoint is itself a cached origin.
         return context => context.Features.Get<FetchResponse>() is null ? answer(context) : origin(context);
     }
-
-    private static RequestDelegate ByPath(HttpCacheOptions options, RequestDelegate cache, RequestDelegate origin) => context =>
-    {
-        var behavior = options.BehaviorFor(context.Request);
-        options.CookiesFor(context.Request, behavior).Apply(context.Request);
-        behavior?.Apply(context.Request);
-        return behavior is { IsCached: false } ? origin(context) : cache(context);
-    };
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -1,6 +1,5 @@
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
-using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache;
 
@@ -69,25 +68,14 @@ public sealed class HttpCacheOptions
     /// <summary>The server sees each of their requests, because the scheme and host of its key may stand in other headers.</summary>
     internal TrustedProxies TrustedProxies { get; set; } = TrustedProxies.None;
 
-    /// <summary>See <see cref="CookieFilter"/>. An edge does so, and the cache of an application does not.</summary>
-    internal bool DropsAnalyticsCookies { get; set; }
-
     /// <summary>See <see cref="InternalHeaders"/>. An application does not, because an edge in front of it needs its tags.</summary>
     internal bool HidesInternalHeaders { get; set; }
 
-    /// <summary>Null unless the cache is an edge of a delivery network.</summary>
+    /// <summary>Null unless the cache is that of an edge.</summary>
     internal IEdgeRules? Edge { get; set; }
 
     /// <summary>Begins a fetch without the client's execution context: it holds the client's HttpContext, which the fetch may outlive. The simulator has its own way.</summary>
     internal Action<Func<Task>> Begin { get; set; } = fetch => ThreadPool.UnsafeQueueUserWorkItem(static run => _ = run(), fetch, preferLocal: false);
-
-    /// <inheritdoc cref="IEdgeRules.TrustedFrom"/>
-    internal long TrustedFrom(HttpContext request) => Edge?.TrustedFrom(request) ?? long.MinValue;
-
-    internal CookieFilter CookiesFor(HttpRequest request, HttpCacheBehavior? behavior) =>
-        CookieFilter.For(request.Method, behavior?.Cookies, DropsAnalyticsCookies && behavior is not { IsCached: false });
-
-    internal HttpCacheBehavior? BehaviorFor(HttpRequest request) => Behaviors.Count == 0 ? null : BehaviorFor(CacheKey.Of(request));
 
     internal HttpCacheBehavior? BehaviorFor(CacheKey key)
     {

@@ -1,28 +1,24 @@
 using Actors.HttpCache.Values;
-using Microsoft.AspNetCore.Http;
 
 namespace Actors.HttpCache;
 
-/// <summary>The decisions that a delivery network makes for the cache of one edge. They may change while the cache runs.</summary>
+/// <summary>The decisions that an edge makes for its cache. They may change while the cache runs.</summary>
 internal interface IEdgeRules
 {
     HttpCacheBehavior? BehaviorFor(CacheKey key);
 
-    /// <summary>A timestamp. A response that was fetched earlier may answer this request only after the origin has confirmed it.</summary>
-    long TrustedFrom(HttpContext request);
-
-    /// <summary>How near to the origin a request is. A request joins no fetch of a lower tier, because that fetch may be waiting for the request's sender.</summary>
-    int TierOf(HttpContext request);
-
     /// <summary>Null if the server must see the request, even when its response is stored.</summary>
-    IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target);
+    IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps);
 }
 
 /// <summary>Paths for which a stored response may be sent without further checks.</summary>
 internal interface IHitRoute
 {
-    /// <summary>Stands in the key in place of the scheme and host. At most 64 characters.</summary>
-    string KeyPrefix { get; }
+    /// <summary>Stands in the key in place of the scheme and host. At most 64 characters. Null if the key is the URL.</summary>
+    string? KeyPrefix { get; }
+
+    /// <summary>The viewer gets another response in place of one with this status.</summary>
+    bool Replaces(int status);
 
     void CountHit();
 }

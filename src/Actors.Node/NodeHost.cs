@@ -1,3 +1,4 @@
+using Actors.Edge;
 using Actors.Edge.Hosting;
 using Actors.Edge.Settings;
 using Actors.Hosting;
@@ -33,9 +34,7 @@ internal static class NodeHost
     {
         if (!config.HasPath(NetworkSettings.Path))
             return (ReplicationOptions.ReadUnchecked(config, PersistenceMachines.All).Validated(), null);
-        var options = ReplicationOptions.ReadUnchecked(config, NetworkService.StateMachines.Union(PersistenceMachines.All).ToDictionary());
-        NetworkService.AddGroups(options, config);
-        return (options.Validated(), NetworkSettings.Read(config, options));
+        return NetworkService.Read(config, PersistenceMachines.All);
     }
 
     /// <summary>Builds the host of a node.</summary>
@@ -72,11 +71,8 @@ internal static class NodeHost
         var faults = supervised ? new FaultSwitch() : null;
         builder.Services.AddCheckedNode(config, settings with { Faults = faults, ServesHttp = true });
         if (network is not null)
-            builder.Services.AddSingleton(network).AddSingleton<NetworkService>().AddHostedService(services => services.GetRequiredService<NetworkService>());
-        var node = NodeInfo.Of(settings, $"{(settings.Tls is null ? "http" : "https")}://{http}", new ReplicationApiOptions()) with
-        {
-            OwnBroadcastGroups = network is null ? [] : [NetworkService.Name],      // only the control group sends to it
-        };
+            builder.Services.AddNetwork(network);
+        var node = NodeInfo.Of(settings, $"{(settings.Tls is null ? "http" : "https")}://{http}", new ReplicationApiOptions());
         builder.AddHttpApi(node, http.EndPoint, settings.Tls);
         builder.Services.AddToolRoutes(node, faults);
         if (settings.Otlp is { } collector)

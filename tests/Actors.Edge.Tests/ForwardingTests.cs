@@ -58,7 +58,8 @@ public sealed class ForwardingTests
     public void A_trusted_proxy_says_who_the_viewer_is()
     {
         using var network = new TestNetwork(
-            "hosts = [site.test, b.test]", settings => settings with { TrustedProxies = new([IPNetwork.Parse("192.0.2.0/24")]) });
+            "hosts = [site.test, b.test]",
+            settings => settings with { Local = new() { TrustedProxies = new([IPNetwork.Parse("192.0.2.0/24")]) } });
         network.Get("e1", "/a", Claims);
 
         Assert.Equal("203.0.113.5 https://b.test:8443 ", ViewerIn(network.Asked.Single()));

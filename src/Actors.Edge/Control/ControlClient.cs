@@ -105,11 +105,12 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
 
     private Edition EditionOf(JsonObject settings, string? stored = null)
     {
-        var json = settings.ToJsonString(Json.Options);
+        var json = Presets.Expand(settings).ToJsonString(Json.Options);
         var read = Distribution.Read(json, Network);
         if (read.Misleading.Except(MisleadingIn(stored)).FirstOrDefault() is { } line)
             throw new ConfigurationException($"distribution: {line}");
-        var origins = read.Behaviors.SelectMany(behavior => behavior.Origins.Concat(behavior.SecondOrigins)).Select(origin => new Uri(origin));
+        var origins = read.Behaviors.SelectMany(behavior => behavior.Servers).Where(origin => !OriginAddress.IsBucket(origin))
+            .Select(origin => new Uri(origin));
         var edition = new Edition(
             json, Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(read.Content))), read.Asks, read.Hosts,
             [.. origins.Where(origin => origin.HostNameType is UriHostNameType.Dns && !origin.IsLoopback).Select(origin => origin.IdnHost).Distinct()], read.Budgets);

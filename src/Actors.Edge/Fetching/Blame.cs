@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Actors.HttpCache.Forwarding;
 using Microsoft.AspNetCore.Connections;
 
 namespace Actors.Edge.Fetching;
@@ -10,7 +11,7 @@ internal static class Blame
     private const int SmallUpload = 64 << 10;
     private static readonly TimeSpan QuickUpload = TimeSpan.FromSeconds(1);
 
-    public static bool IsOnOrigin(Exception error, HttpRequestMessage request, TimeSpan elapsed)
+    public static bool IsOnOrigin(Exception error, OutgoingRequest request, TimeSpan elapsed)
     {
         var kind = (error as HttpRequestException)?.HttpRequestError;
         if (kind is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError

@@ -1,6 +1,7 @@
 using Actors.Edge.Following;
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
+using Actors.HttpCache.Forwarding;
 using Actors.Regions;
 
 namespace Actors.Edge.Fetching;
@@ -15,9 +16,10 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     private TimeSpan Now => node.Time.GetElapsedTime(0);
 
     /// <summary>Asks one hop after the other. Null if this edge must ask the origin itself.</summary>
-    public async Task<(HttpResponseMessage Response, Hop From)?> FetchAsync(HttpRequestMessage request, Visit visit, CancellationToken cancellation)
+    public async Task<(HttpResponseMessage Response, Hop From)?> FetchAsync(
+        OutgoingRequest request, Visit visit, IReadOnlyList<Hop> hops, CancellationToken cancellation)
     {
-        foreach (var hop in visit.Hops.Value)
+        foreach (var hop in hops)
         {
             if (await AskHedgedAsync(request, visit, hop, cancellation) is not ({ } response, var from))
                 continue;
@@ -34,12 +36,12 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     }
 
     /// <summary>When the hop is late, another edge is asked for its copy too. That edge never asks the origin.</summary>
-    private async Task<(HttpResponseMessage? Response, Hop From)> AskHedgedAsync(HttpRequestMessage request, Visit visit, Hop hop, CancellationToken cancellation)
+    private async Task<(HttpResponseMessage? Response, Hop From)> AskHedgedAsync(OutgoingRequest request, Visit visit, Hop hop, CancellationToken cancellation)
     {
         using var loser = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (began, first) = (Now, AskAsync(request, visit, hop, isHedge: false, loser.Token));
         var (winner, second) = (first, (Task<HttpResponseMessage?>?)null);
-        if (_hedging.Delay is { } delay && request.Headers.CacheControl is null && await Task.WhenAny(first, Task.Delay(delay, node.Time, CancellationToken.None)) != first && HedgeFor(hop) is { } other)
+        if (_hedging.Delay is { } delay && request.Headers.CacheControl.Count == 0 && await Task.WhenAny(first, Task.Delay(delay, node.Time, CancellationToken.None)) != first && HedgeFor(hop) is { } other)
         {
             second = HedgeAsync(request, visit, other, loser.Token);
             if (await Task.WhenAny(first, second) == second && await second is { IsSuccessStatusCode: true })
@@ -65,7 +67,7 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
             return others.Count > 0 && _hedging.TryHedge() ? new Hop(_chooser.Choose(others, Now), Role.Shield) : null;
     }
 
-    private async Task<HttpResponseMessage?> HedgeAsync(HttpRequestMessage request, Visit visit, Hop hop, CancellationToken cancellation)
+    private async Task<HttpResponseMessage?> HedgeAsync(OutgoingRequest request, Visit visit, Hop hop, CancellationToken cancellation)
     {
         var began = Now;
         var response = await AskAsync(request, visit, hop, isHedge: true, cancellation);
@@ -81,7 +83,7 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     }
 
     /// <returns>Null if the edge does not answer.</returns>
-    private async Task<HttpResponseMessage?> AskAsync(HttpRequestMessage request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
+    private async Task<HttpResponseMessage?> AskAsync(OutgoingRequest request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, hop.Edge.Lost);
         try
@@ -95,7 +97,7 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
 
         HttpRequestMessage For(string server)
         {
-            var (copy, site) = (Upstream.Copy(request, server), visit.Route.Site);
+            var (copy, site) = (request.To(server + visit.Target), visit.Route.Site);
             var asked = new PeerRequest(hop.Role, site.Id, site.Edition.Revision, follower.Fence) { Viewer = visit.Viewer };
             copy.Headers.Add(PeerRequest.Header, asked.ToString());
             if (isHedge)

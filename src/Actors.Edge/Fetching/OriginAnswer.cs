@@ -1,5 +1,6 @@
+using System.Net;
 using Actors.Edge.Serving;
-using Actors.Edge.Signing;
+using Actors.Edge.Settings;
 using Actors.HttpCache.Values;
 
 namespace Actors.Edge.Fetching;
@@ -7,23 +8,30 @@ namespace Actors.Edge.Fetching;
 /// <summary>Changes the headers of a response once, at the edge that has asked the origin.</summary>
 internal static class OriginAnswer
 {
-    public static HttpResponseMessage Adapt(HttpResponseMessage response, HttpMethod method, Visit visit)
+    public static HttpResponseMessage Adapt(HttpResponseMessage response, HttpMethod method, string origin, Visit visit)
     {
-        var (headers, behavior) = (response.Headers, visit.Route.Behavior);
-        if (headers.NonValidated.TryGetValues("Set-Cookie", out var cookies))
-        {
-            // The cookies of a signature are for the edges, so an origin sets them although it never gets them.
-            var filter = behavior.CookiesFor(method.Method);
-            string[] kept = [.. cookies.Where(cookie => filter.Passes(cookie) || Signature.IsCookie(cookie))];
-            headers.Remove("Set-Cookie");
-            foreach (var cookie in kept)
-                headers.TryAddWithoutValidation("Set-Cookie", cookie);
-        }
+        var behavior = visit.Route.Behavior;
+        visit.Route.CookiesFor(method.Method).Apply(response);
+        if (!OriginAddress.IsBucket(origin))
+            behavior.NamesOf(origin).Replace(response, visit.Viewer);
+        foreach (var name in behavior.Vary)
+            response.Headers.TryAddWithoutValidation("Vary", name);
+        return response;
+    }
 
+    /// <summary>Other edges take these headers for the word of this edge.</summary>
+    public static void PrepareForEdges(HttpResponseMessage response, Behavior behavior)
+    {
+        var headers = response.Headers;
+        headers.Remove(PeerRequest.Failure);
         headers.Remove(Freshness.OriginAgeHeader);
         if (behavior.Cache.IsCached && headers.NonValidated.TryGetValues("Age", out var age))
             headers.TryAddWithoutValidation(Freshness.OriginAgeHeader, age);
-        behavior.OriginNames.Replace(response, visit.Viewer);
-        return response;
     }
+
+    public static string? VersionOf(HttpResponseMessage response) => response.StatusCode is HttpStatusCode.OK or HttpStatusCode.NotModified
+        && (response.Headers.NonValidated.TryGetValues("ETag", out var version)
+            || response.Content.Headers.NonValidated.TryGetValues("Last-Modified", out version))
+            ? version.ToString()
+            : null;
 }

@@ -1,7 +1,6 @@
-using System.Net;
-using Actors.Edge.Following;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Actors.Regions;
 using Microsoft.Extensions.Logging;
@@ -9,7 +8,10 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Edge.Fetching;
 
 /// <summary>Sends requests to origins: to the nearest one that works, and then to the second origin.</summary>
-internal sealed class Origins(NetworkNode node, Follower follower, Random random)
+/// <param name="send">Sends a request for the named origin.</param>
+internal sealed class Origins(
+    Func<HttpRequestMessage, string, CancellationToken, Task<HttpResponseMessage>> send,
+    LocalSettings settings, string loopMark, TimeProvider time, Random random, ILogger log)
 {
     /// <summary>A latency counts for this long. An edge on a detour then tries the direct path again.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
@@ -20,10 +22,10 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
     private readonly Lock _gate = new();
     private readonly Chooser<string> _chooser = new(random);
     private readonly Dictionary<string, (TimeSpan Latency, TimeSpan At)> _fastest = [];
-    private readonly Dictionary<string, Portion> _portions = [];
+    private readonly Buckets _buckets = new(settings.Buckets);
     private TimeSpan _nextWarning;
 
-    private TimeSpan Now => node.Time.GetElapsedTime(0);
+    private TimeSpan Now => time.GetElapsedTime(0);
 
     /// <summary>The fastest recent answer of each origin, in milliseconds. Slower answers show the origin's work rather than the path.</summary>
     public Dictionary<string, double> Latencies()
@@ -32,25 +34,31 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
             return _fastest.Where(origin => Now - origin.Value.At < Memory).ToDictionary(origin => origin.Key, origin => Math.Round(origin.Value.Latency.TotalMilliseconds, 1));
     }
 
-    public Task RenewPortionsAsync() => Task.WhenAll(follower.Sites.Budgeted.Select(origin => PortionOf(origin).RenewAsync()));
+    /// <summary>The same for the fastest of some origins. Null if none has answered recently.</summary>
+    public double? LatencyOf(IReadOnlyList<string> origins)
+    {
+        lock (_gate)
+            return origins.Min(origin => _fastest.TryGetValue(origin, out var known) && Now - known.At < Memory ? known.Latency.TotalMilliseconds : (double?)null);
+    }
 
     /// <summary>A request that changes something, or that has a body, is sent only once.</summary>
-    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Visit visit, bool isFetch, CancellationToken cancellation)
+    public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
     {
         var behavior = visit.Route.Behavior;
         var mayRepeat = Invalidation.IsSafe(request.Method.Method) && (request.Content is null || request.Content.Headers.ContentLength == 0);
-        List<string> left = [.. behavior.Origins.Union(mayRepeat ? behavior.SecondOrigins : [])];
+        List<string> left = [.. mayRepeat ? behavior.Servers : behavior.Origins];
         var hasTimedOut = false;
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            var origin = TakeBest(left, behavior);
+            var origin = behavior.Servers is [var only] ? only : Best(left, behavior);
+            left.Remove(origin);
             var isLast = !mayRepeat || left.Count == 0;
             try
             {
                 var response = await AskAsync(origin, request, visit, cancellation);
                 if (isLast || !behavior.FailOverOn.Contains((int)response.StatusCode))
-                    return Accept(OriginAnswer.Adapt(response, request.Method, visit), visit, isFetch);
+                    return OriginAnswer.Adapt(response, request.Method, origin, visit);
                 response.Dispose();
             }
             catch (Exception e) when (!isLast && e is HttpRequestException or IOException or OperationCanceledException)
@@ -64,90 +72,100 @@ internal sealed class Origins(NetworkNode node, Follower follower, Random random
         }
     }
 
-    /// <summary>An origin that has failed often comes last, even after the second origins.</summary>
-    private string TakeBest(List<string> left, Behavior behavior)
+    /// <summary>Logs one line in five seconds, however many requests fail.</summary>
+    public void Warn(string subject, string reason)
     {
         lock (_gate)
         {
-            var best = left.GroupBy(origin => (_chooser.IsOut(origin, Now), !behavior.Origins.Contains(origin))).MinBy(rank => rank.Key)!;
-            var chosen = _chooser.Choose([.. best], Now);
-            left.Remove(chosen);
-            return chosen;
-        }
-    }
-
-    private async Task<HttpResponseMessage> AskAsync(string origin, HttpRequestMessage request, Visit visit, CancellationToken cancellation)
-    {
-        var (copy, began, timeout) = (Upstream.Copy(request, origin), Now, visit.Route.Behavior.OriginTimeout);
-        copy.Headers.TryAddWithoutValidation("CDN-Loop", node.Settings.LoopMark);
-        visit.Viewer.Introduce(copy, visit.Route.Behavior.OriginHost);
-        using var limit = new CancellationTokenSource(request.Content is null ? timeout : Timeout.InfiniteTimeSpan, node.Time);      // an upload takes its time
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-        try
-        {
-            var response = await node.Links.SendToOriginAsync(copy, follower.Sites.Budgeted.Contains(origin) ? PortionOf(origin) : null, end.Token);
-            if ((int)response.StatusCode is >= 502 and <= 504)
-                Failed(origin, timeout, $"status {(int)response.StatusCode}");
-            else
-                Answered(origin, Now - began);
-            return response;
-        }
-        catch (Exception e) when (!Blame.IsOnOrigin(e, request, Now - began)
-            || (cancellation.IsCancellationRequested && (request.Content is not null || Now - began < Patience)))
-        {
-            lock (_gate)
-                _chooser.Cancelled(origin);
-            throw;
-        }
-        catch (Exception e)
-        {
-            Failed(origin, timeout, end.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
-            if (limit.IsCancellationRequested)
-                throw new OriginTimeoutException();
-            throw;
-        }
-    }
-
-    private void Answered(string origin, TimeSpan latency)
-    {
-        lock (_gate)
-        {
-            _chooser.Answered(origin, latency, Now);
-            if (!_fastest.TryGetValue(origin, out var known) || latency < known.Latency || Now - known.At >= Memory)
-                _fastest[origin] = (latency, Now);
-        }
-    }
-
-    /// <summary>A failure counts as a time-out, so that quick errors attract no requests.</summary>
-    private void Failed(string origin, TimeSpan timeout, string reason)
-    {
-        lock (_gate)
-        {
-            _chooser.Failed(origin, timeout, Now);
             if (Now < _nextWarning)
                 return;
             _nextWarning = Now + TimeSpan.FromSeconds(5);
         }
 
-        node.Log.LogWarning("origin {Origin} failed: {Reason}", origin, reason);
+        log.LogWarning("{Subject} failed: {Reason}", subject, reason);
     }
 
-    /// <summary>Headers and cookies become a part of the key by <c>Vary</c>.</summary>
-    private HttpResponseMessage Accept(HttpResponseMessage response, Visit visit, bool isFetch)
-    {
-        var behavior = visit.Route.Behavior;
-        response.Headers.Remove(PeerRequest.Failure);
-        foreach (var name in behavior.Headers.Concat(behavior.Cookies is [_, ..] ? ["Cookie"] : []))
-            response.Headers.TryAddWithoutValidation("Vary", name);
-        if (isFetch && response.StatusCode is HttpStatusCode.OK or HttpStatusCode.NotModified
-            && (response.Headers.NonValidated.TryGetValues("ETag", out var version) || response.Content.Headers.NonValidated.TryGetValues("Last-Modified", out version)))
-            visit.Route.Log.Fetched(visit.Target, version.ToString(), Now);
-        return response;
-    }
-
-    private Portion PortionOf(string origin)
+    /// <summary>An origin that has failed often comes last, even after the second origins.</summary>
+    private string Best(List<string> left, Behavior behavior)
     {
         lock (_gate)
-            return _portions.TryGetValue(origin, out var portion) ? portion : _portions[origin] = new Portion(origin, node);
+        {
+            var best = left.GroupBy(origin => (_chooser.IsOut(origin, Now), !behavior.Origins.Contains(origin))).MinBy(rank => rank.Key)!;
+            return _chooser.Choose([.. best], Now);
+        }
+    }
+
+    private async Task<HttpResponseMessage> AskAsync(string origin, OutgoingRequest request, Visit visit, CancellationToken cancellation)
+    {
+        var (behavior, began, isBucket) = (visit.Route.Behavior, Now, OriginAddress.IsBucket(origin));
+        var chooser = behavior.Servers.Count > 1 ? _chooser : null;
+        if (isBucket && Buckets.Refusal(request.Method, visit.Key.Path) is { } refusal)
+        {
+            Cancelled();
+            return refusal;
+        }
+
+        // An upload takes its time.
+        using var limit = new CancellationTokenSource(request.Content is null ? behavior.OriginTimeout : Timeout.InfiniteTimeSpan, time);
+        using var link = cancellation.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
+        try
+        {
+            var message = isBucket ? await _buckets.SignAsync(request, origin, visit.Key.Path.ToString(), limit.Token) : For(origin, request, visit);
+            var response = await send(message, origin, limit.Token);
+            if ((int)response.StatusCode is >= 502 and <= 504)
+                Failed($"status {(int)response.StatusCode}");
+            else
+                Answered(origin, Now - began, chooser);
+            if (isBucket && (int)response.StatusCode is 301 or 307 or 400 or 403)
+                Warn($"origin {origin}", $"status {(int)response.StatusCode}: check its region, its credentials and the right s3:ListBucket");
+            return isBucket ? Buckets.Adapt(response) : response;
+        }
+        catch (Exception e) when (!Blame.IsOnOrigin(e, request, Now - began)
+            || (cancellation.IsCancellationRequested && (request.Content is not null || Now - began < Patience)))
+        {
+            Cancelled();
+            throw;
+        }
+        catch (Exception e)
+        {
+            Failed(limit.IsCancellationRequested ? $"no answer within {(Now - began).TotalSeconds:0.#} s" : e.GetBaseException().Message);
+            if (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
+                throw new OriginTimeoutException();
+            throw;
+        }
+
+        void Cancelled()
+        {
+            lock (_gate)
+                chooser?.Cancelled(origin);
+        }
+
+        // A failure counts as a time-out, so that quick errors attract no requests.
+        void Failed(string reason)
+        {
+            lock (_gate)
+                chooser?.Failed(origin, behavior.OriginTimeout, Now);
+            Warn($"origin {origin}", reason);
+        }
+    }
+
+    private HttpRequestMessage For(string server, OutgoingRequest request, Visit visit)
+    {
+        var message = request.To(server + visit.Target);
+        message.Headers.TryAddWithoutValidation("CDN-Loop", loopMark);
+        visit.Viewer.Introduce(message, visit.Route.Behavior.OriginHost);
+        visit.Route.Behavior.OriginHeaders.Apply(message);
+        return message;
+    }
+
+    private void Answered(string origin, TimeSpan latency, Chooser<string>? chooser)
+    {
+        var now = Now;
+        lock (_gate)
+        {
+            chooser?.Answered(origin, latency, now);
+            if (!_fastest.TryGetValue(origin, out var known) || latency < known.Latency || now - known.At >= Memory)
+                _fastest[origin] = (latency, now);
+        }
     }
 }

@@ -41,7 +41,7 @@ internal sealed class Owners(NetworkNode node, Origins origins)
     /// <summary>A region through which the origin answers at least a fifth sooner than on the direct path.</summary>
     private string? Detour(IReadOnlyList<string> servers)
     {
-        if (Fastest(origins.Latencies()) is not (> LeastGainMs and var direct))
+        if (origins.LatencyOf(servers) is not (> LeastGainMs and var direct))
             return null;
         var ways = from edge in node.Edges.Live
                    where edge.Address.Region != node.Settings.Region

@@ -1,58 +1,70 @@
 using System.Collections.Concurrent;
 using Actors.Edge.Following;
 using Actors.Edge.Serving;
-using Actors.HttpCache;
-using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging.Abstractions;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace Actors.Edge.Fetching;
 
-/// <summary>Takes the requests that the cache cannot answer. A fetch goes to other edges first, and each other request goes straight to an origin.</summary>
-internal sealed class Upstream(NetworkNode node, Follower follower, Origins origins, Random random) : HttpMessageHandler
+/// <summary>The way of a miss in a network. A fetch goes to other edges first, and each other request goes straight to an origin.</summary>
+internal sealed class Upstream
 {
-    /// <summary>An edge keeps one in so many of the objects that it gets from their owner. So a region stores a rare object once, and a hot object soon everywhere.</summary>
+    /// <summary>An edge keeps one in so many objects from their owner. So a region stores a rare object once, and a hot one everywhere.</summary>
     private const int KeepOneIn = 10;
     private const int MaxChanged = 10_000;
 
-    private static readonly HttpRequestOptionsKey<HttpContext> Client = new(nameof(Client));
+    private readonly NetworkNode _node;
+    private readonly Follower _follower;
+    private readonly Forwarder _forwarder;
+    private readonly Random _random;
+    private readonly Neighbours _neighbours;
+    private readonly Owners _owners;
+    private readonly ConcurrentDictionary<string, Portion> _portions = [];
+    private readonly ConcurrentDictionary<CacheKey, bool> _changed = [];      // by a viewer of this edge, since their last fetch
 
-    private readonly Neighbours _neighbours = new(node, follower, random);
-    private readonly ConcurrentDictionary<string, bool> _changed = [];      // keys that a viewer has changed through this edge since their last fetch
-
-    /// <summary>The same request for another server.</summary>
-    public static HttpRequestMessage Copy(HttpRequestMessage request, string server)
+    public Upstream(NetworkNode node, Follower follower, Forwarder forwarder, Random random)
     {
-        var url = new Uri(server + request.RequestUri!.PathAndQuery, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
-        var copy = new HttpRequestMessage(request.Method, url) { Content = request.Content, Version = request.Version, VersionPolicy = request.VersionPolicy };
-        foreach (var (name, values) in request.Headers.NonValidated)
-            copy.Headers.TryAddWithoutValidation(name, values);
-        return copy;
+        (_node, _follower, _forwarder, _random) = (node, follower, forwarder, random);
+        Origins = new Origins(SendToOriginAsync, node.Settings.Local, node.Settings.LoopMark, node.Time, random, node.Log);
+        (_neighbours, _owners) = (new Neighbours(node, follower, random), new Owners(node, Origins));
     }
 
-    /// <summary>The origin, as the cache sees it.</summary>
-    public RequestDelegate Forward(IHttpForwarder forwarder, HttpCacheOptions options) => new Origin(forwarder, new Uri("http://upstream.invalid"), options, this, NullLogger.Instance)
-    {
-        Introduce = (context, request) => request.Options.Set(Client, context),
-        Explain = Explain,
-    }.ForwardAsync;
+    public Origins Origins { get; }
 
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    public Task RenewPortionsAsync() => Task.WhenAll(_follower.Sites.Budgeted.Select(origin => PortionOf(origin).RenewAsync()));
+
+    /// <param name="role">The role in which this edge was asked.</param>
+    public Visit Visit(HttpRequest request, Arrival arrival, Route route, string target, Role role)
     {
-        request.Options.TryGetValue(Client, out var context);
-        var (visit, fetch) = (Visit.Of(context!), context!.Features.Get<FetchResponse>());
-        if (fetch is not null && _changed.TryRemove(visit.Key, out _))
-            request.Headers.CacheControl = new() { NoCache = true };        // the owner and the shield then ask the origin
-        if (fetch is not null && (follower.HasLease || !visit.Route.Site.Settings.Asks) && await _neighbours.FetchAsync(request, visit, cancellationToken) is var (copy, hop))
+        request.Headers[VaryKey.Site] = arrival.Viewer.Site;
+        return new NetworkVisit(this, arrival, route, target, role) { IsForRange = request.Headers.Range.Count > 0 };
+    }
+
+    private Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, string origin, CancellationToken cancellation) =>
+        _node.Links.SendToOriginAsync(request, _follower.Sites.Budgeted.Contains(origin) ? PortionOf(origin) : null, cancellation);
+
+    private Portion PortionOf(string origin) => _portions.GetOrAdd(origin, static (origin, node) => new Portion(origin, node), _node);
+
+    private async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
+    {
+        if (request.Fetch is { } fetch)
         {
-            fetch.IsKeptElsewhere = hop.Role is Role.Owner && !visit.IsForRange && random.Next(KeepOneIn) > 0;
-            context.Response.RegisterForDispose(hop.Edge.Lost.Register(context.Abort));
-            return copy;
+            if (_changed.TryRemove(visit.Key, out _))
+                request.Headers.CacheControl = "no-cache";        // the owner and the shield then ask the origin
+            if ((_follower.HasLease || !visit.Route.Site.Settings.Asks)
+                && await _neighbours.FetchAsync(request, visit, visit.Hops, cancellation) is var (copy, hop))
+            {
+                fetch.IsKeptElsewhere = hop.Role is Role.Owner && !visit.IsForRange && _random.Next(KeepOneIn) > 0;
+                fetch.EndsWith(hop.Edge.Lost);
+                return copy;
+            }
         }
 
-        var response = await origins.SendAsync(request, visit, isFetch: fetch is not null, cancellationToken);
+        var response = await Origins.SendAsync(request, visit, cancellation);
+        OriginAnswer.PrepareForEdges(response, visit.Route.Behavior);
+        if (request.Fetch is not null && OriginAnswer.VersionOf(response) is { } version)
+            visit.Route.Log.Fetched(visit.Target, version, _node.Time.GetElapsedTime(0));
         if (!Invalidation.IsSafe(request.Method.Method) && visit.Route.Behavior.Cache.IsCached)
         {
             if (_changed.Count >= MaxChanged)
@@ -63,28 +75,21 @@ internal sealed class Upstream(NetworkNode node, Follower follower, Origins orig
         return response;
     }
 
-    private static string? Explain(HttpContext context)
+    private sealed class NetworkVisit(Upstream upstream, Arrival arrival, Route route, string target, Role role)
+        : Visit(upstream._forwarder, upstream.Origins, route, target, arrival.Viewer)
     {
-        var response = context.Response;
-        response.Headers[PeerRequest.Failure] = PeerRequest.FailureOf("destination_unavailable");
-        response.Headers.CacheControl = "no-store";
-        var error = context.Features.Get<IForwarderErrorFeature>()?.Exception?.GetBaseException();
-        if (error is OriginTimeoutException)
-        {
-            response.StatusCode = StatusCodes.Status504GatewayTimeout;
-            response.Headers[PeerRequest.Failure] = OriginTimeoutException.Mark;
-            return error.Message;
-        }
+        /// <summary>The viewer wants a part, and will probably want more parts.</summary>
+        public bool IsForRange { get; init; }
 
-        if (error is BudgetSpentException spent)
-        {
-            (response.StatusCode, response.Headers.RetryAfter) = (StatusCodes.Status503ServiceUnavailable, $"{Math.Ceiling(spent.RetryAfter.TotalSeconds)}");
-            return spent.Message;
-        }
+        /// <summary>The edges to ask, each only if those before it fail. The origin comes last.</summary>
+        public IReadOnlyList<Hop> Hops => field ??= upstream._owners.HopsFor(Route, Target, role);
 
-        if (Visit.Of(context).TrustedFrom is null)
-            return null;
-        response.StatusCode = StatusCodes.Status504GatewayTimeout;
-        return "This edge is cut off, and the origin does not answer.";
+        public override long TrustedFrom => (Route.Site.Settings.Asks ? arrival.TrustedFrom : null) ?? long.MinValue;
+
+        /// <summary>This edge's role for the object: the role before that of the first edge that it asks.</summary>
+        public override int Tier => (int)(Hops is [var first, ..] ? first.Role - 1 : Role.Shield);
+
+        public override Task<HttpResponseMessage> SendAsync(OutgoingRequest request, CancellationToken cancellation) =>
+            upstream.SendAsync(request, this, cancellation);
     }
 }

@@ -1,6 +1,5 @@
 using System.Text;
 using Actors.HttpCache;
-using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -26,21 +25,7 @@ internal static class CacheServer
             sockets.IOQueueCount = 0;
             sockets.WaitForDataBeforeAllocatingBuffer = false; // a system call less for each request, for 4 KiB for each connection
         });
-        cache.HidesInternalHeaders = true;
         builder.Services.AddHttpCache(cache);
         return builder;
     }
-
-    public static void HideInternalHeaders(this IApplicationBuilder app) => app.Use(next => context =>
-    {
-        InternalHeaders.HideFrom(context.Response);
-        return next(context);
-    });
-
-    /// <summary>All that comes after this call sees the viewer in place of its balancer.</summary>
-    public static void UseTrustedProxies(this IApplicationBuilder app, HttpCacheOptions cache) => app.Use(next => context =>
-    {
-        cache.TrustedProxies.Unwrap(context.Request);
-        return next(context);
-    });
 }

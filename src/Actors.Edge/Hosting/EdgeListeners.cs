@@ -23,8 +23,6 @@ namespace Actors.Edge.Hosting;
 /// <summary>The server of an edge, with listeners for viewers and a listener for the other nodes. The node's HTTP API is another server.</summary>
 internal sealed class EdgeListeners : IHostLifetime
 {
-    private const long MaxBodyBytes = 100 << 20;
-
     private static readonly object FromPeer = new();
 
     private readonly NetworkNode _node;
@@ -35,16 +33,11 @@ internal sealed class EdgeListeners : IHostLifetime
     {
         (_node, _replication) = (node, replication);
         var (settings, folder) = (node.Settings, Path.Combine(replication.Settings.DataDirectory, "edge"));
-        var cache = new HttpCacheOptions
-        {
-            MemoryBytes = settings.MemoryBytes,
-            MaxObjectBytes = settings.MemoryBytes / 16,
-            DiskPath = settings.DiskBytes > 0 ? Path.Combine(folder, "cache") : null,
-            DiskBytes = Math.Max(settings.DiskBytes, HttpCacheOptions.MinDiskBytes),
-            OriginTimeout = TimeSpan.FromMinutes(2),        // for all attempts together; each behavior has a time for one attempt
-            TimeProvider = node.Time,
-            TrustedProxies = settings.TrustedProxies,
-        };
+        var cache = settings.Local.CreateCache();
+        cache.DiskPath = settings.DiskBytes > 0 ? Path.Combine(folder, "cache") : null;
+        cache.DiskBytes = Math.Max(settings.DiskBytes, HttpCacheOptions.MinDiskBytes);
+        cache.OriginTimeout = TimeSpan.FromMinutes(2);        // for all attempts together; each behavior has a time for one attempt
+        cache.TimeProvider = node.Time;
         if (cache.DiskPath is null && Directory.Exists(Path.Combine(folder, "cache")))
             Directory.Delete(Path.Combine(folder, "cache"), recursive: true);       // these copies would miss the invalidations until the disk is used again
         var builder = CacheServer.CreateBuilder(cache, Listen);
@@ -66,7 +59,7 @@ internal sealed class EdgeListeners : IHostLifetime
     private void Listen(KestrelServerOptions server)
     {
         var self = _node.Settings.Self!;
-        server.Limits.MaxRequestBodySize = MaxBodyBytes;
+        _node.Settings.Local.Limit(server.Limits);
         At("viewers", self.Viewers, listen => listen.UseHttpCacheHits());
         if (self.Tls is { } secured)
             At("tls", secured, listen => listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => new(ForViewer(hello.ClientHelloInfo.ServerName)) }).UseHttpCacheHits());

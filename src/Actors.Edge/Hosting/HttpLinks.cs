@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -24,19 +23,18 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
 
     private readonly ReplicationExtension _replication;
     private readonly HttpMessageInvoker _peers;
-    private readonly HttpMessageInvoker _origins;
-    private readonly ConcurrentDictionary<Portion, HttpMessageInvoker> _budgeted = [];
+    private readonly OriginLinks _origins;
     private long _originBytes;
 
-    public HttpLinks(ReplicationExtension replication)
+    public HttpLinks(ReplicationExtension replication, LocalSettings settings)
     {
-        var handler = CreateHandler();
+        var handler = Origin.CreateHandler(new HttpCacheOptions(), _ => Encoding.Latin1);
         handler.MaxConnectionsPerServer = int.MaxValue;     // a question must not wait behind fetches
         // The handler takes a secured stream as it is. Its own TLS could not send a renewed certificate with the intermediate ones.
         if (replication.Settings.Tls?.ToConnectionTls() is { } tls)
             handler.ConnectCallback = (to, cancellation) => new(tls.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation));
 
-        (_replication, _peers, _origins) = (replication, new HttpMessageInvoker(handler), ToOrigins(null));
+        (_replication, _peers, _origins) = (replication, new HttpMessageInvoker(handler), new OriginLinks(settings, _ => Encoding.Latin1, Meter));
     }
 
     public long OriginBytes => Volatile.Read(ref _originBytes);
@@ -62,22 +60,18 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     }
 
     public Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation) =>
-        (portion is null ? _origins : _budgeted.GetOrAdd(portion, ToOrigins)).SendAsync(request, cancellation);
+        _origins.SendAsync(request, portion, cancellation);
 
     public void Dispose()
     {
-        foreach (var client in _budgeted.Values.Append(_peers).Append(_origins))
-            client.Dispose();
+        _peers.Dispose();
+        _origins.Dispose();
     }
 
-    private static SocketsHttpHandler CreateHandler() => Origin.CreateHandler(new HttpCacheOptions(), _ => Encoding.Latin1);
-
-    private HttpMessageInvoker ToOrigins(Portion? portion)
+    private void Meter(SocketsHttpHandler handler, Portion? portion)
     {
-        var handler = CreateHandler();
         handler.ConnectTimeout = ConnectTimeout;
         handler.ConnectCallback = (to, cancellation) => MeteredStream.ConnectAsync(to, portion, bytes => Interlocked.Add(ref _originBytes, bytes), cancellation);
-        return new HttpMessageInvoker(handler);
     }
 
     private async Task<T?> AskAsync<T>(EdgeAddress edge, string path, TimeSpan timeout) where T : class

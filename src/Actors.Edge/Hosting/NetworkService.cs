@@ -34,7 +34,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     public NetworkService(NetworkSettings settings, ActorSystem system, ILoggerFactory loggers)
     {
         var replication = ReplicationExtension.Of(system);
-        (_links, _broadcast) = (new HttpLinks(replication), replication.Broadcast.Group(Group));
+        (_links, _broadcast) = (new HttpLinks(replication, settings.Local), replication.Broadcast.Group(Group));
         _isControl = replication.Settings.Groups.Single(group => group.Id == Group).InitialMembers.Contains(replication.Settings.Node);
         Node = new NetworkNode(settings, replication.Replication.Group(Group), _links,
             new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
@@ -44,6 +44,16 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     public static IReadOnlyDictionary<string, Func<IStateMachine>> StateMachines { get; } = new Dictionary<string, Func<IStateMachine>> { [Name] = () => new ControlMachine() };
 
     public NetworkNode Node { get; }
+
+    /// <summary>The settings of a node that has the block <c>actors.edges</c>.</summary>
+    /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
+    public static (NodeSettings Node, NetworkSettings Network) Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? machines)
+    {
+        var options = ReplicationOptions.ReadUnchecked(config, StateMachines.Union(machines ?? StateMachines).ToDictionary());
+        AddGroups(options, config);
+        var (node, network) = (options.Validated(), NetworkSettings.Read(config, options));
+        return (node with { OwnBroadcastGroups = [Name], LoopMark = network.LoopMark }, network);
+    }
 
     /// <summary>Adds the two groups of the block <c>actors.edges</c>. The configuration may change their settings.</summary>
     public static void AddGroups(ReplicationOptions options, Config config)

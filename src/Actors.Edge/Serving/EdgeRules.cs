@@ -1,7 +1,6 @@
 using Actors.Edge.Following;
 using Actors.HttpCache;
 using Actors.HttpCache.Values;
-using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Serving;
 
@@ -9,16 +8,12 @@ namespace Actors.Edge.Serving;
 internal sealed class EdgeRules(Follower follower) : IEdgeRules
 {
     public HttpCacheBehavior? BehaviorFor(CacheKey key) =>
-        follower.Sites.Find(key.Url.AsSpan(Site.KeyScheme.Length..key.Url.IndexOf('.', StringComparison.Ordinal)))?.RouteOf(key.Path).Behavior.Cache;
+        follower.Sites.Find(key.Url.AsSpan(Site.KeyScheme.Length..key.Url.IndexOf('.', StringComparison.Ordinal)))?.BehaviorFor(key.Path);
 
-    public long TrustedFrom(HttpContext request) => Visit.Of(request).TrustedFrom ?? long.MinValue;
-
-    public int TierOf(HttpContext request) => (int)Visit.Of(request).Role;
-
-    public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target)
+    public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps)
     {
         var sites = follower.Sites;
-        return sites.AtHost(host.IndexOf(':') is >= 0 and var port ? host[..port] : host)?.RouteOf(target) is { Behavior: { SignedBy: null, Redirects: false, Cache.IsCached: true } } route
+        return sites.AtHost(host.IndexOf(':') is >= 0 and var port ? host[..port] : host)?.HitRouteOf(target, isHttps) is { } route
             && (!route.Site.Settings.Asks || (follower.HasLease && follower.Sites == sites))
             ? route
             : null;

@@ -100,7 +100,8 @@ internal sealed class Sites
     /// <summary>An invalidation also removes the copies of settings that are not in use, because a stopped roll-out brings them back.</summary>
     public IEnumerable<PurgeTarget> PurgesOf(Change change) => change.Invalidation is not { Distribution: var id } invalidation ? [] :
         from edition in _records[id].Editions().Append(Find(id)?.Edition).OfType<Edition>()
-        from target in invalidation.Targets
+        from named in invalidation.Targets
+        from target in Find(id)?.RouteOf(named).Behavior.Pages.Index is { } index && named is ['/', ..] and [.., '/'] ? [named, named + index] : new[] { named }
         from purge in InvalidationTarget.Purges(Site.KeyPrefixOf(id, edition), target)
         select purge;
 }

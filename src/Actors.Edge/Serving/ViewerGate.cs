@@ -2,100 +2,150 @@ using System.IO.Enumeration;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
-using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Actors.Edge.Serving;
 
-/// <summary>Checks a viewer's request before the cache sees it, and removes the parts that are not for the cache or the origin.</summary>
-internal sealed class ViewerGate(NetworkNode node)
+/// <summary>Checks one viewer's request before the cache sees it, and removes the parts that are not for the cache or the origin.</summary>
+internal sealed class ViewerGate
 {
     /// <summary>Some origins read these as another path than the edge does.</summary>
     private static readonly string[] Ambiguous = ["//", "%2F", "%5C", ";"];
 
-    /// <returns>Null when the request may pass.</returns>
-    public OwnAnswer? Admit(HttpRequest request, Route route, Sites sites, bool hasLease)
+    private readonly IEdge _edge;
+    private readonly HttpRequest _request;
+    private readonly Arrival _arrival;
+    private readonly TimeProvider _time;
+    private readonly Signature? _signature;
+
+    public ViewerGate(IEdge edge, HttpRequest request, Arrival arrival, TimeProvider time)
     {
-        var behavior = route.Behavior;
-        if (Array.Exists(route.Site.Routes, other => other.Behavior.SignedBy is not null) && !HasPlainPath(request, route))
-            return new(403, "This distribution has private paths, so a path may not contain .., //, %2F, %5C, a semicolon or needless escapes.");
-        var signature = behavior.SignedBy is null ? null : new Signature(request);
-        if (signature?.Refusal(SignedUrls(request, route.Site, signature), request.HttpContext.Connection.RemoteIpAddress, node.Time.GetUtcNow(), id => sites.Key(id, behavior.SignedBy!)) is { } refusal)
-            return new(403, refusal);
-        if (signature is not null && route.Site.Settings.Asks && !hasLease)
-            return new(503, "This edge is cut off, so it does not know whether the key is still valid.", ("Retry-After", "1"));
-        if (!behavior.Methods.Contains(request.Method))
-            return new(405, $"This path allows {string.Join(", ", behavior.Methods)}.", ("Allow", string.Join(", ", behavior.Methods)));
-        if (behavior.Redirects && (signature is null || (signature.IsInUrl && request.Host.Host == route.Site.Host)) && NearerUrl(request, route.Site) is { } url)
+        (_edge, _request, _arrival, _time) = (edge, request, arrival, time);
+        (AskedPath, AskedQuery) = (UrlText.Path(request), UrlText.Query(request));
+        (Route, Target) = (arrival.Site.RouteOf(AskedPath), AskedPath);
+        _signature = arrival.Site.HasPrivatePaths ? new Signature(request) : null;
+    }
+
+    public string AskedPath { get; }
+    public string AskedQuery { get; }
+
+    /// <summary>Of <see cref="Target"/>.</summary>
+    public Route Route { get; private set; }
+
+    /// <summary>The path and query that were admitted last, as they are in the key.</summary>
+    public string Target { get; private set; }
+
+    /// <summary>The request only reads, so another object may answer it.</summary>
+    public bool IsRead => _request.Method is "GET" or "HEAD" && _request.Headers.SecWebSocketKey.Count == 0
+        && _request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
+
+    public static string ServerOf(HttpRequest request) => $"{request.Scheme}://{request.Host.ToUriComponent()}";
+
+    /// <summary>The path and query in the viewer's spelling, which a signature needs.</summary>
+    public static string RawTarget(HttpRequest request) => RawPath(request) is ['/', ..] raw ? raw + request.QueryString : UrlText.Of(request);
+
+    /// <returns>Null when the request may pass.</returns>
+    public OwnAnswer? Admit()
+    {
+        var (asked, behavior) = (Route, Route.Behavior);
+        var index = AskedPath.EndsWith('/') && IsRead ? behavior.Pages.Index : null;
+        var route = index is null ? asked : asked.Site.RouteOf(AskedPath + index);
+        if ((behavior.IsHttpsOnly || route.Behavior.IsHttpsOnly) && !_request.IsHttps)
+            return ToHttps();
+        if (IsOwnPreflight(behavior))
+            return new(200, "This path allows requests from other sites.");
+        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckMethodAndSize(behavior);
+        if (index is not null)
+            refusal ??= CheckPath(route, AskedPath + index) ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null));
+        if (refusal is not null)
+            return refusal;
+        var signature = (behavior.SignedBy ?? route.Behavior.SignedBy) is null ? null : _signature;
+        if (behavior.Redirects && _edge.NearerUrl(_request, asked.Site, signature) is { } url)
             return new(307, "Another edge is nearer.", ("Location", url));
-        request.QueryString = signature?.OtherQuery ?? request.QueryString;
-        Clean(request, behavior);
+        _request.QueryString = signature?.OtherQuery ?? _request.QueryString;
+        route.Behavior.Cache.Apply(_request);
+        Enter(route, AskedPath + index + UrlText.Query(_request));
         return null;
     }
 
-    /// <summary>The host is one that the settings name. Its port counts if an edge listens there, or if a balancer has sent it.</summary>
-    public Viewer ViewerOf(HttpRequest request, Site site, bool isByProxy)
+    /// <summary>Admits another object in place of the asked one. The viewer must be allowed to ask for that object itself.</summary>
+    public OwnAnswer? AdmitPage(string path)
     {
-        var asked = new HostString(request.Headers.Host.ToString());
-        var name = asked.Host.TrimEnd('.').ToLowerInvariant() is var plain && site.Settings.Hosts.Contains(plain) ? plain : site.Host;
-        return asked.Port is > 0 and <= ushort.MaxValue and int port
-            && (isByProxy || node.Settings.Edges.Any(edge => PortOf(edge, request) == port))
-                ? Viewer.Of(request, new HostString(name, port))
-                : Viewer.Of(request, new HostString(name));
+        var route = _arrival.Site.RouteOf(path);
+        var refusal = route.Behavior.IsHttpsOnly && !_request.IsHttps ? ToHttps() : CheckPath(route, path) ?? CheckSignature(route, path);
+        if (refusal is null)
+            Enter(route, path);
+        return refusal;
     }
 
-    private static void Clean(HttpRequest request, Behavior behavior)
+    private static string RawPath(HttpRequest request) =>
+        request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+
+    private void Enter(Route route, string target)
     {
-        behavior.Cache.Apply(request);
-        request.Headers.Remove(PeerRequest.Header);
-        if (behavior.Cache.IsCached)
+        (Route, Target) = (route, target);
+        var (behavior, headers) = (route.Behavior, _request.Headers);
+        headers.Remove(PeerRequest.Header);
+        behavior.OriginHeaders.RemoveFrom(headers);
+        route.CookiesFor(_request.Method).Apply(_request);
+        if (behavior is { Cache.IsCached: true, ObeysReloads: false })
+            (headers.CacheControl, headers.Pragma) = (default, default);
+
+        // A bucket gets none of these, so they must not keep its answer from being shared.
+        if (behavior.HasOnlyBuckets && IsRead)
         {
-            // A viewer's reload must not reach the origin.
-            request.Headers.Remove("Cache-Control");
-            request.Headers.Remove("Pragma");
+            foreach (var name in headers.Keys.Where(name => !HarmlessHeaders.IsHarmless(name) && !Validators.Conditions.Contains(name)).ToArray())
+                headers.Remove(name);
         }
-
-        var filter = behavior.CookiesFor(request.Method);
-        var cookies = string.Join("; ", CookieFilter.CookiesOf(request).Where(filter.Passes).Where(cookie => !Signature.IsCookie(cookie)));
-        request.Headers.Cookie = cookies.Length > 0 ? cookies : null;
     }
 
-    private static string RawPath(HttpRequest request) => request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+    /// <summary>A viewer at the default port may have come through a port mapping, so it goes to the default port again.</summary>
+    private OwnAnswer ToHttps()
+    {
+        var port = _request.Host.Port is null or 80 || _edge.TlsPort is null or 443 ? "" : $":{_edge.TlsPort}";
+        return new(IsRead ? 301 : 308, "This path needs HTTPS.", ("Location", $"https://{_arrival.Viewer.Name}{port}{RawTarget(_request)}"));
+    }
+
+    /// <summary>The settings allow other sites, and the origin gets no <c>OPTIONS</c>.</summary>
+    private bool IsOwnPreflight(Behavior behavior) => HttpMethods.IsOptions(_request.Method)
+        && _request.Headers.AccessControlRequestMethod.Count > 0 && behavior.ResponseHeaders.Adds("Access-Control-Allow-Origin")
+        && (behavior.HasOnlyBuckets || behavior.Methods?.Contains("OPTIONS") == false);
+
+    private OwnAnswer? CheckPath(Route route, string path) =>
+        _signature is not null && !IsPlain(route, path)
+            ? new(403, "This distribution has private paths, so a path may not contain .., //, %2F, %5C, a semicolon or needless escapes.")
+        : route.Behavior.HasFolder && OriginAddress.MayLeaveFolder(path) ? new(400, "A path may not contain an escaped '..'.")
+        : null;
 
     /// <summary>The origin decodes the path. The decoded path must need the same keys as the path that chose the route.</summary>
-    private static bool HasPlainPath(HttpRequest request, Route route) =>
-        Uri.UnescapeDataString(RawPath(request)) == request.Path.Value && !Ambiguous.Any(UrlText.Of(request).Split('?')[0].Contains)
-        && route.Site.Settings.Behaviors.First(other => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(other.Cache.Path), request.Path.Value, ignoreCase: false)).SignedBy == route.Behavior.SignedBy;
+    private bool IsPlain(Route route, string path) =>
+        Uri.UnescapeDataString(RawPath(_request)) == _request.PathBase.Value + _request.Path.Value && !Ambiguous.Any(path.Contains)
+        && route.Site.Settings.Behaviors.First(other => FileSystemName.MatchesSimpleExpression(
+            Uri.UnescapeDataString(other.Cache.Path), Uri.UnescapeDataString(path), ignoreCase: false)).SignedBy == route.Behavior.SignedBy;
 
-    /// <summary>The request came by <c>ID.EDGE.DOMAIN</c>. This name also marks a request that was redirected.</summary>
-    private static bool IsByEdgeName(HttpRequest request, Site site) =>
-        request.Host.Host.TrimEnd('.').ToLowerInvariant() is var host && host != site.Host && !site.Settings.Hosts.Contains(host);
-
-    private static int? PortOf(EdgeAddress edge, HttpRequest request) => request.IsHttps ? edge.Tls?.Port : edge.Viewers.Port;
-
-    private static string Server(HttpRequest request, string host, int port) => new UriBuilder(request.Scheme, host, port).Uri.GetLeftPart(UriPartial.Authority);
-
-    /// <summary>A redirected request was signed for the distribution's own host name, with the port of any edge.</summary>
-    private IEnumerable<string> SignedUrls(HttpRequest request, Site site, Signature signature)
+    /// <param name="page">The path that the signature must cover. Null for the URL of the request.</param>
+    private OwnAnswer? CheckSignature(Route route, string? page)
     {
-        var servers = IsByEdgeName(request, site)
-            ? node.Settings.Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct().Select(port => Server(request, site.Host, port))
-            : [$"{request.Scheme}://{request.Host.ToUriComponent()}"];
-        return servers.Select(server => server + RawPath(request) + signature.OtherQuery.Value);
+        var (signature, hasLease) = (route.Behavior.SignedBy is null ? null : _signature, _arrival.TrustedFrom is null);
+        if (signature?.Refusal(
+            _edge.SignedServers(_request, route.Site).Select(server => server + (page ?? RawPath(_request) + signature.OtherQuery.Value)),
+            _arrival.Viewer.Address, _time.GetUtcNow(), id => _arrival.KeyOf(id, route.Behavior.SignedBy!)) is { } refusal)
+            return new(403, refusal);
+        if (signature is not null && route.Site.Settings.Asks && !hasLease)
+            return new(503, "This edge is cut off, so it does not know whether the key is still valid.", ("Retry-After", "1"));
+        return null;
     }
 
-    /// <summary>For a page or a manifest: its URL at an edge in the viewer's region. The viewer then loads the rest from there.</summary>
-    private string? NearerUrl(HttpRequest request, Site site)
+    private OwnAnswer? CheckMethodAndSize(Behavior behavior)
     {
-        var isEntry = request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal) || Path.GetExtension(request.Path.Value) is ".m3u8" or ".mpd";
-        var region = node.Settings.Networks.RegionOf(request.HttpContext.Connection.RemoteIpAddress);
-        if (!isEntry || !HttpMethods.IsGet(request.Method) || region == node.Settings.Region || IsByEdgeName(request, site))
-            return null;
-        var near = node.Edges.Live.Where(edge => edge.Address.Region == region && PortOf(edge.Address, request) is not null);
-        return Owners.InOrder(near, $"{request.HttpContext.Connection.RemoteIpAddress}").FirstOrDefault() is { } best
-            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value) + (RawPath(request) is ['/', ..] raw ? raw + request.QueryString : UrlText.Of(request))
-            : null;
+        if (behavior.Methods is { } methods && !methods.Contains(_request.Method))
+            return new(405, $"This path allows {string.Join(", ", methods)}.", ("Allow", string.Join(", ", methods)));
+        var size = _request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>();
+        var limit = behavior.MaxUpload ?? size?.MaxRequestBodySize;
+        if (size is { IsReadOnly: false })
+            size.MaxRequestBodySize = limit;
+        return _request.ContentLength > limit ? new(413, $"An upload to this path may have at most {limit} bytes (max-upload).") : null;
     }
 }

@@ -1,24 +1,47 @@
 using Actors.Edge.Fetching;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Actors.Edge.Serving;
 
-/// <summary>The edge's decisions about one request. They are made when the request arrives, and a fetch takes them over.</summary>
-/// <param name="Target">The path and query, as they are in the key.</param>
-/// <param name="Hops">The edges to ask after a miss, each only if those before it fail. The origin comes last.</param>
-/// <param name="TrustedFrom">Null when the edge may use all its copies. See <see cref="Following.Follower.TrustedFrom"/>.</param>
-/// <param name="IsForRange">The client wants a part, and will probably want more parts.</param>
-internal sealed record Visit(Route Route, string Target, Lazy<IReadOnlyList<Hop>> Hops, long? TrustedFrom, bool IsForRange)
+/// <summary>An admitted request for one object. It gives the cache its key, and asks the origins after a miss.</summary>
+internal class Visit(Forwarder forwarder, Origins origins, Route route, string target, Viewer viewer)
+    : ServerFetcher(forwarder, new CacheKey((route.KeyPrefix ?? viewer.Site) + target))
 {
-    public required Viewer Viewer { get; init; }
+    public Route Route { get; } = route;
+    public Viewer Viewer { get; } = viewer;
 
-    public string Key => Route.KeyPrefix + Target;
+    /// <summary>The path and query, as they are in the key.</summary>
+    public string Target { get; } = target;
 
-    /// <summary>This edge's role for the object: the role before that of the first edge that it asks.</summary>
-    public Role Role => Hops.Value is [var first, ..] ? first.Role - 1 : Role.Shield;
+    public override string Server => Route.Behavior.Origins[0];
 
-    public static Visit Of(HttpContext context) => (Visit)context.Items[typeof(Visit)]!;
+    public override Task<HttpResponseMessage> SendAsync(OutgoingRequest request, CancellationToken cancellation) =>
+        origins.SendAsync(request, this, cancellation);
 
-    public void AttachTo(HttpContext context) => context.Items[typeof(Visit)] = this;
+    public override string Explain(Exception? error, IHttpResponseFeature answer)
+    {
+        answer.Headers[PeerRequest.Failure] = PeerRequest.FailureOf("destination_unavailable");
+        answer.Headers.CacheControl = "no-store";
+        switch (error?.GetBaseException())
+        {
+            case OriginTimeoutException late:
+                (answer.StatusCode, answer.Headers[PeerRequest.Failure]) = (StatusCodes.Status504GatewayTimeout, OriginTimeoutException.Mark);
+                return late.Message;
+            case BudgetSpentException spent:
+                answer.StatusCode = StatusCodes.Status503ServiceUnavailable;
+                answer.Headers.RetryAfter = $"{Math.Ceiling(spent.RetryAfter.TotalSeconds)}";
+                return spent.Message;
+            case var _ when TrustedFrom != long.MinValue:
+                answer.StatusCode = StatusCodes.Status504GatewayTimeout;
+                return "This edge is cut off, and the origin does not answer.";
+            default:
+                return base.Explain(error, answer);
+        }
+    }
+
+    public override void Report(string method, Exception? error) =>
+        origins.Warn($"{method} {Viewer.Site}{Key.Path}", error?.GetBaseException().Message ?? "no answer in time");
 }

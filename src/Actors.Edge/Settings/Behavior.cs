@@ -1,20 +1,25 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Values;
 
 namespace Actors.Edge.Settings;
 
 /// <summary>The settings for the paths that fit one pattern.</summary>
 internal sealed record Behavior
 {
-    public static readonly string[] Keys =
+    public const string NoOrigin = "is missing: the server that has the content, such as \"http://127.0.0.1:9000\"";
+
+    public static readonly string[] SingleEdgeKeys =
     [
-        "origin", "second-origin", "fail-over-on", "origin-timeout", "shield", "budget", "second-budget", "methods", "cache",
-        "min-time", "default-time", "max-time", "error-time", "query", "headers", "cookies", "signed-by", "redirect", "origin-host",
+        "origin", "second-origin", "fail-over-on", "origin-timeout", "origin-host", "methods", "cache", "min-time", "default-time",
+        "max-time", "error-time", "manifest-time", "query", "headers", "cookies", "signed-by", "index-object", "error-pages", "fallback",
+        "response-headers", "origin-headers", "compress", "max-upload", "https-only", "obey-reloads", Presets.Key,
     ];
+
+    public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect"];
 
     private const long MinBudget = 10_000_000;
 
@@ -23,6 +28,9 @@ internal sealed record Behavior
 
     /// <summary>The pattern, the times and the query parts.</summary>
     public required HttpCacheBehavior Cache { get; init; }
+
+    /// <summary>The same for the manifests of videos.</summary>
+    public required HttpCacheBehavior ManifestCache { get; init; }
 
     /// <summary>Servers with the same content, such as <c>http://127.0.0.1:9000</c>. At least one.</summary>
     public required IReadOnlyList<string> Origins { get; init; }
@@ -34,68 +42,114 @@ internal sealed record Behavior
     /// <summary>See <see cref="OriginHosts"/>.</summary>
     public required string OriginHost { get; init; }
 
-    public OriginNames OriginNames => field ??= new(Origins.Concat(SecondOrigins), OriginHost);
+    public IReadOnlyList<string> Servers => field ??= [.. Origins.Union(SecondOrigins)];
+    public required bool HasOnlyBuckets { get; init; }
+
+    /// <summary>An origin has a path.</summary>
+    public required bool HasFolder { get; init; }
 
     /// <summary>The region that asks the origin for all others.</summary>
     public required string? Shield { get; init; }
 
     public required IReadOnlyList<KeyValuePair<string, long>> Budgets { get; init; }
-    public required IReadOnlyList<string> Methods { get; init; }
+
+    /// <summary>Null for any method.</summary>
+    public required IReadOnlyList<string>? Methods { get; init; }
 
     /// <summary>The request headers that belong to the key.</summary>
     public required IReadOnlyList<string> Headers { get; init; }
 
     /// <summary>The cookies that the origin gets. They belong to the key. Null: the origin gets all, and its <c>Vary</c> decides.</summary>
-    public required IReadOnlyList<string>? Cookies { get; init; }
+    public required NameFilter? Cookies { get; init; }
+
+    /// <summary>Headers and cookies become a part of the key by <c>Vary</c>.</summary>
+    public string[] Vary => field ??= Cookies is null or { Only: [] } ? [.. Headers] : [.. Headers, "Cookie"];
 
     /// <summary>The key group of private paths.</summary>
     public required string? SignedBy { get; init; }
 
     public required bool Redirects { get; init; }
+    public required Pages Pages { get; init; }
+    public required HeaderRules ResponseHeaders { get; init; }
+    public required HeaderRules OriginHeaders { get; init; }
+    public required bool IsHttpsOnly { get; init; }
+
+    /// <summary>A viewer's <c>Cache-Control</c> can send its request to the origin.</summary>
+    public required bool ObeysReloads { get; init; }
+
+    /// <summary>Null for the limit of the server.</summary>
+    public required long? MaxUpload { get; init; }
 
     /// <inheritdoc cref="Distribution.Content"/>
-    public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {string.Join(',', Cookies ?? ["*"])} {SignedBy is null}"
-        + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}");
+    public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {Cookies?.ToString() ?? "*"} {SignedBy is null}"
+        + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}") + (OriginHeaders.IsEmpty ? "" : $" {OriginHeaders}")
+        + (Cache.Compresses == true ? " compress" : "");
 
-    public CookieFilter CookiesFor(string method) => CookieFilter.For(method, Cookies, dropsAnalytics: Cache.IsCached);
+    private Dictionary<string, OriginNames> Names => field ??= Servers.ToDictionary(
+        origin => origin, origin => new OriginNames(Servers.Where(other => !OriginAddress.IsBucket(other)).Prepend(origin), OriginHost));
+
+    public static bool IsManifest(ReadOnlySpan<char> path) => path.EndsWith(".m3u8") || path.EndsWith(".mpd");
+
+    public OriginNames NamesOf(string origin) => Names[origin];
 
     /// <param name="own">The block of the pattern.</param>
     /// <param name="usual">The block of the distribution, for the settings that <paramref name="own"/> lacks.</param>
-    public static Behavior Read(string path, SettingsBlock own, SettingsBlock usual, NetworkSettings network)
+    /// <param name="network">Null for a single edge. Its defaults are those of RFC 9111, and a network has those of CloudFront.</param>
+    public static Behavior Read(string path, SettingsBlock own, SettingsBlock usual, NetworkSettings? network)
     {
-        var cache = new HttpCacheBehavior
-        {
-            Path = path,
-            IsCached = Of("cache").Switch("cache", true),
-            MinTime = Time("min-time", TimeSpan.Zero),
-            DefaultTime = Time("default-time", TimeSpan.FromDays(1)),
-            MaxTime = Time("max-time", TimeSpan.FromDays(365)),
-            ErrorTime = Time("error-time", TimeSpan.FromSeconds(10)),
-            AgesFromArrival = true,
-            QueryParts = Some("query") is { } parts ? [.. parts, "_HLS_msn", "_HLS_part", "_HLS_skip"] : null,
-        };
+        var isSingle = network is null;
+        var (query, cookies) = (KeyParts.Read(Of("query"), "query", isSingle), KeyParts.Read(Of("cookies"), "cookies", isSingle));
+        var cache = CacheWith(OptionalTime("default-time", TimeSpan.FromDays(1)));
         if (cache.MaxTime < cache.MinTime)
             throw own.Fault("min-time", "is longer than max-time: lower it, or raise max-time");
         var (origins, second) = (Servers("origin"), Servers("second-origin"));
-        string[] regions = [.. network.Edges.Select(edge => edge.Region).Distinct()];
         return new Behavior
         {
             Cache = cache,
-            Origins = origins.Length > 0 ? origins : throw own.Fault("origin", "is missing: the server that has the content, such as \"http://127.0.0.1:9000\""),
+            ManifestCache = Of("manifest-time").Has("manifest-time") ? CacheWith(Time("manifest-time", default)) : cache,
+            Origins = origins.Length > 0 || (isSingle && !own.Has("origin")) ? origins : throw own.Fault("origin", NoOrigin),
             SecondOrigins = second,
+            HasOnlyBuckets = origins.Concat(second).All(OriginAddress.IsBucket),
+            HasFolder = origins.Concat(second).Any(origin => OriginAddress.FolderOf(origin).Length > 0),
             OriginHost = ForwardingSettings.ReadOriginHost(Of("origin-host")),
             FailOverOn = [.. Among("fail-over-on", FailOverStatuses, FailOverStatuses[^4..]).Select(status => int.Parse(status, CultureInfo.InvariantCulture))],
-            OriginTimeout = Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
-            Shield = IsSet("shield") ? Of("shield").Word("shield", regions) : null,
+            OriginTimeout = isSingle
+                ? Of("origin-timeout").PositiveTime("origin-timeout", TimeSpan.FromSeconds(60))
+                : Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
+            Shield = IsSet("shield") ? Of("shield").Word("shield", [.. network!.Edges.Select(edge => edge.Region).Distinct()]) : null,
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
-            Methods = Among("methods", AllMethods, AllMethods[..2]) is var methods && methods.Contains("GET")
-                ? [.. methods.Union(["HEAD"])]
+            Methods = isSingle && Some("methods") is null ? null
+                : Among("methods", AllMethods, AllMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]
                 : throw Of("methods").Fault("methods", "lacks GET: write such as [GET, HEAD, POST], or all"),
             Headers = [.. Words("headers").Select(name => Distribution.IsName(name) ? name : throw Of("headers").Fault("headers", $"has '{name}', which is not the name of a header"))],
-            Cookies = Some("cookies"),
+            Cookies = cookies,
             SignedBy = IsSet("signed-by") ? Distribution.Name(Of("signed-by"), "signed-by") : null,
-            Redirects = Of("redirect").Switch("redirect", false),
+            Redirects = Switch("redirect", false),
+            Pages = Pages.Read(Of),
+            ResponseHeaders = HeaderRules.Read("response-headers", own, usual),
+            OriginHeaders = HeaderRules.Read("origin-headers", own, usual),
+            IsHttpsOnly = Switch("https-only", false),
+            ObeysReloads = Switch("obey-reloads", isSingle),
+            MaxUpload = Of("max-upload").Has("max-upload") ? Of("max-upload").Bytes("max-upload", 0) : null,
         };
+
+        HttpCacheBehavior CacheWith(TimeSpan? defaultTime) => new()
+        {
+            Path = path,
+            IsCached = Switch("cache", true),
+            MinTime = Time("min-time", TimeSpan.Zero),
+            DefaultTime = defaultTime,
+            MaxTime = OptionalTime("max-time", TimeSpan.FromDays(365)) ?? TimeSpan.MaxValue,
+            ErrorTime = OptionalTime("error-time", TimeSpan.FromSeconds(10)),
+            AgesFromArrival = !isSingle || Of("manifest-time").Has("manifest-time"),
+            Query = !isSingle && query?.Only is { } parts ? query with { Only = [.. parts, "_HLS_msn", "_HLS_part", "_HLS_skip"] } : query,
+            Compresses = Switch("compress", false),
+            AddsVariants = !isSingle || IsSet("headers") || cookies is not (null or { Only: [] }),
+        };
+
+        bool Switch(string key, bool otherwise) => Of(key).Switch(key, otherwise);
+
+        TimeSpan? OptionalTime(string key, TimeSpan ofNetwork) => isSingle && !Of(key).Has(key) ? null : Time(key, ofNetwork);
 
         SettingsBlock Of(string key) => own.Has(key) ? own : usual;
 
@@ -111,19 +165,9 @@ internal sealed record Behavior
         string[] Among(string key, string[] possible, string[] otherwise) => !Of(key).Has(key) ? otherwise : [.. (Some(key) ?? possible).Select(word =>
             Array.Find(possible, known => known.Equals(word, StringComparison.OrdinalIgnoreCase)) ?? throw Of(key).Fault(key, $"has '{word}': possible are {string.Join(", ", possible)}"))];
 
-        string[] Servers(string key) => [.. Words(key).Select(text => Server(Of(key), key, text, network)).Distinct()];
+        string[] Servers(string key) => [.. Words(key).Select(text => OriginAddress.Read(Of(key), key, text, network)).Distinct()];
 
         IEnumerable<KeyValuePair<string, long>> Budget(string key, string[] servers) => IsSet(key) ? servers.Select(server => KeyValuePair.Create(server, BytesPerDay(Of(key), key))) : [];
-    }
-
-    private static string Server(SettingsBlock block, string key, string text, NetworkSettings network)
-    {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url is not { Scheme: "http" or "https", PathAndQuery: "/", UserInfo: "", Fragment: "" })
-            throw block.Fault(key, $"= {text} is not the URL of a server: write such as \"http://127.0.0.1:9000\"");
-        var host = url.IdnHost.TrimEnd('.');
-        if (host.EndsWith($".{network.Domain}", StringComparison.Ordinal) || network.Listeners.Contains(new NodeAddress(host == "localhost" ? "127.0.0.1" : host, url.Port)))
-            throw block.Fault(key, $"= {text} is an edge or node of this network: name the server that has the content");
-        return url.GetLeftPart(UriPartial.Authority);
     }
 
     private static long BytesPerDay(SettingsBlock block, string key)

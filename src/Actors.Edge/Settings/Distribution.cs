@@ -12,8 +12,10 @@ namespace Actors.Edge.Settings;
 /// <param name="Behaviors">In order. The last one fits every path.</param>
 internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool Asks, string? Certificate, IReadOnlyList<Behavior> Behaviors)
 {
+    public const string PathMeaning = "the paths that the other settings are for, such as \"/images/*\"";
+
     /// <summary>See <see cref="Spellings"/>.</summary>
-    public IReadOnlyList<string> Misleading { get; private init; } = [];
+    public IReadOnlyList<string> Misleading { get; init; } = [];
 
     /// <summary>The bytes that each origin with a budget may send in a day.</summary>
     public Dictionary<string, long> Budgets => Smallest(Behaviors.SelectMany(behavior => behavior.Budgets));
@@ -31,17 +33,14 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     {
         if (json.Length > SettingsDocument.MaxBytes)
             throw new ConfigurationException($"{name} has {json.Length} bytes of settings: at most {SettingsDocument.MaxBytes} are possible");
-        var block = SettingsBlock.Of(SettingsDocument.ToHocon(JsonNode.Parse(json)), name, ["hosts", "when-cut-off", "certificate", "behaviors", .. Behavior.Keys]);
+        var block = SettingsBlock.Of(SettingsDocument.ToHocon(Presets.Expand(JsonNode.Parse(json)!.AsObject())), name, ["hosts", "when-cut-off", "certificate", "behaviors", .. Behavior.Keys]);
         var usual = Behavior.Read("*", block, block, network);
         var behaviors = new List<Behavior>();
         var misleading = Spellings.Misleading(block, path: null).ToList();
         foreach (var special in block.Blocks("behaviors", ["path", .. Behavior.Keys]))
         {
-            var path = special.Text("path", "the paths that the other settings are for, such as \"/images/*\"");
-            if (!Pattern().IsMatch(path))
-                throw special.Fault("path", $"= {path} is not a pattern: begin with / or *, and write the rest as in a URL without needless escapes, such as \"/images/*.jpg\" or \"/a%20b\"");
-            if (behaviors.Find(earlier => Covers(earlier.Cache.Path, path)) is { } first)
-                throw special.Fault("path", $"= {path} is never used, because {first.Cache.Path} stands before it: put the narrower pattern first");
+            var path = special.Text("path", PathMeaning);
+            RequirePattern(special, path, behaviors);
             behaviors.Add(Behavior.Read(path, special, block, network));
             misleading.AddRange(Spellings.Misleading(special, path));
         }
@@ -54,6 +53,26 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         {
             Misleading = [.. misleading, .. behaviors.Append(usual).Select(Spellings.OfHostHeader).OfType<string>().Distinct()],
         };
+    }
+
+    /// <param name="behaviors">Those that stand before it.</param>
+    public static void RequirePattern(SettingsBlock special, string path, List<Behavior> behaviors)
+    {
+        if (!Pattern().IsMatch(path))
+            throw special.Fault("path", $"= {path} is not a pattern: begin with / or *, and write the rest as in a URL "
+                + "without needless escapes, such as \"/images/*.jpg\" or \"/a%20b\"");
+        if (behaviors.Find(earlier => Covers(earlier.Cache.Path, path)) is { } first)
+            throw special.Fault("path", $"= {path} is never used, because {first.Cache.Path} stands before it: "
+                + "put the narrower pattern first");
+    }
+
+    /// <summary>Whoever may change a distribution must not reach each bucket that the edge's credentials can read.</summary>
+    /// <param name="path">Of the block with the edge's own settings.</param>
+    public void RequireBuckets(LocalSettings local, string path)
+    {
+        var buckets = Behaviors.SelectMany(behavior => behavior.Servers).Where(OriginAddress.IsBucket).Select(OriginAddress.BucketOf);
+        if (buckets.Except(local.Buckets.Keys).FirstOrDefault() is { } name)
+            throw new ConfigurationException($"{path}.buckets does not list {name}: add \"{name}\" {{ region = ... }} to the edge's own file");
     }
 
     public static string HostName(SettingsBlock block, string key, string host) => Host().IsMatch(host) && Uri.CheckHostName(host) is not UriHostNameType.Unknown

@@ -1,6 +1,5 @@
 using System.Net;
 using Actors.Hosting.Configuration;
-using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
 
 namespace Actors.Edge.Settings;
@@ -8,20 +7,6 @@ namespace Actors.Edge.Settings;
 /// <summary>Reads the settings that say what an origin learns about a viewer, for a single edge and for a network.</summary>
 internal static class ForwardingSettings
 {
-    public static HttpCacheOptions DefaultsOfSingleEdge() => new() { DropsAnalyticsCookies = true };
-
-    public static void Read(SettingsBlock block, HttpCacheOptions cache) =>
-        (cache.OriginHost, cache.TrustedProxies) = (ReadOriginHost(block), ReadTrustedProxies(block));
-
-    /// <summary>A single edge takes a switch or a list.</summary>
-    public static void ReadCookies(SettingsBlock block, HttpCacheBehavior behavior)
-    {
-        if (block.Has("cookies") && !block.IsText("cookies"))
-            behavior.Cookies = [.. block.List("cookies").Select(name => CookieName(block, name))];
-        else
-            behavior.ForwardsCookies = block.Switch("cookies", behavior.ForwardsCookies);
-    }
-
     public static string ReadOriginHost(SettingsBlock block)
     {
         var choice = block.Has("origin-host") ? block.Text("origin-host", "origin, viewer or a host name") : OriginHosts.Origin;
@@ -32,11 +17,6 @@ internal static class ForwardingSettings
 
     public static TrustedProxies ReadTrustedProxies(SettingsBlock block) => new([.. block.Words("trusted-proxies").Select(text =>
         NetworkOf(text) ?? throw block.Fault("trusted-proxies", $"has '{text}', which is not a network: write such as \"10.0.0.0/8\""))]);
-
-    private static string CookieName(SettingsBlock block, string name) =>
-        name.AsSpan().ContainsAny("*=;, ") || name.ToLowerInvariant() is "" or "all" or "none" or "on" or "off"
-            ? throw block.Fault("cookies", $"has '{name}', which is not the name of a cookie: write on, off or a list of whole names")
-            : name;
 
     /// <summary>A single address is a network too. The parser would also take <c>10.1</c>, as 10.0.0.1.</summary>
     private static IPNetwork? NetworkOf(string text)

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
-using Actors.HttpCache.Forwarding;
 using Akka.Configuration;
 
 namespace Actors.Edge.Settings;
@@ -35,15 +34,13 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(10);
     public TimeSpan StageTime { get; init; } = TimeSpan.FromSeconds(30);
     public TimeSpan PeerTimeout { get; init; } = TimeSpan.FromSeconds(2);
-    public long MemoryBytes { get; init; } = 256L << 20;
+    public LocalSettings Local { get; init; } = new();
 
     /// <summary>0 for a cache in memory only.</summary>
     public long DiskBytes { get; init; } = 10L << 30;
 
     /// <summary>The folder with the certificates for viewers.</summary>
     public string Certificates { get; init; } = "certificates";
-
-    public TrustedProxies TrustedProxies { get; init; } = TrustedProxies.None;
 
     public RegionTable Networks { get; init; } = new([]);
 
@@ -66,8 +63,11 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     public TimeSpan Bound => Lease * (1 + MaxClockDrift);
 
     public static SettingsBlock BlockOf(Config config) => SettingsBlock.Of(
-        config, Path, "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "memory", "disk", "certificates", "networks", "distributions", "example-origin",
-        "trusted-proxies");
+        config, Path,
+        [
+            "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "certificates", "networks", "distributions",
+            "example-origin", .. LocalSettings.Keys,
+        ]);
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
     public static NetworkSettings Read(Config config, ReplicationOptions node)
@@ -79,16 +79,20 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         var defaults = new NetworkSettings(node.Cluster, node.Node, RegionOf(node, node.Node), [.. nodes.Names.Select(name => ReadEdge(nodes, name, node))]);
         var nodeAddresses = node.Nodes.Values
             .Select(text => NodeAddress.TryParse(text, out var address, out _) ? address : (NodeAddress?)null);
+        var disk = block.Has("disk") && block.IsBlock("disk")
+            ? block.Block("disk", "size").Bytes("size", defaults.DiskBytes)
+            : block.Bytes("disk", defaults.DiskBytes);
         var settings = defaults with
         {
             Domain = block.Has("domain") ? Distribution.HostName(block, "domain", block.Text("domain", "")) : defaults.Domain,
             Lease = block.Time("edge-lease", defaults.Lease, least: TimeSpan.FromSeconds(2)),
             StageTime = block.Duration("stage-time", defaults.StageTime),
             PeerTimeout = block.Time("peer-timeout", defaults.PeerTimeout, least: TimeSpan.FromMilliseconds(100)),
-            MemoryBytes = block.Bytes("memory", defaults.MemoryBytes) is >= 1 << 20 and var memory ? memory : throw block.Fault("memory", "must be at least 1 MiB"),
-            DiskBytes = block.Bytes("disk", defaults.DiskBytes) is (0 or >= HttpCacheOptions.MinDiskBytes) and var disk ? disk : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
+            Local = block.Bytes("memory", long.MaxValue) >= 1 << 20
+                ? LocalSettings.Read(block, maxObject: memory => memory / 16, isEdge: defaults.Self is not null)
+                : throw block.Fault("memory", "must be at least 1 MiB"),
+            DiskBytes = disk is 0 or >= HttpCacheOptions.MinDiskBytes ? disk : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
-            TrustedProxies = ForwardingSettings.ReadTrustedProxies(block),
             Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),

@@ -64,16 +64,33 @@ internal static class SettingsDocument
                 behaviors.Remove(target);
         }
 
+        Merge(target, Presets.Expand(changes));
+        return settings;
+    }
+
+    /// <summary>A block changes only the settings that it names. A block that numbers its items from 0 or 1 is a list.</summary>
+    public static JsonObject Merge(JsonObject settings, JsonObject changes)
+    {
         foreach (var (key, value) in changes)
         {
-            if (value is null)
-                target.Remove(key);
+            var merged = value is JsonObject { Count: > 0 } block && !block.ContainsKey("0") && !block.ContainsKey("1")
+                ? Merge(settings[key]?.DeepClone() as JsonObject ?? [], block) is { Count: > 0 } rest ? rest : null
+                : value?.DeepClone();
+            if (merged is null)
+                settings.Remove(key);
             else
-                target[key] = value.DeepClone();
+                settings[key] = merged;
         }
 
         return settings;
     }
+
+    /// <summary>The setting is there, and is not switched off by a word.</summary>
+    public static bool IsSet(this SettingsBlock block, string key) =>
+        block.Has(key) && !(block.IsText(key) && block.Text(key, "").ToLowerInvariant() is "none" or "off" or "false");
+
+    public static TimeSpan PositiveTime(this SettingsBlock block, string key, TimeSpan otherwise) =>
+        block.Duration(key, otherwise) is var time && time > TimeSpan.Zero ? time : throw block.Fault(key, "must be above 0");
 
     /// <summary>A list, or one text with commas, as a command line gives it.</summary>
     public static IReadOnlyList<string> Words(this SettingsBlock block, string key) =>

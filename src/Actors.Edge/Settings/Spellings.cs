@@ -34,10 +34,15 @@ internal static partial class Spellings
         : names.FirstOrDefault(NoName().IsMatch) is { } odd ? AsName(key, odd, advice)
         : null;
 
-    private static string? OfList(SettingsBlock block, string key)
+    public static string AdviceFor(string key) =>
+        key == "headers" ? "write none" : $"write all, none, {key}.only = [\"a*\"] or {key}.except = [\"a*\"]";
+
+    public static string? OfList(SettingsBlock block, string key)
     {
+        if (KeyParts.HasPatterns(block, key))
+            return null;
         var (words, hasAll) = (block.Words(key), key != "headers");
-        var advice = hasAll ? "write all or none" : "write none";
+        var advice = AdviceFor(key);
         return words switch
         {
             ["none" or "off" or "false"] => null,

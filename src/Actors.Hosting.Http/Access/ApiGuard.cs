@@ -6,12 +6,9 @@ namespace Actors.Hosting.Http;
 
 /// <summary>Decides whether a request may use a route: by its host name, the page that sent it, and its token.</summary>
 /// <remarks>ASP.NET Core has checked the authorization policy of an endpoint before. Such an endpoint needs no token.</remarks>
-internal sealed class ApiGuard(
-    NodeInfo node, TokenStore tokens, ForeignPages pages, IEnumerable<IApiFeature> features, ILogger<ApiGuard> log)
+internal sealed class ApiGuard(NodeInfo node, TokenStore tokens, ForeignPages pages, ILogger<ApiGuard> log)
 {
     private const string Scheme = "Bearer ";
-
-    private readonly IApiFeature[] _features = [.. features];
 
     public static bool HasPolicy(Endpoint endpoint) => endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null
         && (endpoint.Metadata.GetMetadata<IAuthorizeData>() is not null
@@ -29,8 +26,10 @@ internal sealed class ApiGuard(
     public IDisposable? Admit(ApiRequest request, ApiRoute route, bool mayBeOpen)
     {
         var context = request.Context;
-        foreach (var feature in _features)
-            feature.Check(context);
+
+        // A distribution must not show this API to its viewers, under whichever name its origin leads here.
+        if (node.LoopMark is { } mark && $"{context.Request.Headers["CDN-Loop"]}".Contains(mark, StringComparison.Ordinal))
+            throw new ProblemException(new Problem(403, "foreign-origin", "the HTTP API of a node cannot be the origin of a distribution"));
         if (route.IsHealthCheck)
             return null;
         var hasPolicy = HasPolicy(context.GetEndpoint()!);

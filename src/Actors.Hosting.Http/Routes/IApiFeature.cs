@@ -1,5 +1,3 @@
-using Microsoft.AspNetCore.Http;
-
 namespace Actors.Hosting.Http;
 
 /// <summary>Adds routes and data of the page from outside this package. Register it as a singleton.</summary>
@@ -10,10 +8,4 @@ internal interface IApiFeature
 
     /// <summary>Events for the page, by name. Each is sent as JSON when it has changed.</summary>
     IEnumerable<(string Name, object Data)> PageData() => [];
-
-    /// <summary>Sees each request before its token is checked.</summary>
-    /// <exception cref="ProblemException">The request is refused.</exception>
-    void Check(HttpContext context)
-    {
-    }
 }

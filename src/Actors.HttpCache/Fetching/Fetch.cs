@@ -29,10 +29,10 @@ internal sealed class Fetch
     /// <summary>The timestamp at which the fetch began; or that of the stored response that stands in for its answer.</summary>
     public long AskedAt { get => Answer.IsCompletedSuccessfully ? Answer.Result.AskedAt : field; init; }
 
-    /// <inheritdoc cref="IEdgeRules.TierOf"/>
+    /// <inheritdoc cref="IFetcher.Tier"/>
     public int Tier { get; init; }
 
-    /// <inheritdoc cref="IEdgeRules.TrustedFrom"/>
+    /// <inheritdoc cref="IFetcher.TrustedFrom"/>
     public long TrustedFrom { get; init; }
 
     /// <summary>A client that comes now may share the fetch. Its response may become stale while it still arrives.</summary>

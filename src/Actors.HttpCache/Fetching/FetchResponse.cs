@@ -6,7 +6,7 @@ namespace Actors.HttpCache.Fetching;
 
 /// <summary>The response of a request that the cache makes for itself. Its bytes go into a <see cref="Body"/>.</summary>
 /// <param name="begun">Called once, when status and headers are final. It returns the coding in which the body is to be stored; null for that of the origin.</param>
-internal sealed class FetchResponse(Body body, Func<int, IHeaderDictionary, string?> begun) : HttpResponseFeature
+internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Func<FetchResponse, string?> begun) : HttpResponseFeature
 {
     private readonly Stack<(Func<object, Task> Callback, object State)> _starting = new();
     private readonly Stack<(Func<object, Task> Callback, object State)> _completed = new();
@@ -14,6 +14,12 @@ internal sealed class FetchResponse(Body body, Func<int, IHeaderDictionary, stri
     private Stream? _encoder;
 
     public override bool HasStarted => _hasStarted;
+
+    /// <summary>Ends the fetch.</summary>
+    public CancellationTokenSource Abort => abort;
+
+    /// <summary>The origin has given no proper answer, and this response says so.</summary>
+    public bool IsOwnError { get; set; }
 
     /// <summary>Another cache nearby keeps the response. The clients that wait get it, and it is not stored.</summary>
     public bool IsKeptElsewhere { get; set; }
@@ -25,6 +31,10 @@ internal sealed class FetchResponse(Body body, Func<int, IHeaderDictionary, stri
 
     public override void OnCompleted(Func<object, Task> callback, object state) => _completed.Push((callback, state));
 
+    /// <summary>Aborts the fetch when the server that sends it is lost.</summary>
+    public void EndsWith(CancellationToken loss) => OnCompleted(
+        static registration => Task.FromResult(((CancellationTokenRegistration)registration).Unregister()), loss.Register(abort.Cancel));
+
     public async Task StartAsync()
     {
         if (_hasStarted)
@@ -32,7 +42,7 @@ internal sealed class FetchResponse(Body body, Func<int, IHeaderDictionary, stri
         while (_starting.TryPop(out var next))
             await next.Callback(next.State);
         _hasStarted = true;
-        if (begun(StatusCode, Headers) is { } coding)
+        if (begun(this) is { } coding)
             _encoder = Compression.Create(coding, new BodyStream(body.AppendAsync, () => Task.CompletedTask));
     }
 
@@ -56,7 +66,7 @@ internal sealed class FetchResponse(Body body, Func<int, IHeaderDictionary, stri
     /// <summary>What the application writes to.</summary>
     public IHttpResponseBodyFeature CreateBody() => new StreamResponseBodyFeature(new BodyStream(WriteAsync, FlushAsync));
 
-    private async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
         await StartAsync();
         Received += bytes.Length;

@@ -1,12 +1,11 @@
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace Actors.HttpCache.Fetching;
 
 /// <summary>The fetches under way. Simultaneous requests for one response share a fetch.</summary>
-internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHttpContextFactory contexts)
+internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
 {
     /// <summary>For this long, requests for a response that could not be stored do not wait for each other.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(10);
@@ -48,11 +47,11 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     /// <param name="mayWait">The client may share a fetch that began before its request.</param>
     /// <param name="part">What to get in place of the whole object.</param>
     public Fetch? JoinOrStart(
-        HttpContext client, CacheKey key, VaryKey vary, StoredResponse? stored, bool mayWait, RequestDelegate origin, out bool joined, Part? part = null)
+        HttpContext client, CacheKey key, VaryKey vary, StoredResponse? stored, bool mayWait, IFetcher origin, out bool joined, Part? part = null)
     {
         Fetch fetch;
         var now = options.Clock.Now;
-        var (tier, trustedFrom) = (options.Edge?.TierOf(client) ?? 0, options.TrustedFrom(client));
+        var (tier, trustedFrom) = (origin.Tier, origin.TrustedFrom);
         lock (_gate)
         {
             joined = false;
@@ -132,25 +131,29 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         }
     }
 
-    private void Start(Fetch fetch, HttpContext client, StoredResponse? stored, Part? part, RequestDelegate origin)
+    private void Start(Fetch fetch, HttpContext client, StoredResponse? stored, Part? part, IFetcher origin)
     {
+        var behavior = options.BehaviorFor(fetch.Key);
+        var compresses = behavior?.Compresses ?? options.Compress;
+
         // A variant that was stored for other requests may be the answer to this one too, unless an edge or the coding made it a variant.
         StoredResponse[] known = stored is not null ? [stored]
-            : options.Compress || options.Edge is not null ? []
+            : compresses || behavior is { AddsVariants: true } ? []
             : [.. store.Variants(fetch.Key).Where(variant => variant.Headers["ETag"].Count > 0 && !variant.Body.IsGone && IsStillStored(fetch.Key, variant))];
-        FetchContext? request = null;
-        HttpContext? context = null;
-        var response = new FetchResponse(fetch.Body, (status, headers) => OnHeaders(fetch, request!, context!, status, headers));
-        request = new FetchContext(client, stored, known, part, response, fetch.Abort) { Began = options.TimeProvider.GetUtcNow() };
+        var request = new FetchRequest(client.Request.Headers, stored, known, part)
+        {
+            Began = options.TimeProvider.GetUtcNow(),
+            Compresses = compresses,
+        };
+        var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun));
+        var send = origin.Prepare(client, request.RequestHeaders, response);
         options.Begin(RunAsync);
 
         async Task RunAsync()
         {
             try
             {
-                context = request.Create(contexts);
-                await origin(context);
-                await context.Response.CompleteAsync();
+                await send();
                 fetch.Abort.Token.ThrowIfCancellationRequested();
                 await response.EndAsync();
                 var answer = await fetch.Answer;
@@ -177,22 +180,18 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
             finally
             {
                 Forget(fetch);
-                if (context is not null)
-                {
-                    await response.RunCompletedAsync();
-                    contexts.Dispose(context);
-                }
+                await response.RunCompletedAsync();
             }
         }
     }
 
     /// <summary>Decides what the clients get, now that the origin's status and headers are known.</summary>
     /// <returns>The coding in which the body is to be stored; null for that of the origin.</returns>
-    private string? OnHeaders(Fetch fetch, FetchContext request, HttpContext context, int status, IHeaderDictionary original)
+    private string? OnHeaders(Fetch fetch, FetchRequest request, FetchResponse response)
     {
-        var part = request.Part;
+        var (part, status) = (request.Part, response.StatusCode);
         var now = options.TimeProvider.GetUtcNow();     // to compare with the origin's dates
-        var headers = EndToEnd.Copy(original);
+        var headers = EndToEnd.Copy(response.Headers);
         if (HttpDate.Parse(headers["Date"]) is null)
             headers["Date"] = now.ToString("r");
         if (status == StatusCodes.Status304NotModified && request.Known.Length > 0)
@@ -202,7 +201,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
         }
 
         // If the origin gives no proper answer, asking again for each client that waits would help nobody.
-        var isOwnError = context.Features.Get<IForwarderErrorFeature>() is not null;
+        var isOwnError = response.IsOwnError;
         if (IsFailure(status) && TryStandIn(fetch, request.Stored, status, isOwnError ? options.StaleIfUnreachable : TimeSpan.Zero))
             return null;
         if (status == StatusCodes.Status304NotModified)
@@ -233,16 +232,16 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
                 store.Remove(fetch.Key); // what is stored is older
         }
 
-        var coding = options.Compress && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
+        var coding = request.Compresses && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
         var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
-        var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes || !context.Features.Get<FetchResponse>()!.IsKeptElsewhere;
+        var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes || !response.IsKeptElsewhere;
         fetch.Reply(answer, status, isStorable && fits && isWanted,
             mayJoin: isOwnError || fetch.IsSharedError || (isStorable && (freshness.MayBeShared || part is not null)));
         return coding;
     }
 
     /// <param name="confirmed">Null if the origin did not say which of several responses it means.</param>
-    private void OnConfirmed(Fetch fetch, FetchContext request, StoredResponse? confirmed)
+    private void OnConfirmed(Fetch fetch, FetchRequest request, StoredResponse? confirmed)
     {
         if (confirmed is null)
         {
@@ -265,7 +264,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
 
     /// <summary>Sets and returns <see cref="Fetch.IsPersonal"/>.</summary>
     /// <param name="isImposed">See <see cref="Freshness.IsImposed"/>.</param>
-    private bool NotePersonal(Fetch fetch, FetchContext request, IHeaderDictionary response, bool isStorable, bool isImposed)
+    private bool NotePersonal(Fetch fetch, FetchRequest request, IHeaderDictionary response, bool isStorable, bool isImposed)
     {
         var asked = request.RequestHeaders;
 
@@ -277,7 +276,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     }
 
     /// <summary>Whether the clients that wait would have shared a 200 with the same headers.</summary>
-    private bool MayShareError(Fetch fetch, FetchContext request, int status, HeaderDictionary headers, DateTimeOffset now)
+    private bool MayShareError(Fetch fetch, FetchRequest request, int status, HeaderDictionary headers, DateTimeOffset now)
     {
         const int Ok = StatusCodes.Status200OK;
         if (status is not (StatusCodes.Status403Forbidden or >= 500) || !HarmlessHeaders.AreAllOutsideKey(request.RequestHeaders, headers))
@@ -342,7 +341,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options, IHt
     }
 
     /// <param name="isReplaced">The new response takes the place of the stored ones, although it is not stored itself.</param>
-    private void RememberUnstorable(CacheKey key, FetchContext request, bool isReplaced)
+    private void RememberUnstorable(CacheKey key, FetchRequest request, bool isReplaced)
     {
         // A host or scheme that only redirects must not disturb the others.
         string? site = request.RequestHeaders[VaryKey.Site];

@@ -29,14 +29,14 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
 
     /// <summary>Gets the part in which a range begins, so that <see cref="SendAsync"/> can send it at once.</summary>
     /// <returns>Whether the part was stored already; null if the origin does not send it by itself.</returns>
-    public async Task<bool?> BeginAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, RequestDelegate origin)
+    public async Task<bool?> BeginAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin)
     {
         using var part = await OpenAsync(context, key, whole, range.From / Size, origin);
         return part.Body is null ? null : part.Fetch is null;
     }
 
     /// <exception cref="IOException">The rest of the range cannot be had.</exception>
-    public async Task SendAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, RequestDelegate origin)
+    public async Task SendAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin)
     {
         Task<OpenPart>? next = null;
         try
@@ -61,7 +61,7 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
         }
     }
 
-    private async Task<OpenPart> OpenAsync(HttpContext context, CacheKey key, StoredResponse whole, long index, RequestDelegate origin)
+    private async Task<OpenPart> OpenAsync(HttpContext context, CacheKey key, StoredResponse whole, long index, IFetcher origin)
     {
         var (tag, size) = (whole.Headers["ETag"].ToString(), whole.Headers.ContentLength!.Value);
         var partKey = key.OfPart(tag, index);

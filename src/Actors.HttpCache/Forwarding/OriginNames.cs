@@ -4,12 +4,14 @@ using System.Text.RegularExpressions;
 namespace Actors.HttpCache.Forwarding;
 
 /// <summary>Replaces the names of an origin in its redirects and cookies by the name that the viewer has asked for.</summary>
-/// <param name="servers">The URLs of the servers that have the content.</param>
+/// <param name="servers">The URLs of the servers that have the content. The first one has answered.</param>
 /// <param name="originHost">See <see cref="OriginHosts"/>.</param>
 internal sealed partial class OriginNames(IEnumerable<string> servers, string originHost)
 {
     private readonly Uri[] _servers = [.. servers.Select(server => new Uri(server))];
     private readonly Uri? _alias = originHost is OriginHosts.Origin or OriginHosts.Viewer ? null : new Uri("http://" + originHost);
+
+    private string Folder => _servers[0].AbsolutePath.TrimEnd('/');
 
     public void Replace(HttpResponseMessage response, Viewer viewer)
     {
@@ -21,6 +23,8 @@ internal sealed partial class OriginNames(IEnumerable<string> servers, string or
     /// <summary>The text after the server stays as it is, except for a path that the origin's URL has.</summary>
     public string InUrl(string url, Viewer viewer)
     {
+        if (url is ['/', not '/', ..])
+            return BelowFolder(url) ?? url;
         var start = Server().Match(url).Value;
         if (!Uri.TryCreate(start.StartsWith('/') ? $"{viewer.Scheme}:{start}" : start, UriKind.Absolute, out var named)
             || (named.Host == viewer.Name && (named.IsDefaultPort || named.Authority == viewer.Host))
@@ -40,13 +44,24 @@ internal sealed partial class OriginNames(IEnumerable<string> servers, string or
             : viewer.Site + rest;
     }
 
-    public string InCookie(string cookie, Viewer viewer) => Domain().Replace(cookie, attribute =>
+    public string InCookie(string cookie, Viewer viewer) => Scope().Replace(cookie, attribute =>
     {
-        var domain = attribute.Groups[1].Value.Trim().TrimStart('.');
+        if (attribute.Groups["path"].Success)
+            return BelowFolder(attribute.Groups["path"].Value.Trim()) is { } path ? $"; Path={path}" : attribute.Value;
+        var domain = attribute.Groups["domain"].Value.Trim().TrimStart('.');
         return !Covers(domain, viewer.Name) && _servers.Append(_alias).Any(server => Covers(domain, server?.IdnHost))
             ? $"; Domain={viewer.Name}"
             : attribute.Value;
     });
+
+    /// <summary>A path as the viewer sees it. Null if it stays as it is: with two slashes, it would name a server.</summary>
+    private string? BelowFolder(string path) => Folder.Length == 0 || !path.StartsWith(Folder, StringComparison.Ordinal) ? null
+        : path[Folder.Length..] switch
+        {
+            "" or "/" => "/",
+            ['/', not ('/' or '\\'), ..] rest => rest,
+            _ => null,
+        };
 
     private static bool Covers(string domain, string? host) =>
         host is not null && $".{host}".EndsWith($".{domain}", StringComparison.OrdinalIgnoreCase);
@@ -70,6 +85,6 @@ internal sealed partial class OriginNames(IEnumerable<string> servers, string or
     [GeneratedRegex(@"^(https?:)?//[^/?#\\@]+(?=[/?#]|\z)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Server();
 
-    [GeneratedRegex(@";\s*domain\s*=([^;]*)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Domain();
+    [GeneratedRegex(@";\s*(domain\s*=(?<domain>[^;]*)|path\s*=(?<path>[^;]*))", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Scope();
 }

@@ -64,17 +64,17 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         Span<char> url = stackalloc char[MaxUrl];
         Ascii.ToUtf16(request.Host, url[Room..], out var host);
         Ascii.ToUtf16(request.Target, url[(Room + host)..], out var target);
-        route = options.Edge?.RouteOf(url.Slice(Room, host), url.Slice(Room + host, target));
+        route = options.Edge?.RouteOf(url.Slice(Room, host), url.Slice(Room + host, target), isHttps: scheme is "https://");
         if (route is null && options.Edge is not null)
             return null;
-        var beginning = route is null ? scheme : route.KeyPrefix;
-        url = url[((route is null ? Room : Room + host) - beginning.Length)..(Room + host + target)];
+        var beginning = route?.KeyPrefix is null ? scheme : route.KeyPrefix;
+        url = url[((route?.KeyPrefix is null ? Room : Room + host) - beginning.Length)..(Room + host + target)];
         beginning.CopyTo(url);
         HeaderDictionary? headers = null;
         foreach (var variant in store.VariantsOf(url))
         {
             if (variant.Vary.MatchesSite(scheme, request.Host) ?? variant.Vary.Matches(headers ??= HeadersOf(request, scheme)))
-                return variant;
+                return route?.Replaces(variant.Status) == true ? null : variant;
         }
 
         return null;

@@ -8,8 +8,6 @@ namespace Actors.HttpCache.Telemetry;
 /// <summary>Watches a cache from both sides: the answers to its clients, and those of its origins.</summary>
 internal sealed class Recorder(HttpCacheStatistics statistics, HttpCacheOptions options)
 {
-    private static readonly ActivitySource Activities = new(HttpCacheStatistics.Name);
-
     /// <summary>Lets a fetch, which may outlive the request that started it, belong to the same trace.</summary>
     private static readonly object Parent = new();
 
@@ -30,17 +28,12 @@ internal sealed class Recorder(HttpCacheStatistics statistics, HttpCacheOptions 
     /// <summary>Times the responses of an origin.</summary>
     public RequestDelegate OfOrigin(RequestDelegate origin) => async context =>
     {
-        var began = Stopwatch.GetTimestamp();
         Count(context, statistics.Received);
-        using var activity = Activities.StartActivity(
-            "HTTP cache fetch", ActivityKind.Client, context.Items.TryGetValue(Parent, out var parent) ? (ActivityContext)parent! : default);
-        activity?.SetTag("http.request.method", context.Request.Method).SetTag("url.full", CacheKey.Of(context.Request).Url);
+        var trace = context.Items.TryGetValue(Parent, out var parent) ? (ActivityContext)parent! : default;
+        using var call = Begin(context.Request.Method, CacheKey.Of(context.Request).Url, trace);
         context.Response.OnStarting(() =>
         {
-            var (status, duration) = (context.Response.StatusCode, Stopwatch.GetElapsedTime(began));
-            statistics.OriginAnswered(duration, status);
-            activity?.SetTag("http.response.status_code", status);
-            options.Events.OnOriginAnswered?.Invoke(new HttpCacheOriginResponse(context.Request.Method, CacheKey.Of(context.Request).Url, status, duration));
+            call.Answered(context.Response.StatusCode);
             return Task.CompletedTask;
         });
         try
@@ -49,10 +42,12 @@ internal sealed class Recorder(HttpCacheStatistics statistics, HttpCacheOptions 
         }
         catch (Exception e)
         {
-            activity?.SetStatus(ActivityStatusCode.Error, e.Message);
+            call.Failed(e);
             throw;
         }
     };
+
+    public OriginCall Begin(string method, string url, ActivityContext trace) => new(method, url, trace, statistics, options.Events);
 
     private static void Count(HttpContext context, Action<long> count) =>
         context.Features.Set<IHttpResponseBodyFeature>(new CountedBody(context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), count));

@@ -25,7 +25,7 @@ internal static class HarmlessHeaders
         bool IsInKey(string name) => HeaderList.Split(response.Vary).Contains(name, StringComparer.OrdinalIgnoreCase);
     }
 
-    private static bool IsHarmless(string name) => Names.Contains(name)
+    public static bool IsHarmless(string name) => Names.Contains(name)
         || name.StartsWith("Sec-Fetch-", StringComparison.OrdinalIgnoreCase)
         || name.StartsWith("Sec-CH-", StringComparison.OrdinalIgnoreCase)
         || EndToEnd.EndsHere(name);

@@ -14,12 +14,14 @@ internal static class UrlText
     private static readonly SearchValues<char> InPath = SearchValues.Create(Plain + "!$&'()*+,;=:@/");
     private static readonly SearchValues<char> InQuery = SearchValues.Create(Plain + "!$&'()*+,;=:@/?%\"<>[\\]^`{|}");
 
-    public static string Of(HttpRequest request) => Path(request) + Clean(request.QueryString.Value ?? "", InQuery);
+    public static string Of(HttpRequest request) => Path(request) + Query(request);
+
+    public static string Query(HttpRequest request) => Clean(request.QueryString.Value ?? "", InQuery);
 
     public static string Of(Uri url) => Clean(url.AbsolutePath, InPath) + Clean(url.Query, InQuery);
 
     /// <summary>As the client wrote it, unless the server or the application has changed it. The decoded form would not tell <c>%252F</c> from <c>%2F</c>.</summary>
-    private static string Path(HttpRequest request)
+    public static string Path(HttpRequest request)
     {
         var path = request.PathBase + request.Path;
         var raw = request.HttpContext.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";

@@ -7,6 +7,12 @@ namespace Actors.HttpCache.Values;
 /// <summary>Conditional requests (RFC 9110, section 13), answered from the headers of a stored response.</summary>
 internal static class Validators
 {
+    /// <summary>The headers with which a request asks for less than the whole object.</summary>
+    public static readonly IReadOnlySet<string> Conditions = new HashSet<string>(StringComparer.OrdinalIgnoreCase)
+    {
+        "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since", "If-Range", "Range",
+    };
+
     /// <summary>The client has this response already. <c>If-None-Match</c> counts before <c>If-Modified-Since</c>.</summary>
     public static bool ClientHas(IHeaderDictionary request, IHeaderDictionary response)
     {

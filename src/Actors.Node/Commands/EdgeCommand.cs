@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Net.Sockets;
+using Actors.Edge.Settings;
 using Actors.HttpCache;
 using Actors.Node.Edge;
+using Actors.Node.Network;
 using Actors.Node.Up;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -18,24 +20,25 @@ internal static class EdgeCommand
 
     private static Command Serve(Terminal terminal)
     {
-        var origin = new Option<string>("--origin") { Description = "The server whose responses are cached, such as http://127.0.0.1:9000", HelpName = "URL" };
+        var origin = new Option<string?>("--origin") { Description = "The server whose responses are cached, such as http://127.0.0.1:9000", HelpName = "URL" };
         origin.Validators.Add(given =>
         {
-            if (!EdgeSettings.TryParseOrigin(given.GetValueOrDefault<string>(), out _))
+            if (OriginAddress.Parse(given.GetValueOrDefault<string>()) is null)
                 given.AddError($"--origin '{given.GetValueOrDefault<string>()}' is not the URL of a server: write such as http://127.0.0.1:9000.");
         });
         var port = NumberOption.Create<int>(
             "--http-port", $"The port for clients [default: {EdgeSettings.DefaultPort}]; the one after it is for purges and metrics", otherwise: null, min: 1, max: 65_534, helpName: "PORT");
         var disk = new Option<string>("--disk") { Description = "A folder for up to 10 GiB of responses, which are there again after a restart; without it they are in memory only", HelpName = "DIR" };
         var config = new Option<string>("--config") { Description = "A HOCON file with more settings, such as config/edge.conf; the other options go first", HelpName = "FILE" };
-        var command = new Command("serve", "Serves and caches the responses of one server until Ctrl-C") { origin, port, disk, config };
+        var preset = DistributionCommand.PresetOption();
+        var command = new Command("serve", "Serves and caches the responses of one server until Ctrl-C") { origin, preset, port, disk, config };
         command.SetAction(async (parsed, stop) =>
         {
-            var settings = parsed.GetValue(config) is { } file ? EdgeSettings.Read(UserPath.File(file), terminal.Error.WriteLine) : new EdgeSettings();
-            settings.Origin = parsed.GetValue(origin) is { } url ? new Uri(url) : settings.Origin;
+            var file = parsed.GetValue(config) is { } name ? UserPath.File(name) : null;
+            var settings = EdgeSettings.Read(file, DistributionCommand.With([], parsed, origin, preset), terminal.Error.WriteLine);
             settings.Port = parsed.GetValue(port) ?? settings.Port;
             settings.Cache.DiskPath = parsed.GetValue(disk) is { } folder ? UserPath.Folder(folder) : settings.Cache.DiskPath;
-            if (settings.Origin is null)
+            if (settings.Edge.Origin is null)
                 throw new CommandException(ExitCode.Usage, "the server whose responses are cached is missing: name it by --origin URL, or by edge.origin in the file of --config");
             await ServeAsync(settings, terminal, stop);
             return ExitCode.Ok;
@@ -56,9 +59,9 @@ internal static class EdgeCommand
         await using var edge = EdgeServer.Build(settings);
         await StartAsync(edge, settings, end.Token);
         var address = edge.Urls.First();
-        await terminal.Error.WriteLineAsync($"serving {settings.Origin} at {address}; try: curl -i {address}/");
-        if (await ReasonAgainstAsync(settings.Origin!) is { } reason)
-            await terminal.Error.WriteLineAsync($"warning: {settings.Origin} cannot be reached now ({reason}); requests get 502 until it can");
+        await terminal.Error.WriteLineAsync($"serving {settings.Edge.Origin} at {address}; try: curl -i {address}/");
+        if (settings.Edge.Origin is { Scheme: not "s3" } origin && await ReasonAgainstAsync(origin) is { } reason)
+            await terminal.Error.WriteLineAsync($"warning: {origin} cannot be reached now ({reason}); requests get 502 until it can");
         if (terminal.IsInteractive)
             await figures.ShowAsync(terminal.Screen, edge.Services.GetRequiredService<HttpCacheStatistics>(), end.Token);
         else
@@ -78,6 +81,8 @@ internal static class EdgeCommand
         {
             throw new CommandException(ExitCode.Usage, e.Message.Contains($":{settings.Port}:", StringComparison.Ordinal)
                 ? $"port {settings.Port} is in use by another program: name another one by --http-port"
+                : settings.PlainPort is { } plain && e.Message.Contains($":{plain}:", StringComparison.Ordinal)
+                ? $"port {plain} is in use by another program: name another edge.http.plain-port"
                 : $"port {settings.ManagementPortInUse}, for purges and metrics, is in use by another program: name another --http-port, or edge.management-port in the file of --config");
         }
         catch (SocketException e)
@@ -97,7 +102,7 @@ internal static class EdgeCommand
             HelpName = "URL",
             CustomParser = given =>
             {
-                if (EdgeSettings.TryParseOrigin(given.Tokens[0].Value, out var url))
+                if (OriginAddress.Parse(given.Tokens[0].Value) is { Scheme: not "s3", AbsolutePath: "/" } url)
                     return url;
                 given.AddError($"--at '{given.Tokens[0].Value}' is not the URL of an edge: write such as http://127.0.0.1:{EdgeSettings.DefaultManagementPort}.");
                 return null;

@@ -1,8 +1,9 @@
-using System.IO.Enumeration;
 using System.Net;
 using System.Net.Security;
 using System.Text;
+using Actors.Edge;
 using Actors.Edge.Hosting;
+using Actors.Edge.Serving;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.HttpCache;
@@ -29,27 +30,21 @@ internal static class EdgeServer
     public static WebApplication Build(EdgeSettings settings)
     {
         var management = settings.ManagementPortInUse;
-        settings.Cache.DiskOwner = settings.Origin!.AbsoluteUri;
         var builder = CacheServer.CreateBuilder(settings.Cache, server => Configure(server, settings, management));
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddSimpleConsole(console => console.SingleLine = true);
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);     // the command itself says why a start failed
         builder.Logging.AddFilter("Yarp", LogLevel.None); // the cache says in one line what failed
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
-        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleEdge(settings.Edge with { TlsPort = settings.Certificate is null ? null : settings.Port });
         builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
         builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", buckets: null, "Actors.HttpCache"));
         try
         {
             var edge = builder.Build();
             edge.MapWhen(context => context.Connection.LocalPort == management, branch => Manage(branch, management));
-            edge.UseTrustedProxies(settings.Cache);
-            edge.HideInternalHeaders();
-            edge.Use(DropFinalDot);
-            if (settings.Hosts.Count > 0)
-                edge.Use(next => context => settings.Hosts.Any(host => FileSystemName.MatchesSimpleExpression(host.TrimEnd('.'), context.Request.Host.Host)) ? next(context) : RefuseHostAsync(context));
-            edge.UseRouting();
-            edge.MapCachedOrigin("/", settings.Origin.AbsoluteUri);
+            var server = edge.Services.GetRequiredService<SingleEdge>().Server;
+            edge.Run(context => server.ServeAsync(context));
             return edge;
         }
         catch (IOException e)
@@ -60,29 +55,16 @@ internal static class EdgeServer
 
     private static void Configure(KestrelServerOptions server, EdgeSettings settings, int management)
     {
-        settings.Limit(server.Limits);
+        settings.Edge.Local.Limit(server.Limits);
         server.Listen(new NodeAddress(settings.Host, settings.Port).EndPoint, listen =>
         {
             if (settings.Certificate is not null)
                 listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = settings.Certificate.Context }) });
             listen.UseHttpCacheHits();
         });
+        if (settings.PlainPort is { } plain)
+            server.Listen(new NodeAddress(settings.Host, plain).EndPoint, listen => listen.UseHttpCacheHits());
         server.Listen(IPAddress.Loopback, management);
-    }
-
-    /// <summary><c>shop.test.</c> is the same host as <c>shop.test</c>, also for the key and for purges.</summary>
-    private static Task DropFinalDot(HttpContext context, RequestDelegate next)
-    {
-        var host = context.Request.Headers.Host.ToString();
-        if (new HostString(host).Host is [_, .., '.'] name)
-            context.Request.Headers.Host = host.Remove(name.Length - 1, 1);
-        return next(context);
-    }
-
-    private static Task RefuseHostAsync(HttpContext context)
-    {
-        context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
-        return context.Response.WriteAsync("This edge does not serve the name that the request asks for.\n");
     }
 
     /// <summary><c>POST /purge</c> and <c>GET /metrics</c>.</summary>

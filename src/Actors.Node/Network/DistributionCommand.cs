@@ -48,15 +48,25 @@ internal static class DistributionCommand
             ExitCode.Negative, $"{string.Join(", ", changed.Edges.Refusals.Keys)} cannot load the new settings of {changed.Distribution!.Id}: {changed.Edges.Refusals.Values.First()}");
     }
 
+    public static Option<string?> PresetOption() =>
+        new("--preset") { Description = $"Safe settings for one kind of site: {Presets.Names}", HelpName = "KIND" };
+
+    /// <summary>Adds each option that was given, as the setting of the same name.</summary>
+    public static JsonObject With(JsonObject settings, ParseResult parsed, params Option<string?>[] options)
+    {
+        foreach (var option in options.Where(option => parsed.GetValue(option) is not null))
+            settings[option.Name[2..]] = parsed.GetValue(option);
+        return settings;
+    }
+
     private static Command New(Terminal terminal)
     {
         var (settings, file) = (SettingsArgument(), FileOption("A HOCON or JSON file with the settings"));
         var origin = new Option<string?>("--origin") { Description = "The server that has the content, such as http://127.0.0.1:9000", HelpName = "URL" };
-        return ClientCommand.Create(terminal, "create", "Creates a distribution, and prints its host name", [settings, origin, file], async context =>
+        var preset = PresetOption();
+        return ClientCommand.Create(terminal, "create", "Creates a distribution, and prints its host name", [settings, origin, preset, file], async context =>
         {
-            var document = DocumentOf(context, settings, file);
-            if (context.Parsed.GetValue(origin) is { } url)
-                document["origin"] = url;
+            var document = With(DocumentOf(context, settings, file), context.Parsed, origin, preset);
             return terminal.Print((await ChangeAsync(context, HttpMethod.Post, "/v1/distributions", document.ToJsonString())).Distribution!.Host);
         }, hasGroup: false);
     }
@@ -120,7 +130,9 @@ internal static class DistributionCommand
         {
             if (text.Split('=', 2, StringSplitOptions.TrimEntries) is not [[_, ..] key, var value])
                 throw new CommandException(ExitCode.Usage, $"'{text}' is not a setting: write for example min-time=1h");
-            document[key] = value.Length > 0 ? value : null;
+            var names = key.Split('.');
+            var block = names[..^1].Aggregate(document, (outer, inner) => outer[inner] as JsonObject ?? (outer[inner] = new JsonObject()).AsObject());
+            block[names[^1]] = value.Length > 0 ? value : null;
         }
 
         return document;

@@ -22,7 +22,7 @@ public sealed class EdgeCommandTests
     [Theory]
     [InlineData("127.0.0.1:9000")]
     [InlineData("ftp://127.0.0.1")]
-    [InlineData("http://127.0.0.1:9000/below")]
+    [InlineData("http://127.0.0.1:9000/?below")]
     public async Task An_origin_that_is_not_the_URL_of_a_server_is_refused_in_one_line(string origin)
     {
         var (exitCode, error) = await ServeAsync("--origin", origin);
@@ -67,7 +67,7 @@ public sealed class EdgeCommandTests
     [InlineData("behaviors { path = \"/a\" }", "edge.behaviors is not a list: write [{ ... }, { ... }]")]
     [InlineData("behaviors = [{ cache = off }]", "edge.behaviors[0].path is missing: the paths that the other settings are for, such as \"/images/*\"")]
     [InlineData("behaviors = [{ path = images }]", "edge.behaviors[0].path = images must begin with / or *")]
-    [InlineData("behaviors = [{ path = \"/a\", min-time = 2 h, max-time = 1 h }]", "edge.behaviors[0].max-time is shorter than min-time")]
+    [InlineData("behaviors = [{ path = \"/a\", min-time = 2 h, max-time = 1 h }]", "edge.behaviors[0].min-time is longer than max-time")]
     public async Task A_wrong_setting_is_named_in_one_line(string setting, string refusal)
     {
         using var folder = new TemporaryFolder();
@@ -89,16 +89,16 @@ public sealed class EdgeCommandTests
     [Fact]
     public void The_example_configuration_shows_the_real_defaults()
     {
-        var example = EdgeSettings.Read(Path.Combine(AppContext.BaseDirectory, "config/edge.conf"), _ => { });
-        var defaults = new EdgeSettings();
-        Assert.Equal(new Uri("http://127.0.0.1:9000"), example.Origin);
+        var example = EdgeSettings.Read(Path.Combine(AppContext.BaseDirectory, "config/edge.conf"), [], _ => { });
+        var defaults = EdgeSettings.Read(null, new() { ["origin"] = "http://127.0.0.1:9000" }, _ => { });
+        Assert.Equal(new Uri("http://127.0.0.1:9000"), example.Edge.Origin);
         Assert.Equal((defaults.Host, defaults.Port, EdgeSettings.DefaultManagementPort), (example.Host, example.Port, example.ManagementPort));
         var (limits, usual) = (new KestrelServerLimits(), new KestrelServerLimits());
-        example.Limit(limits);
-        defaults.Limit(usual);
+        example.Edge.Local.Limit(limits);
+        defaults.Edge.Local.Limit(usual);
         Assert.Equivalent(usual, limits);
-        Assert.Equal(["/images/*", "/api/*"], example.Cache.Behaviors.Select(behavior => behavior.Path));
-        example.Cache.Behaviors.Clear();
+        Assert.Equal(["/images/*", "/api/*", "*"], example.Edge.Distribution.Behaviors.Select(behavior => behavior.Cache.Path));
+        Assert.Equivalent(defaults.Edge.Distribution.Behaviors[^1], example.Edge.Distribution.Behaviors[^1]);
         Assert.Equivalent(defaults.Cache, example.Cache);
     }
 

@@ -1,0 +1,51 @@
+using Actors.Edge.Fetching;
+using Actors.Edge.Settings;
+using Actors.Edge.Signing;
+using Actors.HttpCache.Forwarding;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Edge.Serving;
+
+/// <summary>The hosts and ports under which viewers reach a distribution in a network.</summary>
+internal sealed class EdgeNames(NetworkNode node)
+{
+    /// <summary>The host is one that the settings name. Its port counts if an edge listens there, or if a balancer has sent it.</summary>
+    public Viewer ViewerOf(HttpRequest request, Site site, bool isByProxy)
+    {
+        var asked = new HostString(request.Headers.Host.ToString());
+        var name = asked.Host.TrimEnd('.').ToLowerInvariant() is var plain && site.Settings.Hosts.Contains(plain) ? plain : site.Host;
+        return asked.Port is > 0 and <= ushort.MaxValue and int port
+            && (isByProxy || node.Settings.Edges.Any(edge => PortOf(edge, request) == port))
+                ? Viewer.Of(request, new HostString(name, port))
+                : Viewer.Of(request, new HostString(name));
+    }
+
+    /// <summary>A redirected request was signed for the distribution's own host name, with the port of any edge.</summary>
+    public IEnumerable<string> SignedServers(HttpRequest request, Site site) => IsByEdgeName(request, site)
+        ? node.Settings.Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct().Select(port => Server(request, site.Host, port))
+        : [ViewerGate.ServerOf(request)];
+
+    /// <summary>For a page or a manifest: its URL at an edge in the viewer's region. The viewer then loads the rest from there.</summary>
+    public string? NearerUrl(HttpRequest request, Site site, Signature? signature)
+    {
+        var isEntry = request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal) || Behavior.IsManifest(request.Path.Value);
+        var address = request.HttpContext.Connection.RemoteIpAddress;
+        var region = node.Settings.Networks.RegionOf(address);
+        if (!isEntry || !HttpMethods.IsGet(request.Method) || region == node.Settings.Region || IsByEdgeName(request, site)
+            || (signature is not null && !(signature.IsInUrl && request.Host.Host == site.Host)))
+            return null;
+        var near = node.Edges.Live.Where(edge => edge.Address.Region == region && PortOf(edge.Address, request) is not null);
+        return Owners.InOrder(near, $"{address}").FirstOrDefault() is { } best
+            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value) + ViewerGate.RawTarget(request)
+            : null;
+    }
+
+    /// <summary>The request came by <c>ID.EDGE.DOMAIN</c>. This name also marks a request that was redirected.</summary>
+    private static bool IsByEdgeName(HttpRequest request, Site site) =>
+        request.Host.Host.TrimEnd('.').ToLowerInvariant() is var host && host != site.Host && !site.Settings.Hosts.Contains(host);
+
+    private static int? PortOf(EdgeAddress edge, HttpRequest request) => request.IsHttps ? edge.Tls?.Port : edge.Viewers.Port;
+
+    private static string Server(HttpRequest request, string host, int port) =>
+        new UriBuilder(request.Scheme, host, port).Uri.GetLeftPart(UriPartial.Authority);
+}

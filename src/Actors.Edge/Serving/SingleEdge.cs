@@ -1,0 +1,62 @@
+using System.IO.Enumeration;
+using Actors.Edge.Fetching;
+using Actors.Edge.Hosting;
+using Actors.Edge.Settings;
+using Actors.HttpCache;
+using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace Actors.Edge.Serving;
+
+/// <summary>An edge with one distribution, without a control group and without other edges. Its keys are the viewers' URLs.</summary>
+internal sealed class SingleEdge : IEdge, IEdgeRules, IDisposable
+{
+    private readonly SingleEdgeSettings _settings;
+    private readonly Site _site;
+    private readonly Forwarder _forwarder;
+    private readonly OriginLinks _links;
+    private readonly Origins _origins;
+
+    /// <param name="services">Has the services of the HTTP cache.</param>
+    public SingleEdge(SingleEdgeSettings settings, IServiceProvider services, ILoggerFactory loggers)
+    {
+        (_settings, _site, _forwarder) = (settings, new Site(settings.Distribution), services.GetRequiredService<Forwarder>());
+        var kestrel = services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
+        _links = new OriginLinks(settings.Local, name => kestrel.RequestHeaderEncodingSelector(name));
+        _origins = new Origins(
+            (request, _, cancellation) => _links.SendAsync(request, null, cancellation),
+            settings.Local, LoopMark, settings.Cache.TimeProvider, Random.Shared, loggers.CreateLogger("Actors.Edge"));
+        Server = new SiteServer(this, settings.Local, services);
+        settings.Cache.Edge = this;
+    }
+
+    public SiteServer Server { get; }
+    public string LoopMark { get; } = $"actors-{Guid.NewGuid():N}";
+    public bool IsReady => true;
+    public int? TlsPort => _settings.TlsPort;
+
+    /// <summary><c>shop.test.</c> is the same host as <c>shop.test</c>, also for the key and for purges.</summary>
+    public Arrival? Arrive(HttpRequest request, bool isByProxy)
+    {
+        var host = request.Host;
+        if (host.Host is [_, .., '.'] name)
+            host = new HostString(host.Value!.Remove(name.Length - 1, 1));
+        return Serves(host.Host) ? new Arrival(_site, Viewer.Of(request, host), (id, group) => _settings.Keys.GetValueOrDefault((id, group))) : null;
+    }
+
+    public Visit Visit(HttpRequest request, Arrival arrival, Route route, string target) => new(_forwarder, _origins, route, target, arrival.Viewer);
+
+    public HttpCacheBehavior BehaviorFor(CacheKey key) => _site.BehaviorFor(key.Path);
+
+    public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps) => _site.HitRouteOf(target, isHttps);
+
+    public void Dispose() => _links.Dispose();
+
+    private bool Serves(string host) =>
+        _site.Settings.Hosts.Count == 0 || _site.Settings.Hosts.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, host));
+}

@@ -1,0 +1,71 @@
+using Actors.Edge.Settings;
+using Actors.HttpCache;
+using Actors.HttpCache.Telemetry;
+using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Edge.Serving;
+
+/// <summary>The way of a viewer's request, in a single edge and in an edge of a network.</summary>
+/// <param name="services">Has the services of the HTTP cache.</param>
+internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServiceProvider services)
+{
+    public const string HealthPath = "/.well-known/actors/health";
+
+    private readonly CachingHandler _cache = services.GetRequiredService<CachingHandler>();
+    private readonly Recorder _recorder = services.GetRequiredService<Recorder>();
+    private readonly TimeProvider _time = services.GetRequiredService<HttpCacheOptions>().TimeProvider;
+    private int _load;
+
+    /// <summary>The requests that are being answered.</summary>
+    public int Load => _load;
+
+    /// <param name="otherHosts">Answers for a host that no distribution has. Null for 421.</param>
+    public Task ServeAsync(HttpContext context, RequestDelegate? otherHosts = null)
+    {
+        var request = context.Request;
+        var isByProxy = settings.TrustedProxies.Unwrap(request);
+        if (request.Path.Value == HealthPath)
+            return (edge.IsReady ? new OwnAnswer(200, "ok") : new OwnAnswer(503, "This edge has no settings yet.")).WriteAsync(context);
+        if (request.Headers.TryGetValue("CDN-Loop", out var marks) && HeaderList.Split(marks).Contains(edge.LoopMark))
+            return new OwnAnswer(508, "The origin of this distribution leads back to the edges.").WriteAsync(context);
+        if ((request.Path.HasValue || request.PathBase.HasValue) && edge.Arrive(request, isByProxy) is { } arrival)
+            return ServeAsync(context, arrival, new ViewerGate(edge, request, arrival, _time));
+        return otherHosts?.Invoke(context)
+            ?? new OwnAnswer(421, "No distribution has the host name that the request asks for.").WriteAsync(context);
+    }
+
+    public async Task AnswerAsync(HttpContext context, Visit visit)
+    {
+        Interlocked.Increment(ref _load);
+        try
+        {
+            await (visit.Route.Behavior.Cache.IsCached ? _cache.InvokeAsync(context, visit) : visit.PassAsync(context));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _load);
+        }
+    }
+
+    /// <summary>This edge or another one has answered without a request of its own to the origin.</summary>
+    private static bool IsHit(HttpResponse response) => response.Headers["Cache-Status"].ToString() is var status
+        && (status.Contains("actors; hit", StringComparison.Ordinal) || status.Contains("; collapsed", StringComparison.Ordinal));
+
+    private async Task ServeAsync(HttpContext context, Arrival arrival, ViewerGate gate)
+    {
+        // The first callback runs last, after the cache has added its status.
+        var response = context.Response;
+        response.OnStarting(() =>
+        {
+            gate.Route.Finish(response.StatusCode, response.Headers);
+            return Task.CompletedTask;
+        });
+        var (refusal, route) = (gate.Admit(), gate.Route);
+        await (refusal?.WriteAsync(context) ?? _recorder.OfClients(_ => PageAnswers.SendAsync(context, gate, SendAsync))(context));
+        route.Log.Answered(IsHit(response), isError: response.StatusCode >= 500);
+
+        Task SendAsync() => AnswerAsync(context, edge.Visit(context.Request, arrival, gate.Route, gate.Target));
+    }
+}

@@ -1,0 +1,92 @@
+using System.Text.RegularExpressions;
+using Actors.Hosting.Configuration;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Edge.Settings;
+
+/// <summary>The headers that an edge sets or removes, in responses or in requests to the origin.</summary>
+internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
+{
+    /// <summary>They frame a message, or the cache depends on them.</summary>
+    private static readonly HashSet<string> Reserved = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "Connection", "Keep-Alive", "TE", "Trailer", "Transfer-Encoding", "Upgrade", "Expect", "Host", "Content-Length", "Content-Encoding",
+        "Content-Range", "Range", "If-Range", "If-None-Match", "If-Modified-Since", "Age", "Date", "Cache-Status", "CDN-Loop", "Actors-Edge",
+    };
+
+    public bool IsEmpty => rules.Length == 0;
+
+    /// <param name="blocks">For each header, the first block that names it counts.</param>
+    public static HeaderRules Read(string key, params SettingsBlock[] blocks) => new([..
+        blocks.SelectMany(block => RulesOf(block.Block(key, "set", "default", "remove")))
+            .DistinctBy(rule => rule.Name, StringComparer.OrdinalIgnoreCase)]);
+
+    public bool Adds(string name) =>
+        Array.Exists(rules, rule => rule.Value is not null && rule.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>An error keeps its own lifetime, so that no browser remembers a 404 for a year.</summary>
+    public void Apply(int status, IHeaderDictionary response)
+    {
+        foreach (var rule in rules)
+        {
+            if (!(status >= 400 && rule.IsLifetime) && !(rule.IsDefault && response.ContainsKey(rule.Name)))
+                response[rule.Name] = rule.Value;
+        }
+    }
+
+    public void Apply(HttpRequestMessage request)
+    {
+        foreach (var rule in rules)
+        {
+            var isThere = request.Headers.NonValidated.Contains(rule.Name);
+            if (isThere && rule.IsDefault)
+                continue;
+            if (isThere)
+                request.Headers.Remove(rule.Name);
+            if (rule.Value is not null && !request.Headers.TryAddWithoutValidation(rule.Name, rule.Value)
+                && request.Content?.Headers is { } ofContent && !ofContent.NonValidated.Contains(rule.Name))
+                ofContent.TryAddWithoutValidation(rule.Name, rule.Value);
+        }
+    }
+
+    /// <summary>Removes the viewer's values that the origin will not see. They then keep no answer from being shared.</summary>
+    public void RemoveFrom(IHeaderDictionary request)
+    {
+        foreach (var rule in rules)
+        {
+            if (!rule.IsDefault)
+                request.Remove(rule.Name);
+        }
+    }
+
+    public override string ToString() => string.Join(',', rules.Select(rule => $"{rule.Name}{(rule.IsDefault ? '?' : ':')}{rule.Value}"));
+
+    private static IEnumerable<Rule> RulesOf(SettingsBlock block) =>
+    [
+        .. Values(block, "set"),
+        .. block.Words("remove").Select(name => new Rule(Checked(block, "remove", name), null, IsDefault: false)),
+        .. Values(block, "default"),
+    ];
+
+    private static IEnumerable<Rule> Values(SettingsBlock block, string key) =>
+        from name in block.Block(key).Names
+        let value = block.Block(key).Text(name, "")
+        select value.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            ? throw block.Block(key).Fault(name, "is not the value of a header: write one line of ASCII")
+            : new Rule(Checked(block, key, name), value, IsDefault: key == "default");
+
+    private static string Checked(SettingsBlock block, string key, string name) =>
+        !HeaderName().IsMatch(name) ? throw block.Fault(key, $"has '{name}', which is not the name of a header: write such as X-Powered-By")
+        : Reserved.Contains(name) ? throw block.Fault(key, $"has {name}, which only the edge may change: leave it out")
+        : name;
+
+    [GeneratedRegex(@"^[A-Za-z0-9_.-]{1,100}\z")]
+    private static partial Regex HeaderName();
+
+    /// <param name="Value">Null removes the header.</param>
+    /// <param name="IsDefault">A header that is there stays.</param>
+    internal sealed record Rule(string Name, string? Value, bool IsDefault)
+    {
+        public bool IsLifetime { get; } = Name.ToLowerInvariant() is "cache-control" or "expires";
+    }
+}

@@ -1,0 +1,34 @@
+using Actors.HttpCache.Storage;
+using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.HttpCache.Fetching;
+
+/// <summary>What a fetch asks the origin: a client's request without the parts that concern only that client.</summary>
+internal sealed class FetchRequest
+{
+    private static readonly HashSet<string> ForThisClientOnly =
+        new([.. Validators.Conditions, "Content-Length", "Expect"], StringComparer.OrdinalIgnoreCase);
+
+    /// <param name="stored">The stored response that fits the request but is stale, if there is one.</param>
+    /// <param name="known">The stored responses of which the origin may confirm one.</param>
+    /// <param name="part">What to get in place of the whole object.</param>
+    public FetchRequest(IHeaderDictionary client, StoredResponse? stored, StoredResponse[] known, Part? part)
+    {
+        (Stored, Known, Part) = (stored, known, part);
+        RequestHeaders = EndToEnd.Copy(client, except: name => ForThisClientOnly.Contains(name) || EndToEnd.IsRewriting(name));
+        if (RequestHeaders.TryGetValue("Accept-Encoding", out var codings))
+            RequestHeaders["Accept-Encoding"] = AcceptedCodings.Of(codings);
+        Validators.Ask(RequestHeaders, stored, known);
+        part?.Ask(RequestHeaders);
+    }
+
+    public required DateTimeOffset Began { get; init; }
+    public required bool Compresses { get; init; }
+    public StoredResponse? Stored { get; }
+    public StoredResponse[] Known { get; }
+    public Part? Part { get; }
+
+    /// <summary>As the origin sees them.</summary>
+    public HeaderDictionary RequestHeaders { get; }
+}

@@ -1,0 +1,24 @@
+using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.HttpCache.Fetching;
+
+/// <summary>Tells the cache under which key the response to one request is stored, and gets the response after a miss.</summary>
+internal interface IFetcher
+{
+    CacheKey Key { get; }
+
+    /// <summary>A timestamp. A response that was fetched earlier may answer only after the origin has confirmed it.</summary>
+    long TrustedFrom { get; }
+
+    /// <summary>How near to the origin the request is. It joins no fetch of a lower tier, which may be waiting for its sender.</summary>
+    int Tier { get; }
+
+    /// <summary>Lets the origin answer the client itself.</summary>
+    Task PassAsync(HttpContext client);
+
+    /// <summary>Copies what a fetch needs of the client's request, because the fetch may outlive the client.</summary>
+    /// <param name="headers">The headers for the origin.</param>
+    /// <returns>Sends the request, and writes the answer to <paramref name="response"/>.</returns>
+    Func<Task> Prepare(HttpContext client, HeaderDictionary headers, FetchResponse response);
+}

@@ -1,0 +1,88 @@
+using System.Net;
+using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Actors.HttpCache.Forwarding;
+
+/// <summary>One request that passes the cache. YARP streams both ways, also for WebSocket and gRPC.</summary>
+internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSpan timeout) : HttpTransformer
+{
+    public async Task RunAsync(HttpContext context)
+    {
+        using var sender = new HttpMessageInvoker(new Sender(fetcher));
+        var error = await yarp.SendAsync(context, fetcher.Server + "/", sender, ConfigFor(context.Request), this);
+        var (cause, response) = (context.Features.Get<IForwarderErrorFeature>()?.Exception, context.Response);
+        if (error is ForwarderError.RequestBodyClient && !response.HasStarted && RefusalIn(cause) is { } refusal)
+            response.StatusCode = refusal.StatusCode;
+        if (error is ForwarderError.Request or ForwarderError.RequestTimedOut or ForwarderError.ResponseHeaders
+            or ForwarderError.ResponseBodyDestination)
+            fetcher.Report(context.Request.Method, cause);
+        if (error != ForwarderError.None && response is { HasStarted: false, StatusCode: >= 500 }
+            && !context.RequestAborted.IsCancellationRequested)
+            await response.WriteAsync(fetcher.Explain(cause, context.Features.GetRequiredFeature<IHttpResponseFeature>()) + "\n");
+    }
+
+    public override async ValueTask TransformRequestAsync(
+        HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
+    {
+        // The handler repeats a request without content when its connection closes, although the origin may have acted on it.
+        var (request, headers) = (httpContext.Request, proxyRequest.Headers);
+        if (!Invalidation.IsSafe(request.Method) && proxyRequest.Content is null && !HttpMethods.IsConnect(request.Method))
+            request.ContentLength = 0;
+        await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
+        var rewriting = headers.NonValidated.Select(header => header.Key).Where(EndToEnd.IsRewriting);
+        foreach (var name in rewriting.Concat(HeaderList.Split(request.Headers.Connection)).ToArray())
+            headers.Remove(name);
+    }
+
+    public override async ValueTask<bool> TransformResponseAsync(
+        HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
+    {
+        var received = proxyResponse is null ? null : ReceivedHeaders.Of(proxyResponse);
+        var isForClient = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
+        if (received is null || proxyResponse!.StatusCode is HttpStatusCode.SwitchingProtocols)
+            return isForClient;
+        foreach (var name in HeaderList.Split(received.Connection))
+            httpContext.Response.Headers.Remove(name);
+
+        // The body may begin much later. Clients that wait for a fetch learn at once whether the response is for them.
+        if (received.ContentLength is null || httpContext.Features.Get<FetchResponse>() is not null)
+            await httpContext.Response.Body.FlushAsync(cancellationToken);
+        return isForClient;
+    }
+
+    /// <summary>Why the server has refused the client's body, for example as too large.</summary>
+    private static BadHttpRequestException? RefusalIn(Exception? error) =>
+        error is null ? null : error as BadHttpRequestException ?? RefusalIn(error.InnerException);
+
+    private ForwarderRequestConfig ConfigFor(HttpRequest request)
+    {
+        var usual = new ForwarderRequestConfig { ActivityTimeout = timeout };
+
+        // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
+        if (HttpMethods.IsPost(request.Method) && request.ContentType.AsSpan().StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase))
+            return usual with { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+
+        // The fetcher may choose another server, and all servers take a WebSocket over HTTP/1.1.
+        return HttpMethods.IsConnect(request.Method) || request.Headers.Upgrade.Count > 0 ? usual with { Version = HttpVersion.Version11 } : usual;
+    }
+
+    private sealed class Sender(ServerFetcher fetcher) : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var outgoing = new OutgoingRequest(request.Method, new HeaderDictionary())
+            {
+                Content = request.Content,
+                Version = request.Version,
+                VersionPolicy = request.VersionPolicy,
+            };
+            foreach (var (name, lines) in request.Headers.NonValidated)
+                outgoing.Headers[name] = lines.ToArray();
+            return fetcher.SendAsync(outgoing, cancellationToken);
+        }
+    }
+}

@@ -28,12 +28,14 @@ public sealed class HoconSettingsTests
     private static IEnumerable<string> Settings(string path)
     {
         if (KnownIn(path) is { } keys)
-            return keys.SelectMany(key => Settings($"{path}.{key}"));
+            return keys.SelectMany(key => Settings($"{path}.{key}")).Concat(TakesValue(path) ? [path] : []);
         var named = $"{path}.{AnyName}";
         if (KnownIn(named) is not null)
             return Settings(named);
         return Listed(path, Unknown, $"{path} = {Unknown} is not known") is { } words ? words.Select(word => $"{path} = {word}") : [path];
     }
+
+    private static bool TakesValue(string block) => Complaint($"{block} = 0".Replace(AnyName, "any", StringComparison.Ordinal)) is "";
 
     private static string[]? KnownIn(string block) => Listed($"{block}.{Unknown}", "1", $"{block}.{Unknown} is not a setting");
 

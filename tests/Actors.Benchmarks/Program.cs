@@ -50,6 +50,7 @@ internal static class Program
             LawsCommand(args),
             BroadcastCommand(args),
             EdgeCommand(args),
+            EdgeCostsCommand(args),
             NetworkCommand(args),
             Hidden<DriveOrder, DriveResult>(Driver.Command, Driver.RunAsync),
             Hidden<FaultOrder, FaultResult>(FaultInjector.Command, FaultInjector.RunAsync),
@@ -329,6 +330,28 @@ internal static class Program
                 new EdgeRun.Options(
                     parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
                 report, cancellation));
+    }
+
+    private static Command EdgeCostsCommand(string[] args)
+    {
+        var rows = List("--rows", "What is measured", "hits,misses,network,invalidation,memory",
+            text => Enum.TryParse<Cost>(text, ignoreCase: true, out var cost) && Enum.IsDefined(cost) ? cost : (Cost?)null);
+        var rounds = Number("--rounds", "How often hits and misses are measured", 5);
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 2);
+        var warmup = Number("--warmup", "Seconds of load on a new server that are not counted", 12);
+        var objects = Number("--objects", "The number of objects for the rows invalidation and memory", 1_000_000, least: 10_000);
+        var files = new Option<string>("--nginx-files")
+        {
+            Description = "The folder for the copies of nginx, with 2 GB free. It is fastest in memory, where ours are too",
+            DefaultValueFactory = _ => "/dev/shm",
+        };
+        const string Description = "Hits with an access log, misses, invalidations and memory of a warm edge, beside nginx";
+        var command = new Command("edge-costs", Description) { rows, rounds, seconds, warmup, objects, files };
+        return Run(command, args, (parsed, report, cancellation) => CostsRun.RunAsync(
+            new CostsRun.Options(
+                parsed.GetRequiredValue(rows), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds),
+                parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(objects), parsed.GetRequiredValue(files)),
+            report, cancellation));
     }
 
     private static Command NetworkCommand(string[] args)

@@ -16,9 +16,11 @@ internal sealed class CacheServer : IDisposable
     private const int MaxObjects = 2_000_000;
 
     private readonly ServerProcess _process;
+    private readonly string? _log;
 
-    private CacheServer(string name, string version, int port, IReadOnlyList<string> commandLine)
+    private CacheServer(string name, string version, int port, IReadOnlyList<string> commandLine, string? log = null)
     {
+        _log = log;
         (Name, Version, Url) = (name, version, $"http://127.0.0.1:{port}");
         _process = new ServerProcess(name, ["taskset", "-c", $"{Core}", .. commandLine]);
     }
@@ -33,14 +35,17 @@ internal sealed class CacheServer : IDisposable
     /// <param name="name">actors, distribution, nginx, varnish or trafficserver.</param>
     /// <param name="folder">For its files; exists.</param>
     /// <param name="memory">For responses, in bytes.</param>
-    public static CacheServer Create(string name, string folder, int originPort, long memory)
+    /// <param name="hasLog">actors and nginx write an access log in the combined format.</param>
+    /// <param name="copies">Another folder for the copies of nginx.</param>
+    public static CacheServer Create(string name, string folder, int originPort, long memory, bool hasLog = false, string? copies = null)
     {
+        var log = hasLog ? Path.Combine(folder, "access.log") : null;
         var port = Site.FreePorts(1)[0];
         return name switch
         {
-            Ours => Actors(folder, port, originPort, memory),
+            Ours => Actors(folder, port, originPort, memory, log),
             "distribution" => Distribution(folder, port, originPort, memory),
-            "nginx" => Nginx(folder, port, originPort, memory),
+            "nginx" => Nginx(folder, port, originPort, memory, log, copies ?? folder),
             "varnish" => Varnish(folder, port, originPort, memory),
             "trafficserver" => TrafficServer(folder, port, originPort, memory),
             _ => throw new BenchmarkException($"'{name}' is no cache that can be measured: actors, distribution, nginx, varnish and trafficserver are"),
@@ -56,6 +61,22 @@ internal sealed class CacheServer : IDisposable
             using var answer = await client.GetAsync(new Uri($"{Url}/1000/ready"), cancellation);
             return answer.EnsureSuccessStatusCode();
         }, cancellation);
+    }
+
+    public long CountLogLines() => File.ReadLines(_log!).LongCount();
+
+    /// <summary>Waits up to 10 s for the end of work in the background, which would slow down the next server on this core.</summary>
+    public async Task RestAsync(CancellationToken cancellation)
+    {
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed.TotalSeconds < 10;)
+        {
+            var before = Seconds();
+            await Task.Delay(300, cancellation);
+            if (Seconds() - before < 0.025)
+                return;
+        }
+
+        double Seconds() => ProcessCpu.TreeOf(_process.Pid).Sum(ProcessCpu.Seconds);
     }
 
     /// <summary>kill -9, also of its child processes.</summary>
@@ -75,7 +96,7 @@ internal sealed class CacheServer : IDisposable
         _process.Dispose();
     }
 
-    private static CacheServer Actors(string folder, int port, int originPort, long memory)
+    private static CacheServer Actors(string folder, int port, int originPort, long memory, string? log)
     {
         var config = Write(folder, "edge.conf", $$"""
             edge {
@@ -83,11 +104,12 @@ internal sealed class CacheServer : IDisposable
               http.port = {{port}}
               management-port = {{Site.FreePorts(1)[0]}}
               memory = {{memory}}
+              {{(log is null ? "" : $"access-log.file = \"{log}\"")}}
             }
             """);
         return new CacheServer(
             Ours, NodeProgram.Version, port,
-            NodeProgram.CommandLine("edge", "serve", "--config", config));
+            NodeProgram.CommandLine("edge", "serve", "--config", config), log);
     }
 
     /// <summary>Our cache as the only node of a delivery network, with the rules of a distribution.</summary>
@@ -99,7 +121,7 @@ internal sealed class CacheServer : IDisposable
     }
 
     /// <summary>With <c>sendfile off</c>, open files kept and connections to the origin kept, which is its fastest setting for these measurements.</summary>
-    private static CacheServer Nginx(string folder, int port, int originPort, long memory)
+    private static CacheServer Nginx(string folder, int port, int originPort, long memory, string? log, string copies)
     {
         var config = Write(folder, "nginx.conf", $$"""
             daemon off;
@@ -109,12 +131,12 @@ internal sealed class CacheServer : IDisposable
             error_log stderr error;
             events { worker_connections 4096; }
             http {
-              access_log off;
+              access_log {{(log is null ? "off" : $"{log} combined buffer=64k flush=1s")}};
               sendfile off;
               keepalive_requests 1000000000;
               open_file_cache max=10000;
               proxy_temp_path {{folder}}/temp;
-              proxy_cache_path {{folder}}/cache levels=2:2 keys_zone=all:{{Math.Max(16, MaxObjects / 8000)}}m max_size={{memory}} inactive=1d use_temp_path=off manager_files=10000 manager_sleep=50ms;
+              proxy_cache_path {{copies}}/cache levels=2:2 keys_zone=all:{{Math.Max(16, MaxObjects / 8000)}}m max_size={{memory}} inactive=1d use_temp_path=off manager_files=10000 manager_sleep=50ms;
               upstream origin { server 127.0.0.1:{{originPort}}; keepalive 64; keepalive_requests 1000000000; }
               server {
                 listen 127.0.0.1:{{port}};
@@ -127,7 +149,7 @@ internal sealed class CacheServer : IDisposable
               }
             }
             """);
-        return new CacheServer("nginx", $"nginx {Tool.Nginx.Version("-v")}", port, [Tool.Nginx.Path, "-e", "stderr", "-c", config, "-p", folder]);
+        return new CacheServer("nginx", $"nginx {Tool.Nginx.Version("-v")}", port, [Tool.Nginx.Path, "-e", "stderr", "-c", config, "-p", folder], log);
     }
 
     private static CacheServer Varnish(string folder, int port, int originPort, long memory)

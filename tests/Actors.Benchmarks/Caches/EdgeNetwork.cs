@@ -56,5 +56,15 @@ internal sealed class EdgeNetwork : IDisposable
 
     public async Task<JsonArray> StatusAsync(HttpClient http, CancellationToken cancellation) => (await http.GetFromJsonAsync<JsonNode>($"{Api}/v1/edges", cancellation))!["edges"]!.AsArray();
 
+    /// <summary>Returns when all edges have confirmed.</summary>
+    public async Task InvalidateAsync(HttpClient http, IEnumerable<string> targets, CancellationToken cancellation)
+    {
+        using var body = new StringContent(string.Join('\n', targets));
+        using var answer = await http.PostAsync($"{Api}/v1/distributions/127.0.0.1/invalidations?wait=edges", body, cancellation);
+        var result = await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>(cancellation);
+        if (result!["edges"]!["missing"]!.AsArray().Count > 0)
+            throw new BenchmarkException("an edge has not confirmed an invalidation");
+    }
+
     public void Dispose() => Array.ForEach(_nodes, node => node.Dispose());
 }

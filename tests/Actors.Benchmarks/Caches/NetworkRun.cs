@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
-using System.Text.Json.Nodes;
 
 namespace Actors.Benchmarks.Caches;
 
@@ -114,9 +112,7 @@ internal sealed class NetworkRun(Report report, OriginServer origin, HttpClient 
         while (times.Count < 2 * count)
         {
             var began = DateTimeOffset.UtcNow;
-            using var answer = await http.PostAsync($"{network.Api}/v1/distributions/127.0.0.1/invalidations?wait=edges", new StringContent("/news/*"), cancellation);
-            if ((await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>(cancellation))!["edges"]!["missing"]!.AsArray().Count > 0)
-                throw new BenchmarkException("an edge has not confirmed an invalidation");
+            await network.InvalidateAsync(http, ["/news/*"], cancellation);
             times.Add(((await network.StatusAsync(http, cancellation)).Max(edge => (DateTimeOffset)edge!["confirmedAt"]!) - began).TotalMilliseconds);
         }
 

@@ -6,6 +6,8 @@ internal static class Needs
     /// <summary>Debian's package wamerican: 104,334 lines that nobody of this project wrote.</summary>
     public const string WordList = "/usr/share/dict/american-english";
 
+    public const string DokuWikiFolder = "/usr/share/dokuwiki";
+
     public static void RootAndNetworkNamespaces() =>
         Require(Environment.IsPrivilegedProcess && NodeProgram.OnPath("ip"), "root and ip(8), to make network namespaces");
 
@@ -20,6 +22,13 @@ internal static class Needs
 
     public static void History(string commit) => Require(
         NodeProgram.OnPath("git") && SystemTool.Succeeds("git", "-C", SourceTree.Root, "cat-file", "-e", commit), $"git and the history of this repository back to {commit}, to build it");
+
+    public static void DokuWiki() =>
+        Require(NodeProgram.OnPath("php") && Directory.Exists(DokuWikiFolder), "DokuWiki (Debian: php-cgi and dokuwiki)");
+
+    public static void Django() => Require(NodeProgram.OnPath("django-admin"), "Django 5 or later (conda-forge: django)");
+
+    public static void Ffmpeg() => Require(NodeProgram.OnPath("ffmpeg"), "ffmpeg (Debian: ffmpeg)");
 
     public static void Nginx() => Require(NodeProgram.OnPath("nginx"), "nginx (Debian: nginx)");
 

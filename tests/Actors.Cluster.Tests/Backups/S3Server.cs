@@ -47,6 +47,14 @@ public sealed class S3Server : IDisposable
 
     public string Endpoint => $"http://127.0.0.1:{_port}";
 
+    /// <summary>The HOCON that lets an edge read the bucket.</summary>
+    public string BucketSettings =>
+        $$"""buckets.backups { endpoint = "{{Endpoint}}", region = {{Region}}, access-key = {{User}}, secret-key = {{Secret}} }""";
+
+    public AmazonS3Client CreateAdmin() => new(
+        new BasicAWSCredentials("admin", Secret),
+        new AmazonS3Config { ServiceURL = Endpoint, AuthenticationRegion = Region, ForcePathStyle = true, MaxErrorRetry = 0 });
+
     /// <summary>Starts the server, unless it runs.</summary>
     public async Task StartAsync()
     {
@@ -54,8 +62,7 @@ public sealed class S3Server : IDisposable
         if (_process.IsRunning)
             return;
         _process.Start();
-        var config = new AmazonS3Config { ServiceURL = Endpoint, AuthenticationRegion = Region, ForcePathStyle = true, MaxErrorRetry = 0 };
-        using var admin = new AmazonS3Client(new BasicAWSCredentials("admin", Secret), config);
+        using var admin = CreateAdmin();
         await RealCluster.UntilAsync("SeaweedFS stores a file", async () =>
         {
             Assert.True(_process.IsRunning, _process.Log);

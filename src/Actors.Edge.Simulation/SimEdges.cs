@@ -23,7 +23,7 @@ internal delegate Task<HttpResponseMessage> SimOrigin(SimProcess from, HttpReque
 
 /// <summary>The latest run of a node.</summary>
 /// <param name="Edge">Null on a member of the control group.</param>
-internal sealed record SimHost(SimProcess Process, NetworkNode Node, EdgeNode? Edge);
+internal sealed record SimHost(SimProcess Process, NetworkNode Node, EdgeNode? Edge, ClusterNode Cluster);
 
 /// <summary>A delivery network in a simulation: the shipped control group, and the shipped edges with their caches in memory.</summary>
 /// <remarks>Changes reach the edges as single packets, which is less than reliable broadcast promises.</remarks>
@@ -102,7 +102,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
             node.Connect(Group),
             new SimLinks(process, this),
             new NetworkTime(context.Clock, process.Time),
-            process), null);
+            process), null, node);
     }
 
     private void Run(SimHost host, Action start)

@@ -32,6 +32,8 @@ internal static class Needs
 
     public static void Nginx() => Require(NodeProgram.OnPath("nginx"), "nginx (Debian: nginx)");
 
+    public static void Pebble() => Require(NodeProgram.OnPath("pebble"), "pebble, as a server of ACME (Debian: pebble)");
+
     public static void Dig() => Require(NodeProgram.OnPath("dig"), "dig (Debian: bind9-dnsutils)");
 
     public static void Aws() => Require(NodeProgram.OnPath("aws"), "the AWS command line, to sign URLs (Debian: awscli)");

@@ -28,10 +28,11 @@ internal sealed class TestNetwork : IDisposable
 
     private readonly SimEdges _edges;
 
-    public TestNetwork(string settings = "", Func<NetworkSettings, NetworkSettings>? settingsAt = null, NetworkSettings? layout = null)
+    public TestNetwork(
+        string settings = "", Func<NetworkSettings, NetworkSettings>? settingsAt = null, NetworkSettings? layout = null, int members = 1)
     {
         _edges = new SimEdges(Simulation, layout ?? Settings, AnswerAsync) { SettingsAt = settingsAt ?? (same => same) };
-        _edges.Start(members: 1, () => new ControlMachine());
+        _edges.Start(members, () => new ControlMachine());
         Wait(3);
         Change(control => control.CreateAsync(SettingsDocument.Parse($"hosts = [{Host}], origin = \"http://first\"\n{settings}")));
     }

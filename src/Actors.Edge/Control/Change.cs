@@ -1,13 +1,21 @@
 using System.Text.Json.Serialization;
+using Actors.Edge.Certificates;
 
 namespace Actors.Edge.Control;
 
-/// <summary>One change of the network. Exactly one of its three parts is set.</summary>
+/// <summary>One change of the network. One of its four parts is set, except in <see cref="BlankChanges"/>.</summary>
 /// <param name="Revision">Grows with each change.</param>
 internal sealed record Change(long Revision, DistributionRecord? Distribution = null, SigningKey? Key = null, Invalidation? Invalidation = null)
 {
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HostCertificate? Certificate { get; init; }
+
     /// <summary>A change replaces the earlier change with the same subject.</summary>
-    public string Subject() => Distribution is not null ? $"distribution {Distribution.Id}" : Key is not null ? $"key {Key.Id}" : $"invalidation {Revision:D19}";
+    public string Subject() =>
+        Distribution is not null ? $"distribution {Distribution.Id}"
+        : Key is not null ? $"key {Key.Id}"
+        : Certificate is not null ? $"certificate {Certificate.Host}"
+        : $"invalidation {Revision:D19}";
 }
 
 /// <summary>The settings of a distribution, and the facts about them that the control group needs.</summary>

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Actors.Edge.Certificates;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
 using Actors.Replication;
@@ -68,6 +69,24 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
 
     public Task<Grant> DrawAsync(string origin, Draw draw) => SubmitAsync<Grant>(new(ControlOperation.Draw, origin) { Draw = draw }, Network.PeerTimeout);
 
+    public Task<Change> SetCertificateAsync(HostCertificate record) =>
+        SubmitAsync<Change>(new(ControlOperation.SetCertificate) { Certificate = record });
+
+    public Task<SealedKey> AddAccountAsync(string name, SealedKey proposed) =>
+        SubmitAsync<SealedKey>(new(ControlOperation.AddAccount, name) { AccountKey = proposed });
+
+    public async Task<bool> StoresCertificatesAsync()
+    {
+        try
+        {
+            return await QueryAsync<int>(new(ControlOperation.Level)) >= CertificateLedger.Level;
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+        {
+            return false;       // an older member does not know the query
+        }
+    }
+
     public Task<Change> FindAsync(string name) => QueryAsync<Change>(new(ControlOperation.Find, name));
 
     public Task<string[]> StagedAsync() => QueryAsync<string[]>(new(ControlOperation.Staged));
@@ -109,6 +128,8 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
         var read = Distribution.Read(json, Network);
         if (read.Misleading.Except(MisleadingIn(stored)).FirstOrDefault() is { } line)
             throw new ConfigurationException($"distribution: {line}");
+        if (read.AcmeRefusal(Network) is { } refusal)
+            throw new ConfigurationException($"distribution.acme = on {refusal}");
         var origins = read.Behaviors.SelectMany(behavior => behavior.Servers).Where(origin => !OriginAddress.IsBucket(origin))
             .Select(origin => new Uri(origin));
         var edition = new Edition(

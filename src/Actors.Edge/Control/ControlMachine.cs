@@ -5,12 +5,14 @@ using Actors.Replication.Operations;
 
 namespace Actors.Edge.Control;
 
-/// <summary>The state machine of the control group: distributions, signing keys, invalidations and budgets.</summary>
+/// <summary>The state machine of the control group: distributions, signing keys, invalidations, budgets and certificates.</summary>
 /// <remarks>It reads no settings itself. During an upgrade its replicas would not agree on which settings exist.</remarks>
 internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
 {
     /// <summary>A refusal begins so when its subject does not exist.</summary>
     public const string Missing = "there is no ";
+
+    public byte HighestLevel => CertificateLedger.Level;
 
     public string RestoreWarning =>
         "the paths of all distributions are as public as they were at the backup: check them. "
@@ -19,7 +21,15 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         var request = Read(command);
-        reply.Write(request.Operation is ControlOperation.Draw ? Json.Write(BudgetLedger.Grant(context, request.Name, request.Draw!)) : Json.Write(Apply(request, context)));
+        var hasCertificates = context.State.Level >= CertificateLedger.Level;
+        reply.Write(request.Operation switch
+        {
+            ControlOperation.Draw => Json.Write(BudgetLedger.Grant(context, request.Name, request.Draw!)),
+            ControlOperation.SetCertificate when hasCertificates => Json.Write(CertificateLedger.Set(context, request.Certificate!)),
+            ControlOperation.AddAccount when hasCertificates =>
+                Json.Write(CertificateLedger.AddAccount(context.State, request.Name, request.AccountKey!)),
+            _ => Json.Write(Apply(request, context)),
+        });
     }
 
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
@@ -30,6 +40,7 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
             ControlOperation.News => Json.Write(state.NewsAfter(request.Revision, request.IsWhole)),
             ControlOperation.Find => Json.Write(Find(state, request.Name)),
             ControlOperation.Staged => Json.Write(state.ReadAll<string>("staged/")),
+            ControlOperation.Level => Json.Write(state.Level),
             ControlOperation.Budgets => Json.Write(BudgetLedger.Accounts(state)),
             _ => throw new CommandRejectedException($"{request.Operation} is not a query of the control group"),
         });
@@ -84,6 +95,10 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
         ControlOperation.StopRollOut => new(old.Id, old.Current! with { Revision = revision }, Stopped: request.Reason),
         ControlOperation.Promote => new(old.Id, old.Staged ?? old.Current),
         ControlOperation.Delete => new(old.Id, null),
+
+        // A refusal is replicated state, and an older member knows only the numbers of these.
+        ControlOperation.SetCertificate or ControlOperation.AddAccount or ControlOperation.Level =>
+            throw new CommandRejectedException($"{request.Operation:D} is not a command of the control group"),
         _ => throw new CommandRejectedException($"{request.Operation} is not a command of the control group"),
     };
 

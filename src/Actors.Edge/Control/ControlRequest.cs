@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using Actors.Edge.Certificates;
+
 namespace Actors.Edge.Control;
 
 /// <summary>The numbers are in the log, so they never change.</summary>
@@ -13,11 +16,16 @@ internal enum ControlOperation
     WithdrawKey = 8,
     Draw = 9,
 
+    // From level 2 on.
+    SetCertificate = 10,
+    AddAccount = 11,
+
     // Queries.
     News = 20,
     Find = 21,
     Staged = 22,
     Budgets = 23,
+    Level = 24,
 }
 
 /// <summary>A command or a query for <see cref="ControlMachine"/>. Each operation uses some of the members.</summary>
@@ -36,4 +44,10 @@ internal sealed record ControlRequest(ControlOperation Operation, string Name = 
     public string? Reason { get; init; }
     public SigningKey? Key { get; init; }
     public Draw? Draw { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HostCertificate? Certificate { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SealedKey? AccountKey { get; init; }
 }

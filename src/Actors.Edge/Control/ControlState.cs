@@ -84,7 +84,8 @@ internal static class ControlState
     }
 
     private static IEnumerable<byte[]> WithoutInvalidations(IStateReader state, long after) =>
-        from revision in state.ReadAll<long>(Subjects + "distribution ").Concat(state.ReadAll<long>(Subjects + "key "))
+        from kind in (string[])["distribution ", "key ", "certificate "]
+        from revision in state.ReadAll<long>(Subjects + kind)
         where revision > after
         orderby revision
         select state.Get(Encoding.UTF8.GetBytes(KeyOf(revision)))!;

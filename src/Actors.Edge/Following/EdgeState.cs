@@ -1,3 +1,4 @@
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 
 namespace Actors.Edge.Following;
@@ -20,7 +21,7 @@ internal sealed record EdgeState(long History, long Revision, long Floor, IReadO
     public EdgeState With(News news)
     {
         if (news.After == 0)
-            return new EdgeState(news.History, news.Through, news.Through, news.Changes, LastGood);
+            return new EdgeState(news.History, news.Through, news.Through, news.KeepingCertificates(this), LastGood);
         var added = news.Changes.Where(change => change.Revision > Revision).ToList();
         List<Change> changes = [.. Changes.ExceptBy(added.Select(change => change.Subject()), change => change.Subject()), .. added];
         var floor = changes.Where(change => change.Invalidation is not null).SkipLast(InvalidationsKept).LastOrDefault()?.Revision ?? Floor;

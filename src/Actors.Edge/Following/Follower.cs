@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
@@ -70,6 +71,8 @@ internal sealed class Follower
         {
             await RenewAsync(async after => await _node.Control.NewsAsync(after, Settings.PeerTimeout));
             HasControl = true;
+            if (_sites.State.HasBlanks())
+                await FillBlanksAsync(await _node.Control.NewsAsync(0, Settings.PeerTimeout));
         }
         catch (OperationFailedException)
         {
@@ -131,10 +134,14 @@ internal sealed class Follower
     /// <summary>Reads renewed certificates, and tries again what the edge could not load or store.</summary>
     public Task ReloadAsync() => InTurnAsync(() => UseAsync(new Sites(_sites.State, _sites, Settings, _disk)));
 
+    private Task FillBlanksAsync(News whole) =>
+        InTurnAsync(() => UseAsync(new Sites(_sites.State.FilledFrom(whole), _sites, Settings, _disk)));
+
     /// <summary>An edge with a failed disk still obeys the change, but does not confirm it.</summary>
     private async Task UseAsync(Sites next)
     {
-        var isStored = next.State.Revision == _confirmed.Revision && next.State.LastGood.Count == _sites.State.LastGood.Count;
+        var isStored = next.State.Revision == _confirmed.Revision && next.State.LastGood.Count == _sites.State.LastGood.Count
+            && ReferenceEquals(next.State.Changes, _sites.State.Changes);
         var isConfirmed = !isStored && await _store.SyncAsync() && await _disk.WriteAsync(next.State);
         lock (_gate)
         {

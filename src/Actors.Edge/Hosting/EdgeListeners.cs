@@ -89,7 +89,8 @@ internal sealed class EdgeListeners : IHostLifetime
 
     private SslServerAuthenticationOptions ForViewer(string host) => new()
     {
-        ServerCertificateContext = Edge.Follower.Sites.AtHost(host.ToLowerInvariant())?.Certificate ?? throw new AuthenticationException("no distribution has a certificate for this host name"),
+        ServerCertificateContext = Edge.Follower.Sites.CertificateAt(host.ToLowerInvariant())
+            ?? throw new AuthenticationException("no distribution has a certificate for this host name"),
     };
 
     private static SslServerAuthenticationOptions ForPeer(NodeIdentity identity) => identity.ToConnectionTls().ServerOptions("an edge");

@@ -1,4 +1,6 @@
 using Actors.Broadcast;
+using Actors.Clustering;
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 using Actors.Edge.Peers;
 using Actors.Edge.Serving;
@@ -30,11 +32,14 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     private readonly IBroadcastGroup _broadcast;
     private readonly EdgeListeners? _listeners;
     private readonly bool _isControl;
+    private readonly ClusterNode _cluster;
+    private readonly HttpMessageInvoker? _authority;
 
     public NetworkService(NetworkSettings settings, ActorSystem system, ILoggerFactory loggers)
     {
         var replication = ReplicationExtension.Of(system);
         (_links, _broadcast) = (new HttpLinks(replication, settings.Local), replication.Broadcast.Group(Group));
+        (_cluster, _authority) = (replication.Node, settings.Acme?.Connect());
         _isControl = replication.Settings.Groups.Single(group => group.Id == Group).InitialMembers.Contains(replication.Settings.Node);
         Node = new NetworkNode(settings, replication.Replication.Group(Group), _links,
             new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
@@ -89,6 +94,8 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         }
 
         Node.Start(_isControl);
+        if (_authority is not null)
+            NetworkCertificates.Start(Node, _cluster, _authority);
         if (!_isControl)
             return;
         var missing = new Queue<string>(Node.Settings.Distributions.Keys);
@@ -111,6 +118,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         await Node.Jobs.StopAsync();
         await (_listeners?.Server.DisposeAsync() ?? ValueTask.CompletedTask);
         _links.Dispose();
+        _authority?.Dispose();
     }
 
     /// <summary>Each member broadcasts each change when it applies it. The primary is the first, and the revision makes the repeats harmless.</summary>

@@ -1,3 +1,5 @@
+using Actors.Edge.Certificates;
+
 namespace Actors.Edge.Peers;
 
 /// <summary>The requests of viewers under one revision of a distribution, and those among them with a status of 500 or above.</summary>
@@ -27,6 +29,9 @@ internal sealed record EdgeReport(
 
     /// <summary>Some edges that have lately returned (true) or fallen silent (false). Empty from an edge that asks all others.</summary>
     public IReadOnlyDictionary<string, bool> Rumours { get; init; } = new Dictionary<string, bool>();
+
+    /// <summary>Null from an older program.</summary>
+    public CertificateReport? Certificates { get; init; }
 
     /// <summary>The first misleading setting of some distributions, by id. See <see cref="Settings.Spellings"/>.</summary>
     public IReadOnlyDictionary<string, string> Misleading { get; init; } = new Dictionary<string, string>();

@@ -1,3 +1,4 @@
+using Actors.Edge.Certificates;
 using Actors.Edge.Settings;
 
 namespace Actors.Edge.Peers;
@@ -22,6 +23,9 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
     private const double NearMs = 20;
     private const double SlowMs = 100;
 
+    /// <inheritdoc cref="ServedCertificates.MostUrgent"/>
+    public IReadOnlyList<CertificateStatus> Certificates { get; init; } = [];
+
     public static NetworkStatus Of(NetworkNode node)
     {
         var reports = node.Edges.Live.Select(edge => edge.Report!).ToList();
@@ -35,7 +39,10 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             {
                 Publish = [.. edge.Address.Hosts.Publish.Select(address => address.ToString())],
             };
-        })]);
+        })])
+        {
+            Certificates = reports.Select(report => report.Certificates).MaxBy(report => report?.Revision)?.Urgent ?? [],
+        };
 
         string StateOf(WatchedEdge edge) =>
             !edge.IsLive ? Silent
@@ -55,6 +62,8 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
                 yield return "may still accept a withdrawn key for distributions with when-cut-off = serve";
             if (edge.IsLive && edge.ClockAhead - node.Time.Correction is var ahead && ahead.Duration() > NetworkTime.Tolerance)
                 yield return $"has a clock that is {ahead.Duration().TotalSeconds:F0} s {(ahead.Ticks > 0 ? "ahead" : "behind")}: set it, for example by NTP";
+            if (edge.Report?.Certificates?.Trouble is { } trouble)
+                yield return trouble;
             foreach (var (id, reason) in edge.Report?.Refusals ?? new Dictionary<string, string>())
                 yield return $"cannot load the latest settings of {id}: {reason}";
             foreach (var (id, line) in edge.Report?.Misleading ?? new Dictionary<string, string>())

@@ -13,7 +13,7 @@ internal sealed class EdgeNames(NetworkNode node)
     public Viewer ViewerOf(HttpRequest request, Site site, bool isByProxy)
     {
         var asked = new HostString(request.Headers.Host.ToString());
-        var name = asked.Host.TrimEnd('.').ToLowerInvariant() is var plain && site.Settings.Hosts.Contains(plain) ? plain : site.Host;
+        var name = asked.Host.TrimEnd('.').ToLowerInvariant() is var plain && site.Settings.HasHost(plain) ? plain : site.Host;
         return asked.Port is > 0 and <= ushort.MaxValue and int port
             && (isByProxy || node.Settings.Edges.Any(edge => PortOf(edge, request) == port))
                 ? Viewer.Of(request, new HostString(name, port))
@@ -42,7 +42,7 @@ internal sealed class EdgeNames(NetworkNode node)
 
     /// <summary>The request came by <c>ID.EDGE.DOMAIN</c>. This name also marks a request that was redirected.</summary>
     private static bool IsByEdgeName(HttpRequest request, Site site) =>
-        request.Host.Host.TrimEnd('.').ToLowerInvariant() is var host && host != site.Host && !site.Settings.Hosts.Contains(host);
+        request.Host.Host.TrimEnd('.').ToLowerInvariant() is var host && host != site.Host && !site.Settings.HasHost(host);
 
     private static int? PortOf(EdgeAddress edge, HttpRequest request) => request.IsHttps ? edge.Tls?.Port : edge.Viewers.Port;
 

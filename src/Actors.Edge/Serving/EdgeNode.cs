@@ -1,3 +1,4 @@
+using Actors.Edge.Certificates;
 using Actors.Edge.Fetching;
 using Actors.Edge.Following;
 using Actors.Edge.Peers;
@@ -47,7 +48,7 @@ internal sealed class EdgeNode : IEdge
         _node.Repeat(_upstream.RenewPortionsAsync);
     }
 
-    public Task ServeViewerAsync(HttpContext context) => _server.ServeAsync(context);
+    public Task ServeViewerAsync(HttpContext context) => Follower.Sites.Ordered.AnswerChallenge(context) ?? _server.ServeAsync(context);
 
     public Arrival? Arrive(HttpRequest request, bool isByProxy)
     {
@@ -98,6 +99,7 @@ internal sealed class EdgeNode : IEdge
             Bound = _node.Settings.Bound,
             Rumours = _node.Edges.Rounds.Rumours(),
             Misleading = sites.Misleading,
+            Certificates = CertificateReport.Of(sites, _node),
         };
     }
 }

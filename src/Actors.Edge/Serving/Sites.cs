@@ -1,3 +1,5 @@
+using System.Net.Security;
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 using Actors.Edge.Following;
 using Actors.Edge.Peers;
@@ -17,6 +19,7 @@ internal sealed class Sites
     private readonly Dictionary<string, DistributionRecord> _records;
     private readonly Dictionary<string, Site> _byId = [];
     private readonly Dictionary<string, Site>.AlternateLookup<ReadOnlySpan<char>> _byHost = new Dictionary<string, Site>().GetAlternateLookup<ReadOnlySpan<char>>();
+    private readonly Dictionary<string, Site> _byWildcard = [];     // by the text behind the star
     private readonly Dictionary<string, (SigningKey Record, PemKey? Key)> _keys = [];
     private readonly Dictionary<string, string> _refusals = [];
     private readonly string _domain;
@@ -36,8 +39,14 @@ internal sealed class Sites
         foreach (var site in _byId.Values.OrderBy(site => _refusals.ContainsKey(site.Id)))
         {
             foreach (var host in site.Settings.Hosts.Append(site.Host))
-                _byHost.Dictionary.TryAdd(host, site);
+                (host[0] == '*' ? _byWildcard : _byHost.Dictionary).TryAdd(host.TrimStart('*'), site);
         }
+
+        // An edge answers the challenges also for settings that it does not use.
+        var ordered = _byId.Values.Where(site => site.Settings.UsesAcme)
+            .SelectMany(site => NetworkCertificates.HostsOf(site.Id, site.Edition, network))
+            .Concat(state.Changes.Where(change => change.Certificate?.Attempt is not null).Select(change => change.Certificate!.Host));
+        Ordered = new ServedCertificates(NetworkCertificates.RecordsOf(ordered, state.Changes), network.Acme?.Seal, before?.Ordered);
 
         foreach (var key in state.Changes.Select(change => change.Key).OfType<SigningKey>().Where(key => key.PublicKey is not null))
             _keys[key.Id] = before?._keys.GetValueOrDefault(key.Id) is { } loaded && loaded.Record == key ? loaded : (key, PemKey.TryRead(key.PublicKey!));
@@ -71,6 +80,8 @@ internal sealed class Sites
 
     public EdgeState State { get; }
 
+    public ServedCertificates Ordered { get; }
+
     public RequestLog Log { get; }
 
     /// <summary>The origins that have a budget in any distribution.</summary>
@@ -92,8 +103,14 @@ internal sealed class Sites
     public Site? AtHost(ReadOnlySpan<char> host)
     {
         host = host.EndsWith('.') ? host[..^1] : host;
-        return _byHost.TryGetValue(host, out var site) ? site : host.EndsWith(_domain) ? Find(host[..host.IndexOf('.')]) : null;
+        return _byHost.TryGetValue(host, out var site) ? site
+            : host.EndsWith(_domain) ? Find(host[..host.IndexOf('.')])
+            : _byWildcard.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(HostNames.BehindStar(host), out site) ? site : null;
     }
+
+    /// <summary>The ordered certificate of a host, or else the one from the files of its distribution.</summary>
+    /// <param name="host">In lower case.</param>
+    public SslStreamCertificateContext? CertificateAt(string host) => Ordered.Of(host.TrimEnd('.')) ?? AtHost(host)?.Certificate;
 
     public PemKey? Key(string id, string group) => _keys.TryGetValue(id, out var key) && key.Record.Group == group ? key.Key : null;
 

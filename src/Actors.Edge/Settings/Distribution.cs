@@ -17,6 +17,9 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     /// <summary>See <see cref="Spellings"/>.</summary>
     public IReadOnlyList<string> Misleading { get; init; } = [];
 
+    /// <summary>The network orders certificates for the hosts.</summary>
+    public bool UsesAcme { get; private init; }
+
     /// <summary>The bytes that each origin with a budget may send in a day.</summary>
     public Dictionary<string, long> Budgets => Smallest(Behaviors.SelectMany(behavior => behavior.Budgets));
 
@@ -33,7 +36,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     {
         if (json.Length > SettingsDocument.MaxBytes)
             throw new ConfigurationException($"{name} has {json.Length} bytes of settings: at most {SettingsDocument.MaxBytes} are possible");
-        var block = SettingsBlock.Of(SettingsDocument.ToHocon(Presets.Expand(JsonNode.Parse(json)!.AsObject())), name, ["hosts", "when-cut-off", "certificate", "behaviors", .. Behavior.Keys]);
+        var block = SettingsBlock.Of(SettingsDocument.ToHocon(Presets.Expand(JsonNode.Parse(json)!.AsObject())), name,
+            ["hosts", "when-cut-off", "certificate", "acme", "behaviors", .. Behavior.Keys]);
         var usual = Behavior.Read("*", block, block, network);
         var behaviors = new List<Behavior>();
         var misleading = Spellings.Misleading(block, path: null).ToList();
@@ -45,12 +49,13 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
             misleading.AddRange(Spellings.Misleading(special, path));
         }
 
-        string[] hosts = [.. block.Words("hosts").Select(host => HostName(block, "hosts", host)).Distinct()];
+        string[] hosts = [.. block.Words("hosts").Select(host => HostNames.Read(block, host, network.Domain)).Distinct()];
         if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
             throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");
         var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
         return new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
         {
+            UsesAcme = block.Switch("acme", false),
             Misleading = [.. misleading, .. behaviors.Append(usual).Select(Spellings.OfHostHeader).OfType<string>().Distinct()],
         };
     }
@@ -74,6 +79,21 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         if (buckets.Except(local.Buckets.Keys).FirstOrDefault() is { } name)
             throw new ConfigurationException($"{path}.buckets does not list {name}: add \"{name}\" {{ region = ... }} to the edge's own file");
     }
+
+    /// <summary>The settings name the host, or a wildcard that covers it.</summary>
+    /// <param name="host">In lower case.</param>
+    public bool HasHost(string host) => !host.StartsWith('*') && (Hosts.Contains(host) || Hosts.Contains($"*{HostNames.BehindStar(host)}"));
+
+    /// <summary>Why new settings cannot have <c>acme = on</c>. An edge still serves stored ones as well as it can.</summary>
+    public string? AcmeRefusal(NetworkSettings network) =>
+        !UsesAcme ? null
+        : network.Acme is null ? $"needs {NetworkSettings.Path}.acme with directory and secret-file, which {network.Node} lacks"
+        : Certificate is null && Hosts.FirstOrDefault(host => !HostNames.IsOrderable(host)) is { } other
+            ? $"cannot order a certificate for {other}: name files for it with certificate = NAME"
+        : Certificate is null && Behaviors.Any(behavior => behavior.Redirects)
+            ? "orders no certificates for the names that redirect = on leads to: name files for them with certificate = NAME"
+        : network.HasLocalDomain && !Hosts.Any(HostNames.IsOrderable) ? "has no name to order for: add one, such as hosts = www.example.com"
+        : null;
 
     public static string HostName(SettingsBlock block, string key, string host) => Host().IsMatch(host) && Uri.CheckHostName(host) is not UriHostNameType.Unknown
         ? host.ToLowerInvariant()

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Actors.Edge.Certificates;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
@@ -42,6 +43,12 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
     /// <summary>The folder with the certificates for viewers.</summary>
     public string Certificates { get; init; } = "certificates";
 
+    /// <summary>Null when this node can neither order certificates nor open their keys.</summary>
+    public AcmeSettings? Acme { get; init; }
+
+    /// <summary>No certificate authority can reach the names that the network gives.</summary>
+    public bool HasLocalDomain => $".{Domain}".EndsWith(".localhost", StringComparison.Ordinal);
+
     public RegionTable Networks { get; init; } = new([]);
 
     /// <summary>Distributions that are created once, by the names that the configuration gives them.</summary>
@@ -66,7 +73,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         config, Path,
         [
             "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "certificates", "networks", "distributions",
-            "example-origin", .. LocalSettings.Keys,
+            "example-origin", "acme", .. LocalSettings.Keys,
         ]);
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
@@ -93,6 +100,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
                 : throw block.Fault("memory", "must be at least 1 MiB"),
             DiskBytes = disk is 0 or >= HttpCacheOptions.MinDiskBytes ? disk : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
+            Acme = AcmeSettings.Read(block),
             Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),

@@ -85,6 +85,8 @@ internal static class DistributionCommand
         {
             var distribution = (await context.ReadAsync(PathOf(context, id))).As<DistributionEntry>();
             await terminal.Error.WriteLineAsync(RollOutOf(distribution));
+            foreach (var certificate in distribution.Certificates ?? [])
+                await terminal.Error.WriteLineAsync(certificate.ToString());
             return terminal.Print((distribution.Staged ?? distribution.Settings).ToJsonString(Indented));
         }, hasGroup: false);
     }

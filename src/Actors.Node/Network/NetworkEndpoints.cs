@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Actors.Edge;
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 using Actors.Edge.Hosting;
 using Actors.Edge.Peers;
@@ -17,7 +18,12 @@ namespace Actors.Node.Network;
 /// <param name="Host">The host name that the network has given, with the port of the first edge.</param>
 /// <param name="Staged">Newer settings that only <paramref name="FirstEdges"/> use.</param>
 /// <param name="Stopped">Why the last roll-out was stopped.</param>
-internal sealed record DistributionEntry(string Id, string Host, long Revision, JsonNode Settings, JsonNode? Staged, IReadOnlyList<string> FirstEdges, string? Stopped);
+internal sealed record DistributionEntry(
+    string Id, string Host, long Revision, JsonNode Settings, JsonNode? Staged, IReadOnlyList<string> FirstEdges, string? Stopped)
+{
+    /// <summary>The ordered certificates. Null in a list, and in the answer to a change.</summary>
+    public IReadOnlyList<CertificateStatus>? Certificates { get; init; }
+}
 
 /// <summary>The answer to a change.</summary>
 /// <param name="Edges">With <c>?wait=edges</c>.</param>
@@ -51,8 +57,7 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
             async request => new BudgetList(await request.Control.BudgetsAsync())),
         Read("/v1/distributions", "listDistributions", "Lists the distributions.", async request =>
             new DistributionList([.. (await request.Control.NewsAsync(0)).Changes.Select(request.EntryOf).OfType<DistributionEntry>()])),
-        Read("/v1/distributions/{id}", "getDistribution", "Describes a distribution.",
-            async request => request.EntryOf(await request.Control.FindAsync(request.Id))),
+        Read("/v1/distributions/{id}", "getDistribution", "Describes a distribution.", request => request.DescribeAsync()),
         Read("/v1/signing-keys", "listSigningKeys", "Lists the signing keys.", async request =>
             new KeyList([.. (await request.Control.NewsAsync(0)).Changes.Select(change => change.Key).OfType<SigningKey>()])),
         Change("POST", "/v1/distributions", "createDistribution", "Creates a distribution.", request => request.CreateAsync())
@@ -112,6 +117,12 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
         var waits = query.OneOf("wait", "commit", "edges") == "edges";
         var change = await make(this);
         return new Changed(change.Revision, EntryOf(change), waits ? await Node.ConfirmAsync(change) : null);
+    }
+
+    private async Task<DistributionEntry> DescribeAsync()
+    {
+        var change = await Control.FindAsync(Id);
+        return EntryOf(change)! with { Certificates = await NetworkCertificates.StatusAsync(Node, change.Distribution!) };
     }
 
     private async Task<Change> CreateAsync()

@@ -16,6 +16,7 @@ internal static class ReportCommands
             string[][] more = [["revision", "near"], .. InOrder(status).Select(edge => (string[])[$"{edge.Revision}", string.Join(' ', edge.Near)])];
             terminal.Print(TextTable.Lines([.. Rows(status).Zip(more, (row, rest) => (string[])[.. row, .. rest])]));
             terminal.Print(Distances(status));
+            terminal.Print(status.Certificates.Select(certificate => certificate.ToString()));
             return terminal.Print(status.Edges.SelectMany(edge => edge.Warnings.Select(warning => $"{edge.Name} {warning}")));
         }, hasGroup: false),
     };

@@ -17,7 +17,9 @@ internal sealed class RealEdges(RealUp up, int port, int count, HttpClient http)
     public IEnumerable<int> Edges => Enumerable.Range(1, count);
 
     /// <param name="settings">More HOCON.</param>
-    public static async Task WithAsync(ITestOutputHelper output, int count, string settings, Func<RealEdges, Scratch, Task> test)
+    /// <param name="members">Of the control group.</param>
+    public static async Task WithAsync(
+        ITestOutputHelper output, int count, string settings, Func<RealEdges, Scratch, Task> test, int members = 1)
     {
         using var files = new Scratch();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false });
@@ -28,9 +30,12 @@ internal sealed class RealEdges(RealUp up, int port, int count, HttpClient http)
             $$"""actors.edges { control = [n1], example-origin = {{port + 1}}, disk = 64 MiB, networks.us = ["198.51.100.0/24"] }""",
             .. edges.Select(n => $"actors.nodes.e{n} = any, actors.regions.{(n <= (count + 1) / 2 ? "eu" : "us")} += e{n}"),
             .. edges.Select(n => $$"""actors.edges.nodes.e{{n}} { viewers = "{{AddressOf(n)}}:{{port}}", tls = "{{AddressOf(n)}}:{{port + 2}}", peers = "127.0.0.1:{{port + 3 + n}}" }"""),
+            .. Enumerable.Range(2, members - 1).Select(n => $"actors {{ nodes.n{n} = any, regions.eu += n{n}, edges.control += n{n} }}"),
             settings,
         ]);
-        await RealUp.WithAsync(output, (up, folder) => test(new RealEdges(up, port, count, http), folder), config: files.File("edges.conf"), count: count + 1);
+        await RealUp.WithAsync(
+            output, (up, folder) => test(new RealEdges(up, port, count, http), folder),
+            config: files.File("edges.conf"), count: count + members);
     }
 
     public static string AddressOf(int edge) => edge == 2 ? "[::1]" : $"127.0.0.{edge}";

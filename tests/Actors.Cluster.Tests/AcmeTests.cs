@@ -1,0 +1,167 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>Real nodes order certificates from pebble.</summary>
+public sealed class AcmeTests(ITestOutputHelper output)
+{
+    private const string Order = "Added order";
+    private const string Validation = "Attempting to validate w/ HTTP";
+
+    [LongFact]
+    public async Task An_order_survives_the_death_of_the_leader_and_its_renewal_reaches_all_edges()
+    {
+        Needs.Pebble();
+        using var pebble = new Pebble();
+        pebble.WriteCertificate("stars", "*.users.test");
+        var settings = $$"""actors.edges { certificates = "{{pebble.Folder}}", acme {{pebble.Settings}} }""";
+        await RealEdges.WithAsync(output, 2, settings, members: 3, test: async (network, folder) =>
+        {
+            await pebble.StartAsync(network.Port, seconds: 60);
+            await pebble.BreakNameAsync("wrong.test");
+
+            // The order stands still while e2 is away.
+            await network.RunAsync("kill", "e2");
+            await network.RunAsync("distribution", "create", "--origin", network.Origin, "hosts=shop.test", "acme=on");
+            await SaysAsync("shop.test: ordering; last error: the order waits for e2", Show);
+            Assert.Equal((1, 0), (pebble.Count(Order), pebble.Count(Validation)));
+            var leader = (await network.Up.StatusAsync())!.Groups.Single(group => group.Name == "edges").Primary!;
+            await network.RunAsync("kill", leader);
+            await network.RunAsync("start", "e2");
+            var first = await AtBothAsync("shop.test");
+            Assert.Equal((1, 1), (pebble.Count(Order), pebble.Count("accounts in memory")));
+            Assert.NotEqual(0, pebble.Count(Validation));
+
+            const string Hosts = "hosts=shop.test,later.test,wrong.test,*.users.test";
+            await network.RunAsync("distribution", "set", "shop.test", Hosts, "certificate=stars", "--roll-out", "now");
+            await AtBothAsync("later.test");
+            foreach (var host in (string[])["later.test", "ann.users.test"])
+            {
+                using var viewer = pebble.Client();
+                viewer.DefaultRequestHeaders.Host = host;
+                Assert.NotEmpty(await viewer.GetStringAsync($"https://127.0.0.1:{network.TlsPort}/news/a"));
+            }
+
+            await SaysAsync("wrong.test: failed, next order .*the authority says", () => network.Up.CommandAsync("edges", "status"));
+            await network.RunAsync("start", leader);
+            await AtBothAsync("shop.test", except: first);
+            await SaysAsync(@"shop.test: valid, expiry \d", Show);
+            await network.RunAsync("backup", "--all", "--to", "backups");
+
+            foreach (var node in (string[])["n1", "n2", "n3", "e1", "e2"])
+                await network.RunAsync("kill", node);
+            RequireNoPlainKeys(folder.Path);
+            await network.RunAsync("start", "e2");
+            Assert.NotNull(await pebble.VisitAsync("::1", network.TlsPort, "shop.test"));
+
+            Task<CommandResult> Show() => network.Up.CommandAsync("distribution", "show", "shop.test");
+
+            Task<string> AtBothAsync(string host, string? except = null) => RealCluster.UntilAsync($"a certificate of {host}", async () =>
+                await pebble.VisitAsync("127.0.0.1", network.TlsPort, host) is { } serial && serial != except
+                && serial == await pebble.VisitAsync("::1", network.TlsPort, host) ? serial : null);
+        });
+    }
+
+    [LongFact]
+    public async Task In_a_rolling_upgrade_an_order_waits_for_released_members_and_edges_which_keep_serving()
+    {
+        Needs.Pebble();
+        Needs.History(ReleasedCommit.Second);
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Second);
+        using var pebble = new Pebble();
+        using var folder = new Scratch();
+        var port = Ports.FreeInARow(12);
+        pebble.WriteCertificate("acme", "files.test");
+        await pebble.StartAsync(port + 6, seconds: 3_600);
+        LoggedProcess[] nodes = [.. Enumerable.Range(0, 3).Select(n => new LoggedProcess([], folder.File($"n{n}.log"), folder.Path))];
+        try
+        {
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(n => StartAsync(n, isNew: false)));
+            await ServesAsync("files.test");
+            await StartAsync(0, isNew: true);
+            await SaysAsync("files.test", () => RunAsync("distribution", "list"));
+            await RunAsync("distribution", "create", "--origin", "http://origin.test", "hosts=shop.test", "acme=on");
+            await SaysAsync("waiting.*all members of the control group", () => RunAsync("distribution", "show", "shop.test"));
+            Assert.Equal(0, pebble.Count(Order));
+
+            await StartAsync(1, isNew: true);
+            await SaysAsync("waits for n2, which runs an older version", () => RunAsync("distribution", "show", "shop.test"));
+            await RunAsync("invalidate", "files.test", "/a", "--wait").SucceedsAsync();
+            await ServesAsync("files.test");
+
+            // Pebble validates at n2, whose released program has stored the challenge as a blank.
+            await StartAsync(2, isNew: true);
+            await ServesAsync("shop.test");
+            await ServesAsync("files.test");
+            Assert.Equal(1, pebble.Count(Order));
+        }
+        finally
+        {
+            foreach (var node in nodes)
+            {
+                node.Dispose();
+                output.WriteLine(string.Join('\n', node.Log.Split('\n').TakeLast(15)));
+            }
+        }
+
+        string At(int offset) => $"\"127.0.0.1:{port + offset}\"";
+
+        Task<CommandResult> RunAsync(params string[] words) =>
+            NodeProgram.RunAsync(folder.Path, [.. words, "--at", $"http://127.0.0.1:{port + 3}"]);
+
+        async Task ServesAsync(string host)
+        {
+            foreach (var tls in (int[])[port + 7, port + 10])
+                await RealCluster.UntilAsync($"a certificate of {host}", () => pebble.VisitAsync("127.0.0.1", tls, host));
+        }
+
+        async Task StartAsync(int n, bool isNew)
+        {
+            await File.WriteAllTextAsync(folder.File($"n{n}.conf"), $$"""
+                actors { cluster = test, node = n{{n}}, data-directory = n{{n}}, http.port = {{port + 3 + n}} }
+                actors.nodes { n0 = {{At(0)}}, n1 = {{At(1)}}, n2 = {{At(2)}} }
+                actors.edges {
+                  control = [n0, n1], disk = 0, peer-timeout = 10 s, certificates = "{{pebble.Folder}}"
+                  nodes.n2 { viewers = {{At(6)}}, tls = {{At(7)}}, peers = {{At(8)}} }
+                  nodes.n0 { viewers = {{At(9)}}, tls = {{At(10)}}, peers = {{At(11)}} }
+                  distributions.files { origin = "http://origin.test", hosts = files.test, certificate = acme }
+                  {{(isNew ? $"acme {pebble.Settings}" : "")}}
+                }
+                """);
+            nodes[n].Kill();
+            nodes[n].CommandLine = [.. isNew ? NodeProgram.Built : released.CommandLine, "node", "--supervised", "--config", $"n{n}.conf"];
+            nodes[n].Start();
+        }
+    }
+
+    /// <summary>Looks for PEM, and for the beginning of a P-256 key as bytes and in Base64.</summary>
+    private static void RequireNoPlainKeys(string folder)
+    {
+        var files = new DirectoryInfo(folder).GetFiles("*", SearchOption.AllDirectories).Where(file => file.Length > 0);
+        var withCertificates = 0;
+        foreach (var file in files)
+        {
+            var bytes = File.ReadAllBytes(file.FullName);
+            withCertificates += bytes.AsSpan().IndexOf("BEGIN CERTIFICATE"u8) >= 0 ? 1 : 0;
+            foreach (var mark in (string[])["PRIVATE KEY", "\u0030\u006b\u0002\u0001\u0001\u0004\u0020", "AgEAMBMGByqGSM49", "MHcCAQEEI"])
+                Assert.True(bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(mark)) < 0, $"{file} has a private key");
+        }
+
+        Assert.True(withCertificates >= 5, $"only {withCertificates} files have a certificate");
+    }
+
+    private async Task SaysAsync(string pattern, Func<Task<CommandResult>> command)
+    {
+        var said = "";
+        try
+        {
+            await RealCluster.UntilAsync(pattern, async () =>
+                await command() is var result && Regex.IsMatch(said = result.Error + result.Output, pattern) ? said : null);
+        }
+        finally
+        {
+            output.WriteLine(said);
+        }
+    }
+}

@@ -23,7 +23,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
 
             // The order stands still while e2 is away.
             await network.RunAsync("kill", "e2");
-            await network.RunAsync("distribution", "create", "--origin", network.Origin, "hosts=shop.test", "acme=on");
+            await network.RunAsync("distribution", "create", "--origin", network.Origin, "hosts=shop.test", "acme=on", "https-only=on");
             await SaysAsync("shop.test: ordering; last error: the order waits for e2", Show);
             Assert.Equal((1, 0), (pebble.Count(Order), pebble.Count(Validation)));
             var leader = (await network.Up.StatusAsync())!.Groups.Single(group => group.Name == "edges").Primary!;
@@ -51,7 +51,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
 
             foreach (var node in (string[])["n1", "n2", "n3", "e1", "e2"])
                 await network.RunAsync("kill", node);
-            RequireNoPlainKeys(folder.Path);
+            RequireNoPlainKeys(folder.Path, stores: 5);
             await network.RunAsync("start", "e2");
             Assert.NotNull(await pebble.VisitAsync("::1", network.TlsPort, "shop.test"));
 
@@ -135,8 +135,43 @@ public sealed class AcmeTests(ITestOutputHelper output)
         }
     }
 
+    [LongFact]
+    public async Task A_single_edge_orders_and_renews_a_certificate_and_keeps_it_in_its_folder()
+    {
+        Needs.Pebble();
+        using var pebble = new Pebble();
+        using var folder = new Scratch();
+        var port = Ports.FreeInARow(4);
+        await pebble.StartAsync(port + 2, seconds: 40);
+        await File.WriteAllTextAsync(folder.File("edge.conf"), $$"""
+            edge { origin = "http://127.0.0.1:{{port + 3}}", hosts = [Shop.test], https-only = on, acme {{pebble.Settings}} }
+            edge { http { port = {{port}}, plain-port = {{port + 2}} }, acme.folder = acme }
+            """);
+        string[] serve = ["edge", "serve", "--config", "edge.conf"];
+        using var edge = new LoggedProcess([.. NodeProgram.Built, .. serve], folder.File("edge.log"), folder.Path);
+        edge.Start();
+        var first = await CertificateAsync();
+        edge.Kill();
+        edge.Start();
+        Assert.Equal(first, await CertificateAsync());
+        await CertificateAsync(except: first);
+        edge.Kill();
+
+        Assert.Equal((2, 1), (pebble.Count(Order), pebble.Count("accounts in memory")));
+        Assert.Contains("certificate of shop.test: valid", edge.Log, StringComparison.Ordinal);
+        RequireNoPlainKeys(folder.Path, stores: 1);
+        await File.WriteAllTextAsync(folder.File("acme/acme.json"), "{");
+        Assert.Contains("acme.json is damaged", (await NodeProgram.RunAsync(folder.Path, serve)).Error, StringComparison.Ordinal);
+
+        Task<string> CertificateAsync(string? except = null) => RealCluster.UntilAsync("a certificate", async () =>
+        {
+            Assert.True(edge.IsRunning, edge.Log);
+            return await pebble.VisitAsync("127.0.0.1", port, "shop.test") is var serial && serial != except ? serial : null;
+        });
+    }
+
     /// <summary>Looks for PEM, and for the beginning of a P-256 key as bytes and in Base64.</summary>
-    private static void RequireNoPlainKeys(string folder)
+    private static void RequireNoPlainKeys(string folder, int stores)
     {
         var files = new DirectoryInfo(folder).GetFiles("*", SearchOption.AllDirectories).Where(file => file.Length > 0);
         var withCertificates = 0;
@@ -148,7 +183,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
                 Assert.True(bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(mark)) < 0, $"{file} has a private key");
         }
 
-        Assert.True(withCertificates >= 5, $"only {withCertificates} files have a certificate");
+        Assert.True(withCertificates >= stores, $"only {withCertificates} files have a certificate");
     }
 
     private async Task SaysAsync(string pattern, Func<Task<CommandResult>> command)

@@ -192,6 +192,24 @@ public sealed class CertificateTests
         Assert.StartsWith($"edges.acme.{key} ", Assert.IsType<ConfigurationException>(failure).Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "edge.hosts has no name")]
+    [InlineData("a.test, \"w*.test\"", "edge.hosts has w*.test")]
+    [InlineData("a.test", "edge.acme.folder = ")]
+    public void A_single_edge_needs_whole_names_and_a_folder(string hosts, string refusal)
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, new string('a', 32));
+        var settings = SettingsDocument.ToHocon(SettingsDocument.Parse($$"""
+            hosts = [{{hosts}}]
+            acme { directory = "https://authority.test", secret-file = "{{file}}", accept-terms = on, folder = "{{file}}" }
+            """));
+        var edge = SettingsBlock.Of(settings, "edge", []);
+        var failure = Record.Exception(() => FolderCertificates.Open(edge, edge.Words("hosts"), hasFiles: false));
+        File.Delete(file);
+        Assert.StartsWith(refusal, Assert.IsType<ConfigurationException>(failure).Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Two edges. The authority validates at each edge that runs, but the name elsewhere.test leads to none.</summary>
     private sealed class OrderingNetwork : IDisposable
     {

@@ -15,10 +15,11 @@ internal sealed record AcmeSettings(Uri Directory, KeySeal Seal)
     /// <summary>The roots that vouch for the directory's own server. Null for those of the system.</summary>
     public X509Certificate2Collection? Roots { get; init; }
 
+    /// <param name="more">The keys that the caller reads.</param>
     /// <returns>Null without the block.</returns>
-    public static AcmeSettings? Read(SettingsBlock parent)
+    public static AcmeSettings? Read(SettingsBlock parent, params string[] more)
     {
-        var block = parent.Block("acme", "directory", "secret-file", "accept-terms", "contact", "directory-authority");
+        var block = parent.Block("acme", ["directory", "secret-file", "accept-terms", "contact", "directory-authority", .. more]);
         if (!parent.Has("acme"))
             return null;
         var url = block.Text("directory", "the URL of the ACME directory of a certificate authority");

@@ -39,6 +39,12 @@ internal sealed class CertificateOrders(
         }
     }
 
+    public void Log(HostCertificate record)
+    {
+        var (level, status) = (record.Error is null ? LogLevel.Information : LogLevel.Warning, CertificateStatus.Of(record, Now));
+        log.Log(level, "{Status}", status);
+    }
+
     private static TimeSpan Between(TimeSpan least, TimeSpan value, TimeSpan most) => new(Math.Clamp(value.Ticks, least.Ticks, most.Ticks));
 
     private bool MayAsk(HostCertificate record) => !(record.RetryAt > Now) && _pollAt.GetValueOrDefault(record.Host) <= Now;
@@ -75,7 +81,7 @@ internal sealed class CertificateOrders(
             return;
         await store.WriteAsync(next);
         if (next.Issued != record.Issued || next.Error != record.Error || next.Failures != record.Failures)
-            log.Log(next.Error is null ? LogLevel.Information : LogLevel.Warning, "{Status}", CertificateStatus.Of(next, Now));
+            Log(next);
     }
 
     private async Task<HostCertificate> ContinueAsync(AcmeClient client, HostCertificate record, Attempt attempt, CancellationToken stop)

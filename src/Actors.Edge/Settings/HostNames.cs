@@ -27,5 +27,5 @@ internal static class HostNames
         host.IndexOfAnyExcept(LabelCharacters) is > 0 and < 64 and var end && host[end] == '.' ? host[end..] : [];
 
     /// <summary>Wildcards and IP addresses need certificate files.</summary>
-    public static bool IsOrderable(string host) => host[0] != '*' && Uri.CheckHostName(host) is UriHostNameType.Dns;
+    public static bool IsOrderable(string host) => Uri.CheckHostName(host) is UriHostNameType.Dns;
 }

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Text;
 using Actors.Edge;
+using Actors.Edge.Certificates;
 using Actors.Edge.Hosting;
 using Actors.Edge.Serving;
 using Actors.Hosting;
@@ -9,6 +11,7 @@ using Actors.Hosting.Http;
 using Actors.HttpCache;
 using Actors.Membership;
 using Actors.Node.Commands;
+using Actors.Replication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -34,9 +37,10 @@ internal static class EdgeServer
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddSimpleConsole(console => console.SingleLine = true);
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);     // the command itself says why a start failed
         builder.Logging.AddFilter("Yarp", LogLevel.None); // the cache says in one line what failed
+        builder.Logging.AddFilter(typeof(CertificateOrders).FullName, LogLevel.Information);
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
-        builder.Services.AddSingleEdge(settings.Edge with { TlsPort = settings.Certificate is null ? null : settings.Port });
+        builder.Services.AddSingleEdge(settings.Edge with { TlsPort = settings.HasTls ? settings.Port : null });
         builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
         builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", buckets: null, "Actors.HttpCache"));
         try
@@ -44,7 +48,9 @@ internal static class EdgeServer
             var edge = builder.Build();
             edge.MapWhen(context => context.Connection.LocalPort == management, branch => Manage(branch, management));
             var server = edge.Services.GetRequiredService<SingleEdge>().Server;
-            edge.Run(context => server.ServeAsync(context));
+            edge.Run(context => settings.Ordered?.Served.AnswerChallenge(context) ?? server.ServeAsync(context));
+            if (settings.Ordered is { } ordered)
+                edge.Lifetime.ApplicationStarted.Register(() => StartOrders(edge, ordered));
             return edge;
         }
         catch (IOException e)
@@ -53,13 +59,27 @@ internal static class EdgeServer
         }
     }
 
+    private static void StartOrders(WebApplication edge, FolderCertificates certificates)
+    {
+        var log = edge.Services.GetRequiredService<ILogger<CertificateOrders>>();
+        var jobs = new Jobs(TimeProvider.System, (_, failure, _) => log.LogError("orders pause for a minute: {Reason}", failure.Message));
+        jobs.Repeat("order certificates", TimeSpan.FromMinutes(1), stop => certificates.OrderAsync(TimeProvider.System, log, stop));
+        edge.Lifetime.ApplicationStopping.Register(jobs.Stop);
+    }
+
+    private static SslServerAuthenticationOptions TlsFor(SslClientHelloInfo hello, EdgeSettings settings) => new()
+    {
+        ServerCertificateContext = settings.Ordered?.Served.Of(hello.ServerName.TrimEnd('.').ToLowerInvariant())
+            ?? settings.Certificate?.Context ?? throw new AuthenticationException("the edge has no certificate for this host name"),
+    };
+
     private static void Configure(KestrelServerOptions server, EdgeSettings settings, int management)
     {
         settings.Edge.Local.Limit(server.Limits);
         server.Listen(new NodeAddress(settings.Host, settings.Port).EndPoint, listen =>
         {
-            if (settings.Certificate is not null)
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = settings.Certificate.Context }) });
+            if (settings.HasTls)
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = hello => new(TlsFor(hello.ClientHelloInfo, settings)) });
             listen.UseHttpCacheHits();
         });
         if (settings.PlainPort is { } plain)

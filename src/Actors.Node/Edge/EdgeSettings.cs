@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Actors.Edge.Certificates;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
@@ -23,8 +24,13 @@ internal sealed class EdgeSettings
     /// <summary>For plain text, beside a <see cref="Port"/> with TLS.</summary>
     public int? PlainPort { get; private set; }
 
-    /// <summary>For clients. Without it, they connect in plain text.</summary>
+    /// <summary>For the hosts without an ordered certificate.</summary>
     public CertificateFile? Certificate { get; set; }
+
+    /// <summary>Null without the block <c>acme</c>.</summary>
+    public FolderCertificates? Ordered { get; private set; }
+
+    public bool HasTls => Certificate is not null || Ordered is not null;
 
     /// <summary>For purges and metrics, on the loopback interface. By default the one after <see cref="Port"/>.</summary>
     public int? ManagementPort { get; set; }
@@ -39,12 +45,15 @@ internal sealed class EdgeSettings
     public static EdgeSettings Read(string? file, JsonObject given, Action<string> notice)
     {
         var config = file is null ? ConfigurationFactory.ParseString($"edge.http.port = {DefaultPort}") : ConfigFile.Read(file, notice);
-        var edge = SingleEdgeSettings.BlockOf(config, given, "http", "management-port");
+        var edge = SingleEdgeSettings.BlockOf(config, given, "http", "management-port", "acme");
         var settings = new EdgeSettings { Edge = SingleEdgeSettings.Read(edge), ManagementPort = edge.Port("management-port") };
         var http = edge.Block("http", "host", "port", "plain-port", "certificate", "key");
         (settings.Host, settings.Port, settings.PlainPort) = (http.Host("host"), http.Port("port") ?? settings.Port, http.Port("plain-port"));
         if (http.Has("certificate") || http.Has("key"))
             settings.Certificate = CertificateFile.Read(http.Text("certificate", "the PEM file with the certificate for clients"), http.Text("key", "the PEM file with the key of the certificate"));
+        if (edge.Has("acme") && settings.PlainPort is null)
+            throw http.Fault("plain-port", "is missing: with edge.acme, the authority validates the hosts there, usually at port 80");
+        settings.Ordered = FolderCertificates.Open(edge, settings.Edge.Distribution.Hosts, hasFiles: settings.Certificate is not null);
         foreach (var line in settings.Edge.Distribution.Misleading)
             notice($"warning: {line}");
         return settings;

@@ -56,7 +56,7 @@ public static class EdgeHosting
         foreach (var line in settings.Distribution.Misleading)
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.Edge").LogWarning("{Setting}", line);
         var server = services.GetRequiredService<SingleEdge>().Server;
-        return app.Use(next => context => context.GetEndpoint() is null ? server.ServeAsync(context, otherHosts: next) : next(context));
+        return app.Use(next => server.Logged(context => context.GetEndpoint() is null ? server.ServeAsync(context, next) : next(context)));
     }
 
     internal static IServiceCollection AddSingleEdge(this IServiceCollection services, SingleEdgeSettings settings) =>

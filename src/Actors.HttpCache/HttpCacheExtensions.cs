@@ -48,6 +48,7 @@ public static class HttpCacheExtensions
             .AddSingleton<Forwarder>()
             .AddSingleton<CachingHandler>()
             .AddSingleton<Recorder>()
+            .AddSingleton<AccessLog>()
             .AddSingleton<HitWriter>()
             .AddMetrics()
             .AddSingleton(provider => new HttpCacheStatistics(provider.GetRequiredService<ResponseStore>(), options, provider.GetRequiredService<IMeterFactory>()))
@@ -99,6 +100,7 @@ public static class HttpCacheExtensions
     {
         ArgumentNullException.ThrowIfNull(listen);
         var hits = listen.ApplicationServices.GetRequiredService<HitWriter>();
+        var log = listen.ApplicationServices.GetRequiredService<AccessLog>();
         var patience = listen.KestrelServerOptions.Limits.KeepAliveTimeout / 2;
         var proxies = listen.ApplicationServices.GetRequiredService<HttpCacheOptions>().TrustedProxies;
         if (hits.IsAllowed)
@@ -108,7 +110,7 @@ public static class HttpCacheExtensions
                 if (proxies.Contains((connection.RemoteEndPoint as IPEndPoint)?.Address))
                     return next(connection);
                 var scheme = connection.Features.Get<ITlsConnectionFeature>() is null ? "http://" : "https://";
-                connection.Transport = new Duplex(new HitReader(connection, hits, scheme, patience), connection.Transport.Output);
+                connection.Transport = new Duplex(new HitReader(connection, hits, log, scheme, patience), connection.Transport.Output);
                 return next(connection);
             });
         }

@@ -71,6 +71,8 @@ public sealed class HttpCacheOptions
     /// <summary>See <see cref="InternalHeaders"/>. An application does not, because an edge in front of it needs its tags.</summary>
     internal bool HidesInternalHeaders { get; set; }
 
+    internal Telemetry.AccessLogSettings? AccessLog { get; set; }
+
     /// <summary>Null unless the cache is that of an edge.</summary>
     internal IEdgeRules? Edge { get; set; }
 

@@ -83,7 +83,10 @@ internal sealed class TestEdge : IAsyncDisposable
     {
         _client.Dispose();
         foreach (var server in _servers)
+        {
+            await server.StopAsync();
             await server.DisposeAsync();
+        }
     }
 
     private static WebApplicationBuilder Builder(Action<ListenOptions> listen)

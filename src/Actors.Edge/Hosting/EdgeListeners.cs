@@ -6,6 +6,7 @@ using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.HttpCache;
+using Actors.HttpCache.Telemetry;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -44,7 +45,8 @@ internal sealed class EdgeListeners : IHostLifetime
         builder.Services.AddSingleton(loggers).AddSingleton<IHostLifetime>(this);
         Server = builder.Build();
         Edge = new EdgeNode(node, new EdgeFolder(folder, settings.Certificates, node.Log), Server.Services, Random.Shared);
-        Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : Edge.ServeViewerAsync(context));
+        var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
+        Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : viewers(context));
     }
 
     public WebApplication Server { get; }

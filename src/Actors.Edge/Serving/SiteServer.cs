@@ -21,6 +21,9 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
     /// <summary>The requests that are being answered.</summary>
     public int Load => _load;
 
+    /// <summary>Adds the access log to a way of answering viewers.</summary>
+    public RequestDelegate Logged(RequestDelegate serve) => services.GetRequiredService<AccessLog>().Around(serve);
+
     /// <param name="otherHosts">Answers for a host that no distribution has. Null for 421.</param>
     public Task ServeAsync(HttpContext context, RequestDelegate? otherHosts = null)
     {

@@ -4,6 +4,7 @@ using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Telemetry;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Actors.Edge.Settings;
@@ -14,7 +15,7 @@ internal sealed record LocalSettings
     public static readonly string[] Keys =
     [
         "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "max-origin-connections", "max-waiting", "limits",
-        "trusted-proxies", "buckets", "origin-authority",
+        "trusted-proxies", "buckets", "origin-authority", "access-log",
     ];
 
     private const long DefaultBody = 100 << 20;
@@ -24,6 +25,8 @@ internal sealed record LocalSettings
 
     /// <summary>Sets what viewers may send.</summary>
     public Action<KestrelServerLimits> Limit { get; private init; } = limits => limits.MaxRequestBodySize = DefaultBody;
+
+    public AccessLogSettings? AccessLog { get; private init; }
 
     public TrustedProxies TrustedProxies { get; init; } = TrustedProxies.None;
 
@@ -42,6 +45,7 @@ internal sealed record LocalSettings
             Size = cache => ReadSizes(block, cache, maxObject),
             Limit = server => ReadLimits(limits, server),
             TrustedProxies = ForwardingSettings.ReadTrustedProxies(block),
+            AccessLog = ReadAccessLog(block.Block("access-log", "file", "format"), isEdge),
             Buckets = block.Block("buckets").Names.ToDictionary(name => name, name => BucketSettings.Read(block.Block("buckets"), name)),
             Authorities = isEdge && block.Has("origin-authority") ? ReadAuthorities(block, "origin-authority") : [],
         };
@@ -54,9 +58,19 @@ internal sealed record LocalSettings
 
     public HttpCacheOptions CreateCache()
     {
-        var cache = new HttpCacheOptions { TrustedProxies = TrustedProxies, HidesInternalHeaders = true };
+        var cache = new HttpCacheOptions { TrustedProxies = TrustedProxies, HidesInternalHeaders = true, AccessLog = AccessLog };
         Size(cache);
         return cache;
+    }
+
+    private static AccessLogSettings? ReadAccessLog(SettingsBlock block, bool isEdge)
+    {
+        if (!block.Has("file") && !block.Has("format"))
+            return null;
+        var file = block.Text("file", "the file for the lines, such as \"/var/log/actors/access.log\"");
+        if (file.Length == 0 || (isEdge && (Directory.Exists(file) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(file))))))
+            throw block.Fault("file", $"= {file} must name a file in a folder that exists");
+        return new AccessLogSettings(Path.GetFullPath(file), block.Has("format") && block.Word("format", ["combined", "json"]) == "json");
     }
 
     private static X509Certificate2Collection ReadAuthorities(SettingsBlock block, string key)

@@ -1,6 +1,9 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.IO.Pipelines;
+using System.Net;
 using Actors.HttpCache.Storage;
+using Actors.HttpCache.Telemetry;
 using Microsoft.AspNetCore.Connections;
 
 namespace Actors.HttpCache.Hits;
@@ -13,13 +16,14 @@ namespace Actors.HttpCache.Hits;
 /// <param name="connection">Is aborted if the client stops reading.</param>
 /// <param name="scheme">Such as <c>http://</c>.</param>
 /// <param name="patience">The server must see a request at least this often, or it takes the connection for idle.</param>
-internal sealed class HitReader(ConnectionContext connection, HitWriter hits, string scheme, TimeSpan patience) : PipeReader
+internal sealed class HitReader(ConnectionContext connection, HitWriter hits, AccessLog log, string scheme, TimeSpan patience) : PipeReader
 {
     /// <summary>For a client to read what fills the buffers of its connection.</summary>
     private static readonly TimeSpan ReadLimit = TimeSpan.FromMinutes(2);
 
     private readonly PipeReader _input = connection.Transport.Input;
     private readonly PipeWriter _output = connection.Transport.Output;
+    private readonly byte[] _address = AccessLog.TextOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
     private ReadOnlySequence<byte> _shown;
     private long _shownAt = Environment.TickCount64;
     private int _length;
@@ -56,44 +60,61 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, st
             if (result.IsCompleted || result.IsCanceled || !result.Buffer.IsSingleSegment)
                 return ForServer(result, 0);
             var isServersTurn = Environment.TickCount64 - _shownAt > patience.TotalMilliseconds;
-            var served = Serve(result.Buffer.FirstSpan, isServersTurn, out var next, out var body);
+            var served = Serve(result.Buffer.FirstSpan, isServersTurn, out var next, out var large);
             if (served == 0)
                 return ForServer(result, next);
+            var request = large is null ? [] : result.Buffer.Slice(served - next, next).ToArray();
             _input.AdvanceTo(result.Buffer.GetPosition(served));
             await FlushAsync(_output.FlushAsync(cancellationToken));
-            if (body is not null)
-                await SendAsync(body, cancellationToken);
+            if (large is not null)
+                await SendAsync(request, large, cancellationToken);
         }
     }
 
     /// <summary>Answers the requests at the beginning of the data, as far as they are hits.</summary>
     /// <param name="isServersTurn">Leaves the first one to the server.</param>
-    /// <param name="next">The length of the request after them; 0 if it is unknown.</param>
-    /// <param name="body">What is still to be sent for the last one.</param>
+    /// <param name="next">The length of the last request that was read; 0 if it is unknown.</param>
+    /// <param name="large">The response to that request, if its body is still to be sent.</param>
     /// <returns>The length of the requests that were answered.</returns>
-    private int Serve(ReadOnlySpan<byte> data, bool isServersTurn, out int next, out Body? body)
+    private int Serve(ReadOnlySpan<byte> data, bool isServersTurn, out int next, out StoredResponse? large)
     {
         var served = 0;
-        body = null;
-        while (body is null && PlainRequest.TryRead(data[served..], out var request))
+        large = null;
+        while (PlainRequest.TryRead(data[served..], out var request))
         {
             next = request.Length;
-            if (isServersTurn || !hits.TryWrite(request, scheme, _output, out body))
+            if (isServersTurn || !hits.TryWrite(request, scheme, _output, out var hit))
                 return served;
             served += next;
+            if (hit.Body.Length >= Body.ChunkSize)
+            {
+                large = hit;
+                return served;
+            }
+
+            log.Hit(request, _address, hit.Status, hit.Body.Length, TimeSpan.Zero);
         }
 
         next = 0;
         return served;
     }
 
-    private async ValueTask SendAsync(Body body, CancellationToken cancellationToken)
+    private async ValueTask SendAsync(byte[] request, StoredResponse hit, CancellationToken cancellationToken)
     {
-        using var reader = body.Open(0);
-        while (await reader.ReadAsync(cancellationToken) is { IsEmpty: false } bytes)
+        var began = Stopwatch.GetTimestamp();
+        using var reader = hit.Body.Open(0);
+        try
         {
-            if (!await FlushAsync(_output.WriteAsync(bytes, cancellationToken)))
-                return;
+            while (await reader.ReadAsync(cancellationToken) is { IsEmpty: false } bytes)
+            {
+                if (!await FlushAsync(_output.WriteAsync(bytes, cancellationToken)))
+                    return;
+            }
+        }
+        finally
+        {
+            if (PlainRequest.TryRead(request, out var plain))
+                log.Hit(plain, _address, hit.Status, reader.Position, Stopwatch.GetElapsedTime(began));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -21,11 +22,11 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
     /// <summary>The application has no use for an <see cref="HttpContext"/> of each hit.</summary>
     public bool IsAllowed => options.Events.OnAnswered is null;
 
-    /// <summary>Writes the response if it is fresh and in memory. A long body is left to the caller.</summary>
+    /// <summary>Writes the response if it is fresh and in memory. A body with full chunks is left to the caller.</summary>
     /// <returns>False if the server must answer.</returns>
-    public bool TryWrite(in PlainRequest request, ReadOnlySpan<char> scheme, PipeWriter output, out Body? rest)
+    public bool TryWrite(in PlainRequest request, ReadOnlySpan<char> scheme, PipeWriter output, [NotNullWhen(true)] out StoredResponse? hit)
     {
-        rest = null;
+        hit = null;
         if (request.Host.IsEmpty || Room + request.Host.Length + request.Target.Length > MaxUrl || Find(request, scheme, out var route) is not { } stored)
             return false;
         var now = options.Clock.Now;
@@ -53,8 +54,7 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         statistics.Sent(stored.Body.Length);
         if (stored.Body.Length < Body.ChunkSize)
             output.Write(stored.Body.Tail.Span);
-        else
-            rest = stored.Body;
+        hit = stored;
         return true;
     }
 

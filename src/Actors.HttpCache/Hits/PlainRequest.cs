@@ -31,6 +31,9 @@ internal readonly ref struct PlainRequest
     /// <summary>Empty if the request names conditions, a range or anything else that changes the answer.</summary>
     public ReadOnlySpan<byte> Host { get; }
 
+    public ReadOnlySpan<byte> Referer { get; private init; }
+    public ReadOnlySpan<byte> Agent { get; private init; }
+
     /// <summary>Of the whole request.</summary>
     public int Length { get; }
 
@@ -43,7 +46,7 @@ internal readonly ref struct PlainRequest
             return false;
         var target = data[4..(end - 9)];
         var isUsual = IsUsual(target);
-        var host = default(ReadOnlySpan<byte>);
+        ReadOnlySpan<byte> host = default, referer = default, agent = default;
         var headers = data[end..];
         var rest = headers;
         while (true)
@@ -69,6 +72,12 @@ internal readonly ref struct PlainRequest
                     break;
                 case Kind.Connection when !Ascii.EqualsIgnoreCase(value, "keep-alive"u8):
                     return false;
+                case Kind.Referer:
+                    referer = value;
+                    break;
+                case Kind.Agent:
+                    agent = value;
+                    break;
                 case Kind.Host:
                     isUsual &= host.IsEmpty && !value.IsEmpty && !value.ContainsAnyExcept(HostBytes) && !value.EndsWith(":80"u8) && !value.EndsWith(":443"u8);
                     host = value;
@@ -78,7 +87,7 @@ internal readonly ref struct PlainRequest
 
         if (!rest.StartsWith("\r\n"u8))
             return false;
-        request = new PlainRequest(target, isUsual ? host : default, headers, data.Length - rest.Length + 2);
+        request = new PlainRequest(target, isUsual ? host : default, headers, data.Length - rest.Length + 2) { Referer = referer, Agent = agent };
         return true;
     }
 
@@ -106,6 +115,8 @@ internal readonly ref struct PlainRequest
     {
         Other,
         Host,
+        Referer,
+        Agent,
         Connection,
         Condition,
         Body,
@@ -119,8 +130,10 @@ internal readonly ref struct PlainRequest
         6 when Is(name, "Pragma"u8) => Kind.Condition,
         6 when Is(name, "Expect"u8) => Kind.Body,
         7 when Is(name, "Upgrade"u8) => Kind.Body,
+        7 when Is(name, "Referer"u8) => Kind.Referer,
         8 when Is(name, "If-Match"u8) || Is(name, "If-Range"u8) || Is(name, "CDN-Loop"u8) => Kind.Condition,
         10 when Is(name, "Connection"u8) => Kind.Connection,
+        10 when Is(name, "User-Agent"u8) => Kind.Agent,
         13 when Is(name, "Cache-Control"u8) || Is(name, "If-None-Match"u8) => Kind.Condition,
         14 when Is(name, "Content-Length"u8) => Kind.Body,
         17 when Is(name, "If-Modified-Since"u8) => Kind.Condition,

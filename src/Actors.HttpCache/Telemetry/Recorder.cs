@@ -49,11 +49,11 @@ internal sealed class Recorder(HttpCacheStatistics statistics, HttpCacheOptions 
 
     public OriginCall Begin(string method, string url, ActivityContext trace) => new(method, url, trace, statistics, options.Events);
 
-    private static void Count(HttpContext context, Action<long> count) =>
+    public static void Count(HttpContext context, Action<long> count) =>
         context.Features.Set<IHttpResponseBodyFeature>(new CountedBody(context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), count));
 
     /// <summary>The last cache that reports is this one.</summary>
-    private static HttpCacheResult ResultOf(string status)
+    public static HttpCacheResult ResultOf(string status)
     {
         var own = status.AsSpan(Math.Max(status.LastIndexOf("actors; ", StringComparison.Ordinal), 0)); // a key has no spaces
         return own.Contains("; hit", StringComparison.Ordinal) ? HttpCacheResult.Hit

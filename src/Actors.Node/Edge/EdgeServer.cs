@@ -48,7 +48,7 @@ internal static class EdgeServer
             var edge = builder.Build();
             edge.MapWhen(context => context.Connection.LocalPort == management, branch => Manage(branch, management));
             var server = edge.Services.GetRequiredService<SingleEdge>().Server;
-            edge.Run(context => settings.Ordered?.Served.AnswerChallenge(context) ?? server.ServeAsync(context));
+            edge.Run(server.Logged(context => settings.Ordered?.Served.AnswerChallenge(context) ?? server.ServeAsync(context)));
             if (settings.Ordered is { } ordered)
                 edge.Lifetime.ApplicationStarted.Register(() => StartOrders(edge, ordered));
             return edge;

@@ -37,8 +37,17 @@ internal sealed class Origins(
     /// <summary>The same for the fastest of some origins. Null if none has answered recently.</summary>
     public double? LatencyOf(IReadOnlyList<string> origins)
     {
+        var (least, now) = ((double?)null, Now);
         lock (_gate)
-            return origins.Min(origin => _fastest.TryGetValue(origin, out var known) && Now - known.At < Memory ? known.Latency.TotalMilliseconds : (double?)null);
+        {
+            for (var i = 0; i < origins.Count; i++)
+            {
+                if (_fastest.TryGetValue(origins[i], out var known) && now - known.At < Memory)
+                    least = Math.Min(least ?? double.MaxValue, known.Latency.TotalMilliseconds);
+            }
+        }
+
+        return least;
     }
 
     /// <summary>A request that changes something, or that has a body, is sent only once.</summary>

@@ -18,24 +18,37 @@ internal sealed class Owners(NetworkNode node, Origins origins)
     private const double LeastGainMs = 50;
 
     /// <summary>Rendezvous hashing: all edges find the same order, and the loss of an edge moves only its own objects.</summary>
-    public static IEnumerable<WatchedEdge> InOrder(IEnumerable<WatchedEdge> edges, string key) => edges.OrderBy(edge => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{edge.Name} {key}")));
+    public static IEnumerable<WatchedEdge> InOrder(IEnumerable<WatchedEdge> edges, string key) => edges.OrderBy(edge => RankOf(edge, key));
 
     /// <param name="role">The role in which this edge was asked.</param>
     public IReadOnlyList<Hop> HopsFor(Route route, string target, Role role)
     {
         var (key, home) = (route.Site.Id + target, node.Settings.Region);
-        List<Hop> hops = role is Role.Edge ? [.. OwnersIn(home, key).Select(edge => new Hop(edge, Role.Owner))] : [];
+        List<Hop> hops = role is Role.Edge ? OwnersIn(home, key, Role.Owner) : [];
         if (role is not Role.Shield && (route.Behavior.Shield ?? Detour(route.Behavior.Origins)) is { } shield && shield != home)
-            hops.AddRange(OwnersIn(shield, key).Select(edge => new Hop(edge, Role.Shield)));
+            hops.AddRange(OwnersIn(shield, key, Role.Shield));
         return hops;
     }
 
-    /// <summary>The owner and its deputy, as far as they come before this edge.</summary>
-    private IEnumerable<WatchedEdge> OwnersIn(string region, string key)
+    private static ulong RankOf(WatchedEdge edge, string key) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{edge.Name} {key}"));
+
+    /// <summary>The owner and its deputy, as far as they come before this edge. The owner itself needs no sorting.</summary>
+    private List<Hop> OwnersIn(string region, string key, Role role)
     {
-        var live = node.Edges.All.Where(edge => edge.Address.Region == region && (edge.IsLive || edge.Name == node.Settings.Node)).ToList();
-        var limit = Math.Max(HighLoad, 1.25 * (live.Average(edge => edge.Report?.Load) ?? 0));
-        return InOrder(live, key).TakeWhile(edge => edge.Name != node.Settings.Node).Where(edge => edge.Report!.Load <= limit).Take(2);
+        var (live, ownRank) = (new List<(ulong Rank, WatchedEdge Edge)>(), ulong.MaxValue);
+        foreach (var edge in node.Edges.All)
+        {
+            var isSelf = edge.Name == node.Settings.Node;
+            if (edge.Address.Region != region || !(isSelf || edge.IsLive))
+                continue;
+            live.Add((RankOf(edge, key), edge));
+            ownRank = isSelf ? live[^1].Rank : ownRank;
+        }
+
+        if (live.FindAll(other => other.Rank < ownRank) is not [_, ..] before)
+            return [];
+        var limit = Math.Max(HighLoad, 1.25 * (live.Average(each => each.Edge.Report?.Load) ?? 0));
+        return [.. before.Where(each => each.Edge.Report!.Load <= limit).OrderBy(each => each.Rank).Take(2).Select(each => new Hop(each.Edge, role))];
     }
 
     /// <summary>A region through which the origin answers at least a fifth sooner than on the direct path.</summary>

@@ -45,14 +45,18 @@ internal sealed class MeteredStream(Socket socket, Portion? portion, Action<long
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        await PayAsync();
+        if (portion is not null)
+            await PayAsync();
         var length = await base.ReadAsync(buffer[..Math.Min(buffer.Length, MaxRead)], cancellationToken);
         _hasEnded = length == 0 && !buffer.IsEmpty;
         Count(length);
         return length;
     }
 
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        portion is null ? base.WriteAsync(buffer, cancellationToken) : PayAndWriteAsync(buffer, cancellationToken);
+
+    private async ValueTask PayAndWriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
     {
         await PayAsync();
         await base.WriteAsync(buffer, cancellationToken);

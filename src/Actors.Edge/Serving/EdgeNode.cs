@@ -36,7 +36,7 @@ internal sealed class EdgeNode : IEdge
     }
 
     public Follower Follower { get; }
-    public string LoopMark => _node.Settings.LoopMark;
+    public string LoopMark => field ??= _node.Settings.LoopMark;
     public bool IsReady => Follower.HasLease || Follower.Sites.State.Revision > 0;
     public int? TlsPort => _node.Settings.Self!.Tls?.Port;
 

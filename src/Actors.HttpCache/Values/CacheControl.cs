@@ -8,6 +8,11 @@ namespace Actors.HttpCache.Values;
 internal sealed class CacheControl
 {
     private static readonly string[] Numeric = ["max-age", "s-maxage", "stale-while-revalidate", "stale-if-error"];
+    private static readonly CacheControl None = new([], isTargeted: false);
+
+    /// <summary>One miss reads its header several times, and an origin sends few different ones.</summary>
+    [ThreadStatic]
+    private static (StringValues Lines, CacheControl Control) _last;
 
     private readonly Dictionary<string, string> _directives;
 
@@ -34,7 +39,7 @@ internal sealed class CacheControl
     public TimeSpan? MinFresh => Seconds("min-fresh");
 
     public static CacheControl OfRequest(IHeaderDictionary headers) =>
-        headers.CacheControl.Count == 0 && headers.Pragma.Any(value => value?.Contains("no-cache", StringComparison.OrdinalIgnoreCase) == true)
+        headers.CacheControl.Count == 0 && headers.Pragma.ToString().Contains("no-cache", StringComparison.OrdinalIgnoreCase)
             ? Parse("no-cache")
             : Parse(headers.CacheControl);
 
@@ -56,6 +61,10 @@ internal sealed class CacheControl
     /// <summary>The tolerant form of RFC 9111, section 5.2: letter case does not matter, numbers may be quoted, the first of two equal directives counts.</summary>
     public static CacheControl Parse(StringValues lines)
     {
+        if (lines.Count == 0)
+            return None;
+        if (_last.Lines == lines)
+            return _last.Control;
         var directives = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var directive in HeaderList.Split(lines))
         {
@@ -66,7 +75,8 @@ internal sealed class CacheControl
                 directives.TryAdd(directive[..equals], directive[(equals + 1)..].Trim('"'));
         }
 
-        return new CacheControl(directives, isTargeted: false);
+        _last = (lines, new CacheControl(directives, isTargeted: false));
+        return _last.Control;
     }
 
     private bool Has(string name) => _directives.ContainsKey(name);

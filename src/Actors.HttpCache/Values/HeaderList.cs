@@ -6,7 +6,9 @@ namespace Actors.HttpCache.Values;
 internal static class HeaderList
 {
     /// <summary>Each element without the white space around it. Commas in quoted strings separate nothing, and empty elements are left out.</summary>
-    public static IEnumerable<string> Split(StringValues lines)
+    public static IEnumerable<string> Split(StringValues lines) => lines.Count == 0 ? [] : Elements(lines);
+
+    private static IEnumerable<string> Elements(StringValues lines)
     {
         foreach (var line in lines)
         {

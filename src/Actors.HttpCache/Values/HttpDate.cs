@@ -11,11 +11,14 @@ internal static class HttpDate
     /// <summary>The date, or null if the text is none. The day of the week says nothing new, so a wrong one does not matter.</summary>
     public static DateTimeOffset? Parse(string? text)
     {
+        if (text is null)
+            return null;
+
         // The usual format in a fraction of the time.
-        if (DateTimeOffset.TryParseExact(text, "r", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var usual))
+        if (DateTimeOffset.TryParseExact(text, "r", CultureInfo.InvariantCulture, DateTimeStyles.None, out var usual))
             return usual;
-        var weekday = text?.TakeWhile(char.IsAsciiLetter).Count() ?? 0;
-        return weekday >= 3 && DateTimeOffset.TryParseExact(text![weekday..].ToUpperInvariant(), Formats, Culture, DateTimeStyles.AssumeUniversal, out var date)
+        var weekday = text.TakeWhile(char.IsAsciiLetter).Count();
+        return weekday >= 3 && DateTimeOffset.TryParseExact(text[weekday..].ToUpperInvariant(), Formats, Culture, DateTimeStyles.AssumeUniversal, out var date)
             ? date
             : null;
     }

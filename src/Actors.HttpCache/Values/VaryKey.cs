@@ -27,6 +27,8 @@ internal sealed class VaryKey
     /// <param name="request">The headers of the request that it answers.</param>
     public static VaryKey Of(IHeaderDictionary response, IHeaderDictionary request)
     {
+        if (response.Vary.Count == 0)
+            return Empty.With(request);
         string[] names = [.. HeaderList.Split(response.Vary).Select(name => name.ToLowerInvariant()).Distinct().Order(StringComparer.Ordinal)];
         return Of(names, request);
     }
@@ -74,6 +76,8 @@ internal sealed class VaryKey
         var elements = HeaderList.Split(lines);
         return "=" + name switch
         {
+            Site => lines.ToString(),
+
             // The order of codings means nothing. That of languages does to many origins.
             "accept-encoding" => AcceptedCodings.Of(lines),
             "accept-language" => string.Join(',', elements).ToLowerInvariant(),

@@ -14,6 +14,8 @@ public sealed class PublicApiTests
     [InlineData("Actors.TestKit")]
     [InlineData("Actors.Hosting")]
     [InlineData("Actors.Hosting.Http")]
+    [InlineData("Actors.HttpCache")]
+    [InlineData("Actors.Edge")]
     public void The_public_types_of_a_package_are_the_approved_ones(string package)
     {
         // The excluded attribute names a class that the compiler numbers. A new method changes the numbers of all later ones.

@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Broadcast;
 using Actors.Delivery;
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 using Actors.GroupDirectory;
 using Actors.Membership;
@@ -71,6 +72,24 @@ public sealed class StoredRecordsTests
         ]);
 
         async Task<Change> ChangeAsync(ControlRequest request) => Json.Read<Change>((await group.SubmitAsync(Json.Write(request))).Payload.Span);
+    }
+
+    [Fact]
+    public void The_records_of_certificates_are_the_approved_ones()
+    {
+        var (key, time) = (new SealedKey(KeySeal.Of(new string('a', 32))!.Ids[0], [1, 2, 3]), DateTimeOffset.UnixEpoch);
+        var record = new HostCertificate("site.test", 7)
+        {
+            Issued = new("PEM", key, "directory", time, time),
+            Attempt = new(time, "directory", key, IsRepeat: true, "order", "token.thumbprint"),
+        };
+        object[] records =
+        [
+            new ControlRequest(ControlOperation.AddAccount, "account") { AccountKey = key },
+            new ControlRequest(ControlOperation.SetCertificate) { Certificate = record },
+            new Change(7) { Certificate = record },
+        ];
+        Require("StoredCertificateRecords", [.. records.Select(each => Encoding.UTF8.GetString(Json.Write(each)))]);
     }
 
     private static IEnumerable<string> Group()

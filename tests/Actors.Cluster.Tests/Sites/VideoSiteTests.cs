@@ -48,7 +48,8 @@ public sealed class VideoSiteTests(ITestOutputHelper output) : IDisposable
         var played = await NodeProgram.RunAsync(player, _folder.Path, TimeSpan.FromSeconds(1.5 * Seconds)).SucceedsAsync();
         output.WriteLine(played.Error);
         var frames = played.Output.Split('\n').Where(line => line is [not '#', ..]);
-        Assert.Equal(Enumerable.Range(0, Seconds * Rate), frames.Select(line => int.Parse(line.Split(',')[2], CultureInfo.InvariantCulture)));
+        var times = frames.Select(line => int.Parse(line.Split(',')[2], CultureInfo.InvariantCulture));
+        Assert.Equal(Enumerable.Range(0, Seconds * Rate), times);
     }
 
     private async Task<WebApplication> StartOriginAsync()

@@ -42,6 +42,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     /// <summary>This edge gets no broadcasts, so it learns of changes only when it asks.</summary>
     public string? Deaf { get; init; }
 
+    /// <summary>Nodes that never answer. With any, an edge is a full node, which looks for the control group among them too.</summary>
+    public IReadOnlyList<NodeId> DeadNodes { get; init; } = [];
+
     public SimHost this[string name] => _hosts[name];
 
     /// <summary>Changes the settings of single nodes.</summary>
@@ -66,6 +69,8 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
             StateMachine = machine,
         }.Validated();
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;
+        foreach (var node in DeadNodes)
+            simulation.AddNode(node.Value, _ => { });
         foreach (var member in group.InitialMembers)
             simulation.AddNode(member.Value, context => StartControl(context, group));
         foreach (var edge in settings.Edges)
@@ -85,7 +90,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
 
     private void StartEdge(SimNodeContext context, GroupSettings group, EdgeAddress address, Disk disk)
     {
-        var host = HostOf(context, address.Region, new ClusterNode(SimParts.Of(context, group.InitialMembers), [group]));
+        var host = HostOf(context, address.Region, DeadNodes.Count == 0
+            ? new ClusterNode(SimParts.Of(context, group.InitialMembers), [group])
+            : SimGroup.Run(simulation, context, [.. group.InitialMembers, context.Id, .. DeadNodes], [group], GroupLevel.Newest));
         var cache = new HttpCacheOptions { TimeProvider = host.Node.Time, Begin = host.Process.Begin };
         _services.Add(new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddSingleton(typeof(ILogger<>), typeof(NullLogger<>))
             .AddSingleton<IHttpContextFactory, DefaultHttpContextFactory>().AddHttpCache(cache).BuildServiceProvider());

@@ -30,6 +30,9 @@ internal sealed record NodesChanged(IReadOnlyList<NodeId> Nodes, IReadOnlyList<N
 {
     /// <summary>Why a client node cannot reach the group; usually empty. Calls wait meanwhile, and fail with this text.</summary>
     public string WhyWaits { get; init; } = "";
+
+    /// <summary>How many of the first nodes are those of the group. 0 when that is unknown.</summary>
+    public int Holders { get; init; }
 }
 
 /// <summary>Local → client: ask <paramref name="Primary"/> to hand over. Completes with an empty text when the hand-over has begun, or with the refusal.</summary>

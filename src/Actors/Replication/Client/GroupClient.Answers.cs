@@ -5,6 +5,11 @@ namespace Actors.Replication.Client;
 /// <summary>How a client handles replies, redirects and missing answers.</summary>
 internal sealed partial class GroupClient
 {
+    /// <summary>A client searches up to so many nodes in a plain circle.</summary>
+    public const int FewNodes = 16;
+
+    private const int OthersInARow = 8;
+
     /// <summary>A change of the leader causes a few silences. Only more of them say that the network is slow.</summary>
     private const int SilencesPerBackoff = 3;
 
@@ -252,7 +257,7 @@ internal sealed partial class GroupClient
         _outside.Clear();
         if (_home.IsNone && (++_silences % SilencesPerBackoff == 0 || _unanswered.Count > FewMessages))
             _roundTrip.Expired();
-        _target = _home.IsNone || _target == _home ? NextAfter(_target) : _home;
+        _target = _home.IsNone || _target == _home ? NextAfter(_target, isSilent: true) : _home;
         _heardUpTo = _number;
     }
 
@@ -262,15 +267,18 @@ internal sealed partial class GroupClient
         return _registration is null ? calls : calls.Append(_registration);
     }
 
-    private NodeId NextAfter(NodeId node)
+    /// <summary>Among many nodes, the search returns to the group's own nodes after a few others, or after one that is silent.</summary>
+    private NodeId NextAfter(NodeId node, bool isSilent = false)
     {
-        for (var i = 0; i < _nodes.Count; i++)
-        {
-            if (_nodes[i] == node)
-                return _nodes[(i + 1) % _nodes.Count];
-        }
-
-        return _nodes[0];
+        var place = _nodes.TakeWhile(other => other != node).Count();
+        var others = _nodes.Count - _holders;
+        if (_nodes.Count <= FewNodes || _holders == 0 || others == 0 || place + 1 < _holders)
+            return _nodes[place + 1 < _nodes.Count ? place + 1 : 0];
+        if (place >= _holders && (isSilent || _nextOther % OthersInARow == 0))
+            return _nodes[0];
+        var next = _nodes[_holders + (_nextOther % others)];
+        _nextOther = (_nextOther + 1) % others;
+        return next;
     }
 
     /// <summary>Handles the answer to message <paramref name="number"/> in which the own node's replica reports that no replica on this side of a partition can serve.</summary>

@@ -53,6 +53,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private TimeSpan _redirectedAt;
     private int _outsiders;                     // how many nodes without a replica have answered, one after the other
     private int _silences;                      // how many targets were silent, one after the other
+    private int _holders;                       // see NodesChanged
+    private int _nextOther;                     // where the search continues among the nodes that follow the holders
     private LogPosition _session;
     private Call? _registration;
     private string _whyNoSession = "";          // the last refusal to open a session
@@ -116,7 +118,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void OnNodesChanged(NodesChanged m)
     {
         var resumes = _whyWaits.Length > 0 && m.WhyWaits.Length == 0;
-        (_nodes, _asked, _whyWaits) = (m.Nodes, m.Asked, m.WhyWaits);
+        (_nodes, _asked, _whyWaits, _holders) = (m.Nodes, m.Asked, m.WhyWaits, m.Holders);
         if (resumes || !_nodes.Contains(_target) || (_home.IsNone && _runs.Count == 0))
             _target = _nodes[0];
         _outside.Clear();

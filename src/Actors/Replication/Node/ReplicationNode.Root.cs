@@ -73,7 +73,7 @@ public sealed partial class ReplicationNode
         var first = _environment.Root?.HoldersOf(group) ?? _groups.GetValueOrDefault(group)?.InitialMembers ?? [];
         first = HasRoot ? [.. first.Where(all.Contains)] : first;
         var nodes = HasFixedNodes(group) ? first : [.. first, .. all.Except(first)];
-        return new NodesChanged(nodes, _environment.IsLarge ? [.. first.Union([_environment.Node])] : nodes);
+        return new NodesChanged(nodes, _environment.IsLarge ? [.. first.Union([_environment.Node])] : nodes) { Holders = first.Count };
     }
 
     private IActorRef ClientOf(GroupId group)

@@ -288,7 +288,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         var home = _groups.ContainsKey(group) && Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
         var props = GroupClient.Props(group, nodes.Nodes, home, _environment.Peers, _environment.Clock, _client);
         Context.Watch(_clients[group] = Context.ActorOf(props, $"c-{group}"));
-        if (_environment.IsLarge)
+        if (_environment.IsLarge || nodes.Nodes.Count > GroupClient.FewNodes)
             _clients[group].Tell(nodes);
     }
 

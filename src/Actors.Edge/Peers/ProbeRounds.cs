@@ -14,7 +14,7 @@ internal sealed class ProbeRounds(NetworkSettings network, IReadOnlyList<Watched
     /// <summary>The questions in one round. A network with no more edges needs no turns.</summary>
     public const int Size = 16;
 
-    /// <summary>The edges of the own region are the owners, so they get this many turns for one of another edge.</summary>
+    /// <summary>The live edges of the own region are the owners, so they get this many turns for one of another edge.</summary>
     private const int RegionWeight = 4;
 
     private const int RumourRounds = 5;
@@ -76,7 +76,8 @@ internal sealed class ProbeRounds(NetworkSettings network, IReadOnlyList<Watched
             return _turns[edge.Name].AskedIn <= _round - RecentRounds;
     }
 
-    private long Urgency(Turn turn) => (_round - turn.AskedIn) * (turn.Edge.Address.Region == network.Region ? RegionWeight : 1);
+    private long Urgency(Turn turn) =>
+        (_round - turn.AskedIn) * (turn.Edge.IsLive && turn.Edge.Address.Region == network.Region ? RegionWeight : 1);
 
     /// <param name="Lot">Differs from node to node, so that they do not all ask the same edges at once.</param>
     private sealed record Turn(WatchedEdge Edge, ulong Lot)

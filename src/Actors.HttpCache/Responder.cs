@@ -14,6 +14,7 @@ internal static class Responder
         HttpContext context, StoredResponse stored, CacheStatus status, DateTimeOffset now, Func<ByteRange, Task>? send = null)
     {
         var (request, response) = (context.Request, context.Response);
+        stored = stored.Unpack();
         response.StatusCode = stored.Status;
         foreach (var (name, value) in stored.Headers)
             response.Headers[name] = value;

@@ -149,6 +149,22 @@ public sealed class DiskStoreTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task The_index_takes_at_most_half_of_the_memory_also_after_a_restart_with_less()
+    {
+        const int Count = 15_000;
+        foreach (var (capacity, saves) in new[] { (4 << 20, Count), (2 << 20, 0) })
+        {
+            var memory = new MemoryStore(capacity, maxVariants: 1);
+            using var store = new DiskStore(_folder.FullName, "", 1 << 30, maxVariants: 1, memory, NullLogger.Instance);
+            for (var i = 1; i <= saves; i++)
+                await store.SaveAsync(Key(i), await ResponseAsync(1, 1, () => new DiskChunks(store, Key(i))), () => true);
+            Assert.InRange(memory.Use.Fixed, capacity / 3, capacity / 2);
+            Assert.Null(await FindAsync(store, Key(1)));
+            Assert.Equal(1, await FindAsync(store, Key(Count)));
+        }
+    }
+
     private static DiskStore Open(string folder, long capacity = 64 << 20) => new(folder, "", capacity, maxVariants: 4, Memory, NullLogger.Instance);
 
     /// <summary>Three groups of three URLs.</summary>

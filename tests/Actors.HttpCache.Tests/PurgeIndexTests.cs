@@ -54,6 +54,7 @@ public sealed class PurgeIndexTests : IDisposable
         for (var i = 0; i < 1_000; i++)
         {
             var response = Response(new HeaderDictionary(new Dictionary<string, StringValues>(names) { ["Cache-Tag"] = $"t{i}" }));
+            response.Headers["X-Unusual"] = "\t";       // the store keeps this dictionary, because it cannot pack it
             _store.Put(new CacheKey(Root + i), response);
             _store.Put(new CacheKey("http://b.test/" + i), response);
         }

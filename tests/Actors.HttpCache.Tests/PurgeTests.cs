@@ -101,7 +101,8 @@ public sealed class PurgeTests : IDisposable
             Interlocked.Exchange(ref onRead, null)?.Invoke();
             return 0;
         });
-        site.Store.Put(key, stored with { Headers = new HeaderDictionary(new Dictionary<string, StringValues>(stored.Headers, names)) });
+        var unpackable = new Dictionary<string, StringValues>(stored.Headers, names) { ["X-Unusual"] = "\t" };
+        site.Store.Put(key, stored with { Headers = new HeaderDictionary(unpackable) });
         onRead = () => Task.Run(() => site.GetAsync("/Cache-Tag/news")).Wait();     // when the search reads the tags
 
         Assert.Equal(1, await site.PurgeAsync("tag:shop"));

@@ -8,6 +8,7 @@ namespace Actors.HttpCache.Tests;
 public sealed class StorageTests
 {
     private static readonly HeaderDictionary NoHeaders = [];
+    private static readonly string[] Names = ["Age", "cache-tag", "ETag", "X-A", "x b"];
     private static readonly MemoryStore Memory = new(long.MaxValue, maxVariants: 1);
 
     [Fact]
@@ -122,7 +123,9 @@ public sealed class StorageTests
         const int Room = 200;
         var random = new Random(Seed);
         var response = Response(1000);
-        var store = new MemoryStore(Room * response.Size, maxVariants: 1);
+        var one = new MemoryStore(1 << 20, maxVariants: 1);
+        one.Put(Key(1000), response);
+        var store = new MemoryStore(Room * one.Use.Bytes, maxVariants: 1);
         var recent = new LinkedList<int>();
         var (hits, lruHits) = (0, 0);
         for (var i = 0; i < 40_000; i++)
@@ -167,11 +170,23 @@ public sealed class StorageTests
         var store = new MemoryStore(1 << 20, maxVariants: 9);
         foreach (var response in isNewerFirst ? new[] { newer, older } : [older, newer])
             store.Put(Key(1), response);
-        Assert.Same(newer, store.Find(Key(1), german));
-        Assert.Same(older, store.Find(Key(1), NoHeaders));
+        Assert.Same(newer.Body, store.Find(Key(1), german)!.Body);
+        Assert.Same(older.Body, store.Find(Key(1), NoHeaders)!.Body);
 
         static StoredResponse Dated(int second) => Response(10) with { Headers = new HeaderDictionary { ["Date"] = $"Fri, 02 Jan 2026 03:04:{second:d2} GMT" } };
     }
+
+    [Fact]
+    public void A_packed_response_has_the_same_headers() => Gen.Select(
+        Gen.Int[0, 4].Select(i => Names[i]), Gen.Char["ab :\u00e4ab :\r\u20ac"].Array[0, 3]).Array[0, 5].Sample(lines =>
+    {
+        var headers = new HeaderDictionary();
+        foreach (var name in lines.GroupBy(line => line.Item1, line => new string(line.Item2)))
+            headers[name.Key] = name.ToArray();
+        var packed = (Response(0) with { Headers = headers }).Pack();
+        Assert.Equal(headers.Keys.Order(), packed.Headers.Keys.Order());
+        Assert.All(headers, header => Assert.True(header.Value == packed.Headers[header.Key] && header.Value == packed.Header(header.Key)));
+    });
 
     private static CacheKey Key(int number) => new("http://a.test/" + number);
 

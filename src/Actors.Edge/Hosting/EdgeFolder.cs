@@ -16,6 +16,9 @@ internal sealed class EdgeFolder(string folder, string certificates, ILogger log
     private readonly string _file = Path.GetFullPath(Path.Combine(folder, "state"));
     private readonly Dictionary<string, CertificateFile> _certificates = [];
 
+    /// <summary>Frees some space on the disk. False if there is no more to free.</summary>
+    public Func<bool> MakeRoom { get; init; } = () => false;
+
     public EdgeState Read()
     {
         if (!File.Exists(_file))
@@ -32,8 +35,7 @@ internal sealed class EdgeFolder(string folder, string certificates, ILogger log
         try
         {
             var json = Json.Write(state);
-            Durable.CreateDirectory(Path.GetDirectoryName(_file)!);
-            Durable.ReplaceFile(_file, [.. XxHash3.Hash(json), .. json]);
+            Replace([.. XxHash3.Hash(json), .. json]);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -47,5 +49,25 @@ internal sealed class EdgeFolder(string folder, string certificates, ILogger log
     {
         var file = Path.Combine(certificates, name);
         return (_certificates[name] = _certificates.GetValueOrDefault(name)?.Renewed() ?? CertificateFile.Read(file + ".pem", file + ".key")).Context;
+    }
+
+    /// <summary>ENOSPC, EDQUOT of Linux, and ERROR_DISK_FULL of Windows.</summary>
+    private static bool IsFull(IOException e) => e.HResult is 28 or 122 or unchecked((int)0x80070070);
+
+    private void Replace(byte[] content)
+    {
+        while (true)
+        {
+            try
+            {
+                Durable.CreateDirectory(Path.GetDirectoryName(_file)!);
+                Durable.ReplaceFile(_file, content);
+                return;
+            }
+            catch (IOException e) when (IsFull(e) && MakeRoom())
+            {
+                log.LogWarning("The disk is full: the oldest copies make room for {File}", _file);
+            }
+        }
     }
 }

@@ -6,6 +6,7 @@ using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.HttpCache;
+using Actors.HttpCache.Storage;
 using Actors.HttpCache.Telemetry;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
@@ -44,7 +45,9 @@ internal sealed class EdgeListeners : IHostLifetime
         var builder = CacheServer.CreateBuilder(cache, Listen);
         builder.Services.AddSingleton(loggers).AddSingleton<IHostLifetime>(this);
         Server = builder.Build();
-        Edge = new EdgeNode(node, new EdgeFolder(folder, settings.Certificates, node.Log), Server.Services, Random.Shared);
+        var store = Server.Services.GetRequiredService<ResponseStore>();
+        var disk = new EdgeFolder(folder, settings.Certificates, node.Log) { MakeRoom = store.GiveWay };
+        Edge = new EdgeNode(node, disk, Server.Services, Random.Shared);
         var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
         Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : viewers(context));
     }

@@ -19,6 +19,8 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
     /// <summary>For a scheme, or for the beginning that an edge gives to its keys.</summary>
     private const int Room = 64;
 
+    private static readonly byte[]?[] StatusLines = new byte[1000][];
+
     /// <summary>The application has no use for an <see cref="HttpContext"/> of each hit.</summary>
     public bool IsAllowed => options.Events.OnAnswered is null;
 
@@ -36,10 +38,13 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
             || stored.Status is StatusCodes.Status204NoContent or StatusCodes.Status205ResetContent or StatusCodes.Status304NotModified)
             return false;
 
-        var head = stored.HeadBytes ??= HeadOf(stored);
-        if (head.Length == 0)
+        if (stored.Packed is not { } packed || (uint)stored.Status >= StatusLines.Length)
             return false;
-        output.Write(head);
+        var lines = packed.Lines(options.HidesInternalHeaders);
+        if (options.HidesInternalHeaders && InternalHeaders.MayShowKey(lines))
+            return false;
+        output.Write(StatusLines[stored.Status] ??= StatusLineOf(stored.Status));
+        output.Write(lines);
         var span = output.GetSpan(128);
         var length = Copy("Content-Length: "u8, span);
         length += Format(stored.Body.Length, span[length..]);
@@ -88,27 +93,8 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         return headers;
     }
 
-    /// <summary>Status and headers without those that differ from hit to hit. Empty if the server must decide whether they can be sent.</summary>
-    private byte[] HeadOf(StoredResponse stored)
-    {
-        var head = new StringBuilder($"HTTP/1.1 {stored.Status} {ReasonPhrases.GetReasonPhrase(stored.Status)}\r\n");
-        foreach (var (name, lines) in options.HidesInternalHeaders ? InternalHeaders.Without(stored.Headers) : stored.Headers)
-        {
-            if (name.ToLowerInvariant() is "content-length" or "age")
-                continue;
-            if (name.AsSpan().ContainsAnyExceptInRange('!', '~') || name.Contains(':', StringComparison.Ordinal))
-                return [];
-            foreach (var line in lines)
-            {
-                // A line end would begin another header.
-                if (line.AsSpan().ContainsAnyExceptInRange(' ', '\u00FF') || line!.Contains('\u007F', StringComparison.Ordinal))
-                    return [];
-                head.Append(name).Append(": ").Append(line).Append("\r\n");
-            }
-        }
-
-        return Encoding.Latin1.GetBytes(head.ToString());
-    }
+    private static byte[] StatusLineOf(int status) =>
+        Encoding.ASCII.GetBytes($"HTTP/1.1 {status} {ReasonPhrases.GetReasonPhrase(status)}\r\n");
 
     private static int Copy(ReadOnlySpan<byte> text, Span<byte> to)
     {

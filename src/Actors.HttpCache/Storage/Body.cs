@@ -15,24 +15,21 @@ internal sealed class Body
     public const long Ahead = 1 << 20;
     public const long Behind = 8 << 20;
 
+    /// <summary>What the server holds for a client that reads a long body slowly.</summary>
+    private const int ConnectionBytes = 160 * 1024;
+
     /// <summary>A body of unknown length may be endless. It arrives for this long without a client.</summary>
     private static readonly TimeSpan Unwanted = TimeSpan.FromSeconds(30);
 
     private readonly MemoryStore _memory;
-    private readonly long _limit;
-    private readonly Func<DiskChunks>? _createDisk;
-    private readonly Lock _gate = new();
-    private readonly List<byte[]> _chunks = [];
-    private readonly List<Reader> _readers = [];
+    private Func<DiskChunks>? _createDisk;
+    private Arrival? _arrival;          // null once the body is complete
+    private Chunks _chunks;
     private DiskChunks? _disk;
     private Task<bool> _leaving = Task.FromResult(true);
-    private Action? _abandoned;
-    private TaskCompletionSource? _changed;
     private int _dropped;
-    private int _clients;
     private int _users;
-    private long? _unwantedSince;       // the timestamp of the first bytes that arrived for no client
-    private bool _hadClients;
+    private int _reading;
     private bool _isBroken;
 
     /// <summary>A body that is about to arrive.</summary>
@@ -40,7 +37,7 @@ internal sealed class Body
     /// <param name="abandoned">Called when nobody needs the rest.</param>
     public Body(MemoryStore memory, long limit, Action abandoned, Func<DiskChunks>? createDisk = null)
     {
-        (_memory, _limit, _abandoned, _createDisk) = (memory, limit, abandoned, createDisk);
+        (_memory, _arrival, _createDisk) = (memory, new Arrival(limit, abandoned), createDisk);
         _users = 1; // the writer
     }
 
@@ -48,7 +45,7 @@ internal sealed class Body
     /// <param name="tail">The bytes after the full chunks.</param>
     public Body(MemoryStore memory, DiskChunks disk, byte[] tail)
     {
-        (_memory, _disk, _dropped, IsComplete) = (memory, disk, disk.Count, true);
+        (_memory, _disk, _dropped) = (memory, disk.Count > 0 ? disk : null, disk.Count);
         Length = ((long)disk.Count * ChunkSize) + tail.Length;
         if (tail.Length == 0)
             return;
@@ -57,13 +54,13 @@ internal sealed class Body
     }
 
     /// <summary>Of the whole body, as far as the origin said it.</summary>
-    public long? Expected { get; set; }
+    public long? Expected { get => _arrival?.Expected; set => _arrival?.Expected = value; }
 
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    public TimeProvider Time { private get => _arrival!.Time; init => _arrival!.Time = value; }
 
     public long Length { get; private set; }
     public bool IsKept { get; private set; } = true;
-    public bool IsComplete { get; private set; }
+    public bool IsComplete => Volatile.Read(ref _arrival) is null;
 
     /// <summary>In memory.</summary>
     public long Bytes { get; private set; }
@@ -71,7 +68,11 @@ internal sealed class Body
     /// <summary>More than <see cref="Ahead"/> is still to come, and more than has arrived.</summary>
     private bool IsMostlyMissing => Expected - Length > Math.Max(Ahead, Length);
 
-    private bool SeemsEndless => Expected is null && _unwantedSince is { } since && (Length > _limit || Time.GetElapsedTime(since) > Unwanted);
+    /// <summary>A lock of its own would be one more object for each stored response.</summary>
+    private object Gate => this;
+
+    private bool SeemsEndless =>
+        Expected is null && _arrival!.UnwantedSince is { } since && (Length > _arrival.Limit || Time.GetElapsedTime(since) > Unwanted);
 
     /// <summary>A part is neither in memory nor on the disk any more.</summary>
     public bool IsGone => _dropped > 0 && _disk is { IsGone: true };
@@ -82,12 +83,12 @@ internal sealed class Body
     /// <summary>Says that a client will read. False if the body cannot be read from its start any more.</summary>
     public bool TryHold()
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (_isBroken || !IsKept)
                 return false;
-            _clients++;
-            (_hadClients, _unwantedSince) = (true, null);
+            if (_arrival is { } arrival)
+                (arrival.Clients, arrival.HadClients, arrival.UnwantedSince) = (arrival.Clients + 1, true, null);
             return true;
         }
     }
@@ -95,9 +96,9 @@ internal sealed class Body
     /// <summary>Takes a successful <see cref="TryHold"/> back. Without clients, the rest of a large body is not worth its way.</summary>
     public void Release()
     {
-        lock (_gate)
+        lock (Gate)
         {
-            _clients--;
+            _arrival?.Clients -= 1;
             AbandonIfUseless();
         }
     }
@@ -105,7 +106,7 @@ internal sealed class Body
     /// <summary>The bytes count as memory in use until <see cref="Leave"/>.</summary>
     public void Use()
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (_users++ == 0)
                 _memory.Use.Add(Bytes);
@@ -115,7 +116,7 @@ internal sealed class Body
     /// <summary>Takes <see cref="Use"/> back.</summary>
     public void Leave()
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (--_users == 0)
                 _memory.Use.Add(-Bytes);
@@ -125,7 +126,7 @@ internal sealed class Body
     /// <summary>From now on the body only passes through.</summary>
     public void StopKeeping()
     {
-        lock (_gate)
+        lock (Gate)
         {
             IsKept = false;
             Announce();
@@ -139,7 +140,7 @@ internal sealed class Body
         while (true)
         {
             Task change;
-            lock (_gate)
+            lock (Gate)
             {
                 if (IsComplete || _isBroken || !IsKept)
                     return;
@@ -153,10 +154,11 @@ internal sealed class Body
     public Reader Open(long position)
     {
         var reader = new Reader(this, position);
-        lock (_gate)
+        lock (Gate)
         {
-            if (!IsComplete)
-                _readers.Add(reader);
+            _arrival?.Readers.Add(reader);
+            if (_reading++ == 0)
+                _memory.Use.AddBusy(Bytes);
             Use();
         }
 
@@ -165,20 +167,21 @@ internal sealed class Body
 
     public async ValueTask AppendAsync(ReadOnlyMemory<byte> data, CancellationToken cancellation)
     {
+        var arrival = _arrival ?? throw new InvalidOperationException("The response has ended already.");
         while (data.Length > 0)
         {
             Task? change = null;
-            lock (_gate)
+            lock (Gate)
             {
-                if (_hadClients && _clients == 0 && Expected is null)
+                if (arrival.HadClients && arrival.Clients == 0 && Expected is null)
                 {
-                    _unwantedSince ??= Time.GetTimestamp();
+                    arrival.UnwantedSince ??= Time.GetTimestamp();
                     AbandonIfUseless();
                 }
 
                 if (_isBroken)
                     throw new IOException("No client waits for this response any more.");
-                if (IsKept || Length - _readers.Select(reader => reader.Position).DefaultIfEmpty().Max() < Ahead)
+                if (IsKept || Length - arrival.Readers.Select(reader => reader.Position).DefaultIfEmpty().Max() < arrival.Window)
                 {
                     data = data[Copy(data.Span)..];
                     Announce();
@@ -189,10 +192,11 @@ internal sealed class Body
                 }
             }
 
+            arrival.IsCramped = Length > ChunkSize && !_memory.HasRoom(Bytes);
             if (change is not null)
                 await change.WaitAsync(cancellation);
-            else if (IsKept && (Length > _limit || (Length > Ahead && !_memory.HasRoom())))
-                await LeaveMemoryAsync();
+            else if (IsKept && (Length > arrival.Limit || arrival.IsCramped || _dropped > 0))
+                await LeaveMemoryAsync(arrival.Window);
         }
     }
 
@@ -210,7 +214,7 @@ internal sealed class Body
         {
             int index;
             byte[] chunk;
-            lock (_gate)
+            lock (Gate)
             {
                 index = disk.Count;
                 if (index == Length / ChunkSize)
@@ -229,7 +233,7 @@ internal sealed class Body
     /// <exception cref="IOException">It is damaged.</exception>
     public async Task LoadAsync()
     {
-        if (_dropped == 0 || Length > Ahead)
+        if (_dropped == 0 || Length > Ahead || !_memory.HasRoom(0))
             return;
         var held = new List<Segment>();
         var chunks = new byte[_dropped][];
@@ -243,9 +247,9 @@ internal sealed class Body
             held.ForEach(segment => segment.Release());
         }
 
-        lock (_gate)
+        lock (Gate)
         {
-            _chunks.InsertRange(0, chunks);
+            _chunks.AsList().InsertRange(0, chunks);
             _dropped = 0;
             Count((long)chunks.Length * ChunkSize);
         }
@@ -254,7 +258,7 @@ internal sealed class Body
     /// <summary>The last byte has arrived.</summary>
     public void Complete()
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (_isBroken || IsComplete)
                 return;
@@ -263,18 +267,18 @@ internal sealed class Body
                 Replace(_chunks.Count - 1, _chunks[^1][..used]);
             if (IsKept && _dropped > 0)
                 Drop(_disk!.Count - _dropped);
-            IsComplete = true;
-            _abandoned = null;
-            _readers.Clear();
+            if (Length < ChunkSize)
+                _createDisk = null;
             Leave();
             Announce();
+            Volatile.Write(ref _arrival, null);
         }
     }
 
     /// <summary>The rest will never arrive: each reader fails when it gets there.</summary>
     public void Break()
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (_isBroken || IsComplete)
                 return;
@@ -283,7 +287,7 @@ internal sealed class Body
     }
 
     /// <summary>Moves all but the newest bytes to the disk while more arrive. A body that the disk does not take is not kept.</summary>
-    private async ValueTask LeaveMemoryAsync()
+    private async ValueTask LeaveMemoryAsync(long window)
     {
         if (await _leaving)
             _leaving = WriteAndDropAsync();
@@ -294,8 +298,8 @@ internal sealed class Body
         {
             if (await WriteMissingChunksAsync() is not { } disk)
                 return false;
-            lock (_gate)
-                Drop(Math.Min(disk.Count, (int)((Length - Ahead) / ChunkSize)) - _dropped);
+            lock (Gate)
+                Drop(Math.Min(disk.Count, (int)((Length - window) / ChunkSize)) - _dropped);
             return true;
         }
     }
@@ -305,8 +309,9 @@ internal sealed class Body
         var used = (int)(Length % ChunkSize);
         if (used == 0)
         {
+            var coming = Expected > Length ? Expected.Value - Length : Math.Max(Length, 512);
             _chunks.Add([]);
-            Replace(_chunks.Count - 1, new byte[Math.Clamp(data.Length, 512, ChunkSize)]);
+            Replace(_chunks.Count - 1, new byte[Math.Min(Math.Max(data.Length, coming), ChunkSize)]);
         }
         else if (_chunks[^1].Length == used)
         {
@@ -331,6 +336,8 @@ internal sealed class Body
     private void Count(long change)
     {
         Bytes += change;
+        if (_reading > 0)
+            _memory.Use.AddBusy(change);
         if (_users > 0)
             _memory.Use.Add(change);
     }
@@ -339,7 +346,7 @@ internal sealed class Body
     private ReadOnlyMemory<byte>? Next(Reader reader, out Task? change)
     {
         change = null;
-        lock (_gate)
+        lock (Gate)
         {
             if (reader.Position < Length)
             {
@@ -372,8 +379,9 @@ internal sealed class Body
     /// <summary>Frees the chunks that all readers have passed, and those that are too far behind the fastest one, for which the writer waits.</summary>
     private void DropRead()
     {
-        var slowest = _clients > _readers.Count ? 0 : _readers.Min(reader => reader.Position); // some may not have begun to read
-        var from = Math.Max(_readers.Max(reader => reader.Position) - Behind, slowest);
+        var readers = _arrival!.Readers;
+        var slowest = _arrival.Clients > readers.Count ? 0 : readers.Min(reader => reader.Position); // some may not have begun to read
+        var from = Math.Max(readers.Max(reader => reader.Position) - (_arrival.IsCramped ? Ahead : Behind), slowest);
         Drop(Math.Min((int)(from / ChunkSize) - _dropped, _chunks.Count - 1));
     }
 
@@ -381,43 +389,66 @@ internal sealed class Body
     {
         if (count <= 0)
             return;
-        Count(-_chunks.Take(count).Sum(chunk => (long)chunk.Length));
-        _chunks.RemoveRange(0, count);
+        Count(-_chunks.AsList().Take(count).Sum(chunk => (long)chunk.Length));
+        _chunks.AsList().RemoveRange(0, count);
         _dropped += count;
     }
 
     private void AbandonIfUseless()
     {
-        if (_clients > 0 || IsComplete || _isBroken || (IsKept && !IsMostlyMissing && !SeemsEndless))
+        if (_arrival is not { Clients: <= 0 } arrival || _isBroken || (IsKept && !IsMostlyMissing && !SeemsEndless))
             return;
-        var abandoned = _abandoned;
         EndBroken();
-        abandoned?.Invoke();
+        arrival.Abandoned();
     }
 
     private void EndBroken()
     {
         _isBroken = true;
-        _abandoned = null;
         Leave();
         Announce();
     }
 
-    private Task NextChange() => (_changed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    private Task NextChange() =>
+        (_arrival!.Changed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     private void Announce()
     {
-        _changed?.SetResult();
-        _changed = null;
+        _arrival?.Changed?.SetResult();
+        _arrival?.Changed = null;
     }
 
     private void Close(Reader reader)
     {
-        lock (_gate)
+        lock (Gate)
         {
-            _readers.Remove(reader);
+            _arrival?.Readers.Remove(reader);
+            if (--_reading == 0)
+                _memory.Use.AddBusy(-Bytes);
             Leave();
         }
+    }
+
+    /// <summary>What a body needs only until it is complete.</summary>
+    private sealed class Arrival(long limit, Action abandoned)
+    {
+        public long Limit => limit;
+        public Action Abandoned => abandoned;
+        public List<Reader> Readers { get; } = [];
+        public TimeProvider Time { get; set; } = TimeProvider.System;
+        public TaskCompletionSource? Changed { get; set; }
+        public long? Expected { get; set; }
+        public int Clients { get; set; }
+        public bool HadClients { get; set; }
+
+        /// <summary>The timestamp of the first bytes that arrived for no client.</summary>
+        public long? UnwantedSince { get; set; }
+
+        /// <summary>Clients hold so much memory that this body must do with little.</summary>
+        public bool IsCramped { get; set; }
+
+        /// <summary>So many of the newest bytes stay in memory, if not all do.</summary>
+        public long Window => IsCramped ? ChunkSize / 2 : Ahead;
     }
 
     /// <summary>One client's place in the body.</summary>
@@ -425,6 +456,7 @@ internal sealed class Body
     {
         private readonly List<Segment> _held = [];
         private byte[]? _buffer;
+        private int _overhead;
 
         public long Position { get; set; } = position;
 
@@ -432,6 +464,12 @@ internal sealed class Body
         /// <exception cref="IOException">The rest cannot be had.</exception>
         public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(CancellationToken cancellation)
         {
+            if (_overhead == 0 && body.Length > Ahead / 4)
+            {
+                body._memory.Use.AddOverhead(_overhead = ConnectionBytes);
+                body._memory.HasRoom(0);
+            }
+
             while (true)
             {
                 if (body.Next(this, out var change) is { } bytes)
@@ -445,11 +483,12 @@ internal sealed class Body
         public void Dispose()
         {
             body.Close(this);
+            body._memory.Use.AddOverhead(-_overhead);
             _held.ForEach(segment => segment.Release());
             if (_buffer is null)
                 return;
             ArrayPool<byte>.Shared.Return(_buffer);
-            body._memory.Use.Add(-ChunkSize);
+            body._memory.Use.AddOverhead(-ChunkSize);
         }
 
         private async ValueTask<ReadOnlyMemory<byte>> ReadDiskAsync()
@@ -457,7 +496,7 @@ internal sealed class Body
             if (_buffer is null)
             {
                 _buffer = ArrayPool<byte>.Shared.Rent(ChunkSize);
-                body._memory.Use.Add(ChunkSize);
+                body._memory.Use.AddOverhead(ChunkSize);
             }
 
             await body._disk!.ReadAsync((int)(Position / ChunkSize), _buffer.AsMemory(0, ChunkSize), _held);

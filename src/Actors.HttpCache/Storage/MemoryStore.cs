@@ -21,8 +21,8 @@ internal sealed class MemoryStore
     private readonly Lock _gate = new();
     private readonly SortedSet<Entry> _byName = new(Comparer<Entry>.Create(static (x, y) =>
         string.CompareOrdinal(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Key.Url, y.Key.Url)));
-    private readonly LinkedList<Entry> _small = new();
-    private readonly LinkedList<Entry> _main = new();
+    private readonly EntryQueue _small = new();
+    private readonly EntryQueue _main = new();
     private readonly Queue<int> _ghosts = new();
     private readonly HashSet<int> _isGhost = [];
     private long _smallBytes;
@@ -30,11 +30,11 @@ internal sealed class MemoryStore
 
     /// <param name="capacity">In bytes, headers included. Responses that clients receive at the moment count too.</param>
     /// <param name="maxVariants">For one key. Beyond it, the oldest variant goes.</param>
-    public MemoryStore(long capacity, int maxVariants)
+    public MemoryStore(long capacity, int maxVariants, ProcessMemory? process = null)
     {
         (_capacity, _maxVariants) = (capacity, maxVariants);
         _byUrl = _entries.GetAlternateLookup<ReadOnlySpan<char>>();
-        Use = new MemoryUse(capacity);
+        Use = new MemoryUse(capacity, process);
     }
 
     /// <summary>Of stored bodies and of all others that are written or read, headers included.</summary>
@@ -76,6 +76,7 @@ internal sealed class MemoryStore
     /// <summary>Stores the response in place of an older one with the same <c>Vary</c> values.</summary>
     public void Put(CacheKey key, StoredResponse response)
     {
+        response = response.Pack();
         if (response.Size > _capacity)
             return;
         lock (_gate)
@@ -87,7 +88,9 @@ internal sealed class MemoryStore
                 Enqueue(entry, isMain: _isGhost.Remove(key.GetHashCode()));
             }
 
-            Replace(entry, ByDate([response, .. entry.Variants.Where(old => !old.Vary.IsSameAs(response.Vary)).Take(_maxVariants - 1)]));
+            Replace(entry, entry.Variants.Length == 0
+                ? [response]
+                : ByDate([response, .. entry.Variants.Where(old => !old.Vary.IsSameAs(response.Vary)).Take(_maxVariants - 1)]));
             _entries[key] = entry;
             MakeRoom();
         }
@@ -96,25 +99,33 @@ internal sealed class MemoryStore
     /// <summary>Adds a response that was stored before all that are here now.</summary>
     public void PutOldest(CacheKey key, StoredResponse response)
     {
+        response = response.Pack();
         lock (_gate)
         {
             var newer = _entries.TryGetValue(key, out var entry) ? entry.Variants.Where(variant => !variant.Body.IsGone).ToArray() : [];
             if (newer.Length >= _maxVariants || newer.Any(variant => variant.Vary.IsSameAs(response.Vary)))
                 return;
             Put(key, response);
-            if (newer.Length > 0)
-                Replace(entry!, ByDate([.. newer, response]));
+            if (newer.Length > 0 && entry!.Variants.Length > 0)
+                Replace(entry, ByDate([.. newer, response]));
         }
     }
 
     /// <summary>Evicts until the memory in use is within the capacity. False if clients read or receive too much at the moment.</summary>
-    public bool HasRoom()
+    /// <param name="own">The bytes of the body that asks.</param>
+    public bool HasRoom(long own)
     {
-        if (!Use.IsOver)
-            return true;
-        lock (_gate)
-            MakeRoom();
-        return !Use.IsOver;
+        if (Use.IsOver)
+        {
+            lock (_gate)
+            {
+                if (!MakeRoom())
+                    return false;
+            }
+        }
+
+        // The last third is for small responses, and for the buffers of further clients.
+        return Use.Fixed - own <= _capacity / 3 * 2;
     }
 
     /// <returns>Whether there was a response for the key.</returns>
@@ -136,7 +147,7 @@ internal sealed class MemoryStore
     public int Purge(PurgeTarget urls, DateTimeOffset? staleFrom, HashSet<string>? tags = null)
     {
         var lookup = tags?.GetAlternateLookup<ReadOnlySpan<char>>();
-        Predicate<StoredResponse> isNamed = variant => lookup is not { } some || PurgeTarget.HasAny(variant.Headers, some);
+        Predicate<StoredResponse> isNamed = variant => lookup is not { } some || PurgeTarget.HasAny(variant, some);
         var count = 0;
         foreach (var entry in Between(urls.Prefix, urls.Last))
         {
@@ -169,18 +180,24 @@ internal sealed class MemoryStore
     private static StoredResponse[] ByDate(StoredResponse[] variants) =>
         variants.Length == 1 ? variants : [.. variants.OrderByDescending(variant => variant.Date)];
 
-    /// <summary>Half of the capacity belongs to stored responses, so that slow clients cannot empty the store.</summary>
-    private void MakeRoom()
+    /// <summary>An eighth of the capacity belongs to stored responses, so that slow clients cannot empty the store.</summary>
+    private bool MakeRoom()
     {
-        while (Use.IsOver && _storedBytes > _capacity / 2)
+        while (Use.IsOver)
+        {
+            if (_storedBytes <= _capacity / 8)
+                return false;
             Evict();
+        }
+
+        return true;
     }
 
     private void Evict()
     {
         if (_smallBytes > _capacity / 10 || _main.Count == 0)
         {
-            var entry = _small.Last!.Value;
+            var entry = _small.Oldest;
             if (entry.Uses > 1)
             {
                 Requeue(entry, isMain: true);
@@ -193,7 +210,7 @@ internal sealed class MemoryStore
         }
         else
         {
-            var entry = _main.Last!.Value;
+            var entry = _main.Oldest;
             if (entry.Uses > 0)
             {
                 entry.Uses--;
@@ -231,18 +248,19 @@ internal sealed class MemoryStore
     private void Remove(Entry entry)
     {
         Replace(entry, []);
-        entry.Node!.List!.Remove(entry.Node);
+        (entry.IsMain ? _main : _small).Remove(entry);
         _entries.TryRemove(entry.Key, out _);
         _byName.Remove(entry);
     }
 
     private void Replace(Entry entry, StoredResponse[] variants)
     {
-        var old = entry.Variants;
+        var (old, size) = (entry.Variants, 0L);
         entry.Variants = variants;
         foreach (var variant in variants)
         {
             variant.Body.Use();
+            size += variant.Size + entry.KeySize;
             Use.Add(variant.HeadSize + entry.KeySize);
         }
 
@@ -252,14 +270,14 @@ internal sealed class MemoryStore
             Use.Add(-variant.HeadSize - entry.KeySize);
         }
 
-        Resize(entry, variants.Sum(variant => variant.Size + entry.KeySize));
+        Resize(entry, size);
     }
 
     private void Requeue(Entry entry, bool isMain)
     {
         var size = entry.Size;
         Resize(entry, 0);
-        entry.Node!.List!.Remove(entry.Node);
+        (entry.IsMain ? _main : _small).Remove(entry);
         Enqueue(entry, isMain);
         Resize(entry, size);
     }
@@ -267,7 +285,7 @@ internal sealed class MemoryStore
     private void Enqueue(Entry entry, bool isMain)
     {
         entry.IsMain = isMain;
-        entry.Node = (isMain ? _main : _small).AddFirst(entry);
+        (isMain ? _main : _small).Add(entry);
     }
 
     private void Resize(Entry entry, long size)
@@ -288,6 +306,31 @@ internal sealed class MemoryStore
         public CacheKey Create(ReadOnlySpan<char> url) => new(url.ToString());
     }
 
+    /// <summary>A ring that is linked through its entries, so that it needs no nodes.</summary>
+    private sealed class EntryQueue
+    {
+        private readonly Entry _end = new(default, "");
+
+        public EntryQueue() => _end.Older = _end.Newer = _end;
+
+        public int Count { get; private set; }
+        public Entry Oldest => _end.Newer!;
+
+        public void Add(Entry entry)
+        {
+            (entry.Older, entry.Newer) = (_end.Older, _end);
+            entry.Older!.Newer = _end.Older = entry;
+            Count++;
+        }
+
+        public void Remove(Entry entry)
+        {
+            (entry.Older!.Newer, entry.Newer!.Older) = (entry.Newer, entry.Older);
+            entry.Older = entry.Newer = null;
+            Count--;
+        }
+    }
+
     private sealed class Entry(CacheKey key, string name)
     {
         public CacheKey Key { get; } = key;
@@ -295,11 +338,13 @@ internal sealed class MemoryStore
         /// <summary>Its <see cref="PurgeName"/>, which is mostly the key's own string.</summary>
         public string Name { get; } = name;
 
-        public int KeySize => sizeof(char) * (Key.Url.Length + (ReferenceEquals(Name, Key.Url) ? 0 : Name.Length));
+        /// <summary>With this object, its places in both indexes, and a ghost.</summary>
+        public int KeySize => 256 + (sizeof(char) * (Key.Url.Length + (ReferenceEquals(Name, Key.Url) ? 0 : Name.Length)));
 
         /// <summary>The newest first; replaced as a whole, so that readers need no lock.</summary>
         public volatile StoredResponse[] Variants = [];
-        public LinkedListNode<Entry>? Node { get; set; }
+        public Entry? Older { get; set; }
+        public Entry? Newer { get; set; }
         public bool IsMain { get; set; }
         public long Size { get; set; }
         public int Uses { get; set; }

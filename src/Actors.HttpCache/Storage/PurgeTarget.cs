@@ -63,12 +63,12 @@ internal readonly record struct PurgeTarget(PurgeKind Kind, string Text)
     public bool Covers(string name) => name.StartsWith(Prefix, StringComparison.Ordinal)
         && (Kind is not PurgeKind.Url || name.Length == Prefix.Length || name[Prefix.Length] == '#');
 
-    /// <summary>A purge asks this of many responses in memory, so it makes no strings.</summary>
-    public static bool HasAny(IHeaderDictionary response, HashSet<string>.AlternateLookup<ReadOnlySpan<char>> tags)
+    /// <summary>A purge asks this of many responses in memory, so it unpacks only their tags.</summary>
+    public static bool HasAny(StoredResponse response, HashSet<string>.AlternateLookup<ReadOnlySpan<char>> tags)
     {
         foreach (var (name, separator) in TagHeaders)
         {
-            foreach (var value in response[name])
+            foreach (var value in response.Header(name))
             {
                 var line = HeaderText.Decode(value ?? "");
                 foreach (var tag in line.AsSpan().Split(separator))

@@ -11,12 +11,14 @@ internal sealed class ResponseStore : IDisposable
     private readonly HttpCacheOptions _options;
     private readonly MemoryStore _memory;
     private readonly DiskStore? _disk;
+    private readonly ProcessMemory? _process;
 
     /// <exception cref="IOException">The disk folder cannot be used. The message says why.</exception>
     public ResponseStore(HttpCacheOptions options, ILoggerFactory loggers)
     {
         _options = options;
-        _memory = new MemoryStore(options.MemoryBytes, options.MaxVariants);
+        _process = ProcessMemory.IfWanted(options.MemoryBytes);
+        _memory = new MemoryStore(_process?.Capacity ?? options.MemoryBytes, options.MaxVariants, _process);
         if (options.DiskPath is { } path)
             _disk = new DiskStore(path, options.DiskOwner, options.DiskBytes, options.MaxVariants, _memory, loggers.CreateLogger("Actors.HttpCache"));
     }
@@ -110,5 +112,12 @@ internal sealed class ResponseStore : IDisposable
     /// <summary>Waits until what was removed stays removed after a restart. False if the disk does not allow it.</summary>
     public Task<bool> SyncAsync() => _disk?.SyncAsync() ?? Task.FromResult(true);
 
-    public void Dispose() => _disk?.Dispose();
+    /// <inheritdoc cref="DiskStore.GiveWay"/>
+    public bool GiveWay() => _disk?.GiveWay() == true;
+
+    public void Dispose()
+    {
+        _process?.Dispose();
+        _disk?.Dispose();
+    }
 }

@@ -14,6 +14,8 @@ internal sealed class VaryKey
 
     public static readonly VaryKey Empty = new([], []);
 
+    private static readonly VaryKey?[] Recent = new VaryKey[1024];
+
     private readonly string[] _names;
     private readonly string[] _values;
 
@@ -22,6 +24,23 @@ internal sealed class VaryKey
 
     public IReadOnlyList<string> Names => _names;
     public IReadOnlyList<string> Values => _values;
+
+    /// <summary>In memory, for one response. A key that responses have in common costs them nothing.</summary>
+    public int Size => _names.Length == 0 || IsCommon ? 0 : 88 + _values.Sum(value => 96 + (sizeof(char) * value.Length));
+
+    private bool IsCommon { get; init; }
+
+    /// <summary>An equal key that other responses have too, if there is a recent one.</summary>
+    public VaryKey Shared()
+    {
+        if (_names.Length == 0 || Size > 1024)
+            return this;
+        ref var slot = ref Recent[(uint)_values.Aggregate(0, HashCode.Combine) % Recent.Length];
+        if (slot is { } known && known.IsSameAs(this))
+            return known;
+        slot = new VaryKey(_names, _values) { IsCommon = true };
+        return this;
+    }
 
     /// <param name="response">The response's headers.</param>
     /// <param name="request">The headers of the request that it answers.</param>

@@ -6,20 +6,24 @@ namespace Actors.HttpCache.Storage.Disk;
 /// <param name="maxVariants">For one URL. Beyond it, the oldest variant goes.</param>
 internal sealed class DiskIndex(int maxVariants)
 {
-    private readonly Dictionary<UInt128, DiskEntry> _newest = [];
+    /// <summary>In memory, for each response: its entry, and its places here and in its segment.</summary>
+    public const int EntryBytes = 176;
+
+    /// <summary>One large table would need its memory three times while it grows.</summary>
+    private readonly Dictionary<UInt128, DiskEntry>[] _tables = [.. Enumerable.Range(0, 64).Select(_ => new Dictionary<UInt128, DiskEntry>())];
 
     /// <summary>URLs that have responses.</summary>
-    public int Count => _newest.Count;
+    public int Count => _tables.Sum(table => table.Count);
 
     /// <summary>The newest response for the URL. The older ones follow it.</summary>
-    public DiskEntry? Find(CacheKey key) => _newest.GetValueOrDefault(DiskEntry.HashOf(key));
+    public DiskEntry? Find(CacheKey key) => Find(DiskEntry.HashOf(key));
 
     /// <summary>Adds a response in place of an older one with the same <c>Vary</c> values.</summary>
     /// <remarks>A response whose body is gone replaces the older one too, and goes itself.</remarks>
     public void Add(DiskEntry entry)
     {
-        entry.Next = _newest.GetValueOrDefault(entry.Key);
-        _newest[entry.Key] = entry;
+        entry.Next = Find(entry.Key);
+        TableOf(entry.Key)[entry.Key] = entry;
         entry.Oldest?.Entries.Add(entry);
         var count = 1;
         for (var last = entry; last.Next is { } older;)
@@ -36,7 +40,7 @@ internal sealed class DiskIndex(int maxVariants)
 
     public bool Contains(DiskEntry entry)
     {
-        for (var other = _newest.GetValueOrDefault(entry.Key); other is not null; other = other.Next)
+        for (var other = Find(entry.Key); other is not null; other = other.Next)
         {
             if (other == entry)
                 return true;
@@ -47,14 +51,14 @@ internal sealed class DiskIndex(int maxVariants)
 
     public void Remove(DiskEntry entry)
     {
-        if (!_newest.TryGetValue(entry.Key, out var other))
+        if (!TableOf(entry.Key).TryGetValue(entry.Key, out var other))
             return;
         if (other == entry)
         {
             if (entry.Next is null)
-                _newest.Remove(entry.Key);
+                Remove(entry.Key);
             else
-                _newest[entry.Key] = entry.Next;
+                TableOf(entry.Key)[entry.Key] = entry.Next;
             return;
         }
 
@@ -64,7 +68,7 @@ internal sealed class DiskIndex(int maxVariants)
     }
 
     /// <returns>Whether there were responses for the URL.</returns>
-    public bool Remove(CacheKey key) => _newest.Remove(DiskEntry.HashOf(key));
+    public bool Remove(CacheKey key) => Remove(DiskEntry.HashOf(key));
 
     /// <summary>Removes what was stored for a URL before its purge.</summary>
     public void RemoveBefore(Purge purge)
@@ -75,4 +79,10 @@ internal sealed class DiskIndex(int maxVariants)
                 Remove(entry);
         }
     }
+
+    private DiskEntry? Find(UInt128 key) => TableOf(key).GetValueOrDefault(key);
+
+    private bool Remove(UInt128 key) => TableOf(key).Remove(key);
+
+    private Dictionary<UInt128, DiskEntry> TableOf(UInt128 key) => _tables[(uint)key % _tables.Length];
 }

@@ -12,6 +12,9 @@ namespace Actors.HttpCache.Storage.Disk;
 /// </remarks>
 internal sealed class DiskStore : IDisposable
 {
+    /// <summary>The weight of a response that waits to be written, beside its body. Its fetch waits with it.</summary>
+    private const int WaitingBytes = 32 << 10;
+
     /// <summary>After a failed write, nothing is stored for this long.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
@@ -31,6 +34,8 @@ internal sealed class DiskStore : IDisposable
     private Segment? _removed;
     private long _sequence;
     private long _pausedUntil;
+    private long _entries;
+    private long _unsaved;
 
     /// <param name="memory">Counts the bytes of bodies that are read.</param>
     /// <exception cref="IOException">The folder cannot be used. The message says why.</exception>
@@ -74,6 +79,9 @@ internal sealed class DiskStore : IDisposable
         }
     }
 
+    /// <summary>The index takes at most half of the memory.</summary>
+    private long MaxEntries => Math.Max(_memory.Use.Capacity / 2 / DiskIndex.EntryBytes, 4096);
+
     private long MaxWidePurges => Math.Min(_capacity / 4096, 250_000);
 
     public bool Contains(CacheKey key)
@@ -115,7 +123,36 @@ internal sealed class DiskStore : IDisposable
     /// <param name="isWanted">False once the URL was purged.</param>
     public async Task SaveAsync(CacheKey key, StoredResponse response, Func<bool> isWanted)
     {
-        if (await response.Body.WriteChunksAsync() is not { } chunks)
+        // Responses that wait for a slow disk must not fill the memory.
+        var size = response.Body.Bytes + WaitingBytes;
+        try
+        {
+            if (Interlocked.Add(ref _unsaved, size) - size < Math.Max(_memory.Use.Capacity / 2, 16 << 20))
+                await AddAsync(key, response, isWanted);
+        }
+        finally
+        {
+            Interlocked.Add(ref _unsaved, -size);
+        }
+    }
+
+    /// <summary>Frees space for another file on a full disk: the oldest segment goes, and storing pauses.</summary>
+    /// <returns>False if nothing can be freed.</returns>
+    public bool GiveWay()
+    {
+        Volatile.Write(ref _pausedUntil, Environment.TickCount64 + (long)Pause.TotalMilliseconds);
+        lock (_gate)
+        {
+            var hasFreed = (Bytes > 0 && TryRemoveOldest()) || _removed is not null;
+            _removed?.Release();        // an open file keeps its space
+            _removed = null;
+            return hasFreed;
+        }
+    }
+
+    private async Task AddAsync(CacheKey key, StoredResponse response, Func<bool> isWanted)
+    {
+        if ((response.Body.Length < Body.ChunkSize ? new DiskChunks(this, key) : await response.Body.WriteChunksAsync()) is not { } chunks)
             return;
         var record = ResponseRecord.Write(key, response, chunks.Places, response.Body.Tail.Span);
         if (await WriteAsync(record) is not { } place)
@@ -128,7 +165,7 @@ internal sealed class DiskStore : IDisposable
             entry = new DiskEntry(
                 DiskEntry.HashOf(key), ResponseRecord.HashOf(response.Vary), ++_sequence,
                 place.Segment, place.Offset, record.Length, chunks.Count > 0 ? chunks.Places[0].Segment : place.Segment);
-            _index.Add(entry);
+            Index(entry);
         }
 
         try
@@ -152,7 +189,8 @@ internal sealed class DiskStore : IDisposable
             long offset;
             lock (_gate)
             {
-                if (_current.Length + bytes.Length > _segmentSize && _current.Length > 0 && !StartAnewIfDeleted())
+                var isFull = _current.Length + bytes.Length > _segmentSize || _current.Records >= MaxEntries / 16;
+                if (isFull && _current.Length > 0 && !StartAnewIfDeleted())
                     _current = Begin(_current.Number + 1);
                 segment = _current;
                 offset = segment.Length;
@@ -280,9 +318,11 @@ internal sealed class DiskStore : IDisposable
                 Apply(purge, segment);
         }
 
+        while (_order.Count > 1 && _order.Sum(segment => segment.Records) > MaxEntries)
+            RemoveOldest();
         foreach (var entry in _order.SelectMany(segment => segment.ReadIndex(_segments)).OrderBy(entry => entry.Sequence))
         {
-            _index.Add(entry);
+            Index(entry);
             _sequence = entry.Sequence;
         }
 
@@ -294,6 +334,18 @@ internal sealed class DiskStore : IDisposable
         }
 
         return _order.Count > 0 ? _order.Last() : Begin(numbers.LastOrDefault() + 1);
+    }
+
+    private void Index(DiskEntry entry)
+    {
+        _index.Add(entry);
+        CountEntries(entry.Oldest is null ? 0 : 1);
+    }
+
+    private void CountEntries(long change)
+    {
+        _entries += change;
+        _memory.Use.AddOverhead(change * DiskIndex.EntryBytes);
     }
 
     private Segment Open(int number)
@@ -308,7 +360,8 @@ internal sealed class DiskStore : IDisposable
     private Segment Begin(int number)
     {
         var segment = Open(number);
-        while (_order.Count > 1 && _order.Sum(other => other.Length) + (2 * _segmentSize) > _capacity)
+        while (_order.Count > 1
+            && (_order.Sum(other => other.Length) + (2 * _segmentSize) > _capacity || _entries > MaxEntries / 16 * 15))
             RemoveOldest();
         return segment;
     }
@@ -355,6 +408,9 @@ internal sealed class DiskStore : IDisposable
         _segments.TryRemove(segment.Number, out _);
         foreach (var entry in segment.Entries)
             _index.Remove(entry);
+        CountEntries(-segment.Entries.Count);
+        segment.Entries.Clear();        // a body in memory may still refer to the segment
+        segment.Entries.TrimExcess();
         segment.WidePurges.ForEach(_widePurges.Remove);
         segment.Delete();
 

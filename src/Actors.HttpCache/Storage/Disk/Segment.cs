@@ -33,6 +33,7 @@ internal sealed class Segment
     }
 
     public int Number { get; }
+    public long Records => _indexLength / DiskEntry.Size;
     public string PurgesPath => _path + ".purges";
 
     /// <summary>Of the responses, those included that are being written.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Actors.HttpCache.Values;
 
 namespace Actors.HttpCache;
@@ -19,6 +20,10 @@ internal interface IHitRoute
 
     /// <summary>The viewer gets another response in place of one with this status.</summary>
     bool Replaces(int status);
+
+    /// <summary>Writes stored headers as the viewer gets them.</summary>
+    /// <param name="lines">Each ends with CRLF.</param>
+    void WriteHeaders(int status, ReadOnlySpan<byte> lines, IBufferWriter<byte> output);
 
     void CountHit();
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net.Security;
 using Actors.Edge.Control;
 using Actors.Edge.Peers;
@@ -63,7 +64,7 @@ internal sealed class Site
 
     /// <inheritdoc cref="IEdgeRules.RouteOf"/>
     public Route? HitRouteOf(ReadOnlySpan<char> target, bool isHttps) =>
-        RouteOf(target) is { Behavior: { SignedBy: null, Redirects: false, Cache.IsCached: true, ResponseHeaders.IsEmpty: true } behavior } route
+        RouteOf(target) is { Behavior: { SignedBy: null, Redirects: false, Cache.IsCached: true } behavior } route
         && (isHttps || !behavior.IsHttpsOnly) && (behavior.Pages.Index is null || !PathOf(target).EndsWith('/'))
             ? route
             : null;
@@ -106,6 +107,9 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
     {
         OwnPrefix = KeyPrefix is not null || Site.HasPrivatePaths ? Signature.CookiePrefix : null,
     };
+
+    public void WriteHeaders(int status, ReadOnlySpan<byte> lines, IBufferWriter<byte> output) =>
+        Behavior.ResponseHeaders.Apply(status, lines, output);
 
     public void CountHit() => Log.Answered(isHit: true, isError: false);
 

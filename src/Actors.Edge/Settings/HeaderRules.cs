@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Hosting.Configuration;
 using Microsoft.AspNetCore.Http;
@@ -24,13 +26,35 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
     public bool Adds(string name) =>
         Array.Exists(rules, rule => rule.Value is not null && rule.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>An error keeps its own lifetime, so that no browser remembers a 404 for a year.</summary>
     public void Apply(int status, IHeaderDictionary response)
     {
         foreach (var rule in rules)
         {
-            if (!(status >= 400 && rule.IsLifetime) && !(rule.IsDefault && response.ContainsKey(rule.Name)))
+            if (rule.ActsOn(status) && !(rule.IsDefault && response.ContainsKey(rule.Name)))
                 response[rule.Name] = rule.Value;
+        }
+    }
+
+    /// <summary>The same for the stored lines of a hit.</summary>
+    public void Apply(int status, ReadOnlySpan<byte> lines, IBufferWriter<byte> output)
+    {
+        Span<bool> stays = stackalloc bool[rules.Length];
+        while (!IsEmpty && lines.IndexOf((byte)'\n') + 1 is > 0 and var end)
+        {
+            var i = rules.Length - 1;
+            var name = lines[..lines.IndexOf((byte)':')];
+            while (i >= 0 && !Ascii.EqualsIgnoreCase(name, rules[i].Name))
+                i--;
+            if (i < 0 || (stays[i] = rules[i].IsDefault || !rules[i].ActsOn(status)))
+                output.Write(lines[..end]);
+            lines = lines[end..];
+        }
+
+        output.Write(lines);
+        for (var i = 0; i < rules.Length; i++)
+        {
+            if (!stays[i] && rules[i].ActsOn(status))
+                output.Write(rules[i].Line);
         }
     }
 
@@ -87,6 +111,11 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
     /// <param name="IsDefault">A header that is there stays.</param>
     internal sealed record Rule(string Name, string? Value, bool IsDefault)
     {
-        public bool IsLifetime { get; } = Name.ToLowerInvariant() is "cache-control" or "expires";
+        private readonly bool _isLifetime = Name.ToLowerInvariant() is "cache-control" or "expires";
+
+        public byte[] Line { get; } = Value is null ? [] : Encoding.ASCII.GetBytes($"{Name}: {Value}\r\n");
+
+        /// <summary>An error keeps its own lifetime, so that no browser remembers a 404 for a year.</summary>
+        public bool ActsOn(int status) => status < 400 || !_isLifetime;
     }
 }

@@ -44,7 +44,10 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
         if (options.HidesInternalHeaders && InternalHeaders.MayShowKey(lines))
             return false;
         output.Write(StatusLines[stored.Status] ??= StatusLineOf(stored.Status));
-        output.Write(lines);
+        if (route is null)
+            output.Write(lines);
+        else
+            route.WriteHeaders(stored.Status, lines, output);
         var span = output.GetSpan(128);
         var length = Copy("Content-Length: "u8, span);
         length += Format(stored.Body.Length, span[length..]);

@@ -64,6 +64,8 @@ internal static class NodeHost
         if ("DEBUG".Equals(config.GetString("akka.loglevel"), StringComparison.OrdinalIgnoreCase))
             builder.Logging.SetMinimumLevel(LogLevel.Debug);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
+        if (network?.Self is not null)
+            builder.Logging.AddFilter(CacheServer.RequestLog, LogLevel.None);
         builder.Logging.AddFilter("Yarp", LogLevel.None);       // an edge says in one line what failed
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopLimit);
         if (supervised)

@@ -9,6 +9,9 @@ namespace Actors.Edge.Hosting;
 /// <summary>A server that does nothing but caching.</summary>
 internal static class CacheServer
 {
+    /// <summary>While any level of this log is on, the server makes an activity and a scope for each request.</summary>
+    public const string RequestLog = "Microsoft.AspNetCore.Hosting.Diagnostics";
+
     /// <summary>The builder reads nothing from the environment, and no appsettings.json in the current folder.</summary>
     public static WebApplicationBuilder CreateBuilder(HttpCacheOptions cache, Action<KestrelServerOptions> listen)
     {

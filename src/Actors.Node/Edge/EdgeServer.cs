@@ -36,6 +36,7 @@ internal static class EdgeServer
         var builder = CacheServer.CreateBuilder(settings.Cache, server => Configure(server, settings, management));
         builder.Logging.SetMinimumLevel(LogLevel.Warning).AddSimpleConsole(console => console.SingleLine = true);
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);     // the command itself says why a start failed
+        builder.Logging.AddFilter(CacheServer.RequestLog, LogLevel.None);
         builder.Logging.AddFilter("Yarp", LogLevel.None); // the cache says in one line what failed
         builder.Logging.AddFilter(typeof(CertificateOrders).FullName, LogLevel.Information);
         builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);

@@ -43,7 +43,9 @@ public static class EdgeHosting
         if (services.Any(service => service.ServiceType == typeof(HttpCacheOptions)))
             throw new InvalidOperationException("An application has one cache: call either AddEdge or AddHttpCache, and only once.");
         var settings = SingleEdgeSettings.Read(block);
-        return settings.Origin is null ? throw block.Fault("origin", Behavior.NoOrigin) : services.AddHttpCache(settings.Cache).AddSingleEdge(settings);
+        return settings.Origin is null
+            ? throw block.Fault("origin", Behavior.NoOrigin)
+            : services.AddHttpCache(settings.Cache).AddSingleEdge(settings);
     }
 
     /// <summary>Lets a single edge answer each request for its hosts, unless an endpoint of the application fits the request.</summary>
@@ -52,7 +54,8 @@ public static class EdgeHosting
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
         if (services.GetService<SingleEdgeSettings>() is not { } settings || services.GetService<HttpCacheOptions>() != settings.Cache)
-            throw new InvalidOperationException("UseEdge needs AddEdge with the block edge, and no AddHttpCache. A network has its own listeners.");
+            throw new InvalidOperationException(
+                "UseEdge needs AddEdge with the block edge, and no AddHttpCache. A network has its own listeners.");
         foreach (var line in settings.Distribution.Misleading)
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.Edge").LogWarning("{Setting}", line);
         var server = services.GetRequiredService<SingleEdge>().Server;

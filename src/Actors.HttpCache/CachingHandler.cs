@@ -25,7 +25,9 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
         var control = CacheControl.OfRequest(request.Headers);
         var now = options.Clock.Now;
         var isForOrigin = IsForOrigin(context);
-        var decision = isForOrigin ? Decision.Pass : Decisions.For(request.Method, control, FreshnessFor(origin, stored), stored?.StandsInUntil, now);
+        var decision = isForOrigin
+            ? Decision.Pass
+            : Decisions.For(request.Method, control, FreshnessFor(origin, stored), stored?.StandsInUntil, now);
         switch (decision)
         {
             case Decision.Serve:

@@ -63,7 +63,8 @@ public sealed class HttpCacheBehavior
     {
         if (Query is null || !request.QueryString.HasValue)
             return;
-        var kept = request.QueryString.Value![1..].Split('&').Where(part => Query.Passes(Uri.UnescapeDataString(part.Split('=')[0].Replace('+', ' '))));
+        var kept = request.QueryString.Value![1..].Split('&')
+            .Where(part => Query.Passes(Uri.UnescapeDataString(part.Split('=')[0].Replace('+', ' '))));
         request.QueryString = new QueryString(string.Join('&', kept) is { Length: > 0 } query ? "?" + query : "");
     }
 

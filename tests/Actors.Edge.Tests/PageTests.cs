@@ -55,7 +55,8 @@ public sealed class PageTests
             behaviors = [{ path = "/a/index.html" }, { path = "*.html", signed-by = readers }, { path = "/a/*", signed-by = readers }]
             """);
         File.Delete(file);
-        var all = "Cookie: " + string.Join("; ", signer.SignCookies(new("http://site.test/*", until)).Select(each => $"{each.Key}={each.Value}"));
+        var all = "Cookie: "
+            + string.Join("; ", signer.SignCookies(new("http://site.test/*", until)).Select(each => $"{each.Key}={each.Value}"));
 
         Assert.Equal(["200 /index.html", "200 /a/index.html"], [await edge.GetAsync(Signed("/")), await edge.GetAsync(Signed("/a/"))]);
         Assert.Equal(["200 /index.html", "404 /404.html"], [await edge.GetAsync("/missing", all), await edge.GetAsync("/missing.js", all)]);
@@ -72,7 +73,8 @@ public sealed class PageTests
     public void One_invalidation_renews_all_deep_links_at_all_edges(string target)
     {
         using var network = new TestNetwork("preset = single-page");
-        network.Origin = (asked, response) => response.StatusCode = asked.Target == "/index.html" ? response.StatusCode : HttpStatusCode.NotFound;
+        network.Origin = (asked, response) =>
+            response.StatusCode = asked.Target == "/index.html" ? response.StatusCode : HttpStatusCode.NotFound;
         network.Warm("/orders/7");
         network.Content = "new";
         Assert.Equal("old", network.Get("e1", "/"));

@@ -34,7 +34,9 @@ public sealed class SingleEdgeTests
     [InlineData("origin-headers.set.A = \"a\\r\\nB: b\"", "write one line of ASCII")]
     [InlineData("query.exept = [a]", "did you mean except?")]
     public void A_wrong_setting_is_named(string setting, string error) => Assert.Contains(
-        error, Assert.Throws<ConfigurationException>(() => new ServiceCollection().AddEdge(TestEdge.ConfigOf(setting))).Message, StringComparison.Ordinal);
+        error,
+        Assert.Throws<ConfigurationException>(() => new ServiceCollection().AddEdge(TestEdge.ConfigOf(setting))).Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public async Task A_single_edge_fails_over_to_its_second_origin()
@@ -106,7 +108,8 @@ public sealed class SingleEdgeTests
             context.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
             return context.Request.Body.CopyToAsync(Stream.Null);
         };
-        using var response = await edge.SendAsync("POST", path, new ByteArrayContent(new byte[bytes]), isChunked ? ["Transfer-Encoding: chunked"] : []);
+        using var response = await edge.SendAsync(
+            "POST", path, new ByteArrayContent(new byte[bytes]), isChunked ? ["Transfer-Encoding: chunked"] : []);
         Assert.Equal(status, (int)response.StatusCode);
     }
 
@@ -134,10 +137,12 @@ public sealed class SingleEdgeTests
             names.AddIpAddress(address);
         else
             names.AddDnsName(name);
-        using var certificate = Request("CN=origin", names.Build()).Create(authority, now.AddDays(-1), now.AddDays(1), [1]).CopyWithPrivateKey(key);
+        using var certificate = Request("CN=origin", names.Build())
+            .Create(authority, now.AddDays(-1), now.AddDays(1), [1]).CopyWithPrivateKey(key);
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(file, authority.ExportCertificatePem());
-        await using var edge = await TestEdge.StartAsync("origin-host = viewer" + (isKnown ? $", origin-authority = \"{file}\"" : ""), certificate);
+        await using var edge = await TestEdge.StartAsync(
+            "origin-host = viewer" + (isKnown ? $", origin-authority = \"{file}\"" : ""), certificate);
         File.Delete(file);
 
         Assert.Matches($"^{status}", await edge.GetAsync("/a"));

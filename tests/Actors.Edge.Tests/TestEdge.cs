@@ -71,7 +71,8 @@ internal sealed class TestEdge : IAsyncDisposable
 
     public async Task<HttpResponseMessage> SendAsync(string method, string target, HttpContent? content, params string[] headers)
     {
-        var url = new Uri(_servers[0].Urls.Single() + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        var url = new Uri(
+            _servers[0].Urls.Single() + target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
         using var request = new HttpRequestMessage(new HttpMethod(method), url) { Content = content };
         foreach (var header in headers.Select(line => line.Split(": ")))
             request.Headers.TryAddWithoutValidation(header[0], header[1]);

@@ -22,9 +22,14 @@ internal sealed class Buckets(IReadOnlyDictionary<string, BucketSettings> listed
     public static HttpResponseMessage? Refusal(HttpMethod method, ReadOnlySpan<char> path)
     {
         if (method.Method is not ("GET" or "HEAD"))
-            return new(HttpStatusCode.MethodNotAllowed) { Content = new StringContent("A bucket is only read.\n") { Headers = { Allow = { "GET", "HEAD" } } } };
+        {
+            var text = new StringContent("A bucket is only read.\n") { Headers = { Allow = { "GET", "HEAD" } } };
+            return new(HttpStatusCode.MethodNotAllowed) { Content = text };
+        }
+
         var name = Uri.UnescapeDataString(path);
-        return OriginAddress.MayLeaveFolder(path) || name.Any(char.IsControl) || name.Split('/', '\\').Skip(1).Any(part => part is "" or ".")
+        return OriginAddress.MayLeaveFolder(path) || name.Any(char.IsControl)
+            || name.Split('/', '\\').Skip(1).Any(part => part is "" or ".")
             ? Error(HttpStatusCode.NotFound)
             : null;
     }
@@ -79,7 +84,8 @@ internal sealed class Buckets(IReadOnlyDictionary<string, BucketSettings> listed
 
     private static HttpResponseMessage Error(HttpStatusCode status) => new(status)
     {
-        Content = new StringContent(status is HttpStatusCode.NotFound ? "There is no such object.\n" : "The bucket does not send this object.\n"),
+        Content = new StringContent(
+            status is HttpStatusCode.NotFound ? "There is no such object.\n" : "The bucket does not send this object.\n"),
     };
 
     private AmazonS3Client CreateClient(string name)

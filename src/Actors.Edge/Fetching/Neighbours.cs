@@ -36,12 +36,14 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     }
 
     /// <summary>When the hop is late, another edge is asked for its copy too. That edge never asks the origin.</summary>
-    private async Task<(HttpResponseMessage? Response, Hop From)> AskHedgedAsync(OutgoingRequest request, Visit visit, Hop hop, CancellationToken cancellation)
+    private async Task<(HttpResponseMessage? Response, Hop From)> AskHedgedAsync(
+        OutgoingRequest request, Visit visit, Hop hop, CancellationToken cancellation)
     {
         using var loser = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (began, first) = (Now, AskAsync(request, visit, hop, isHedge: false, loser.Token));
         var (winner, second) = (first, (Task<HttpResponseMessage?>?)null);
-        if (_hedging.Delay is { } delay && request.Headers.CacheControl.Count == 0 && await Task.WhenAny(first, Task.Delay(delay, node.Time, CancellationToken.None)) != first && HedgeFor(hop) is { } other)
+        if (_hedging.Delay is { } delay && request.Headers.CacheControl.Count == 0
+            && await Task.WhenAny(first, Task.Delay(delay, node.Time, CancellationToken.None)) != first && HedgeFor(hop) is { } other)
         {
             second = HedgeAsync(request, visit, other, loser.Token);
             if (await Task.WhenAny(first, second) == second && await second is { IsSuccessStatusCode: true })
@@ -83,7 +85,8 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
     }
 
     /// <returns>Null if the edge does not answer.</returns>
-    private async Task<HttpResponseMessage?> AskAsync(OutgoingRequest request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
+    private async Task<HttpResponseMessage?> AskAsync(
+        OutgoingRequest request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, hop.Edge.Lost);
         try

@@ -119,14 +119,17 @@ internal sealed class Origins(
         using var link = cancellation.UnsafeRegister(static limit => ((CancellationTokenSource)limit!).Cancel(), limit);
         try
         {
-            var message = isBucket ? await _buckets.SignAsync(request, origin, visit.Key.Path.ToString(), limit.Token) : For(origin, request, visit);
+            var message = isBucket
+                ? await _buckets.SignAsync(request, origin, visit.Key.Path.ToString(), limit.Token)
+                : For(origin, request, visit);
             var response = await send(message, origin, limit.Token);
             if ((int)response.StatusCode is >= 502 and <= 504)
                 Failed($"status {(int)response.StatusCode}");
             else
                 Answered(origin, Now - began, chooser);
             if (isBucket && (int)response.StatusCode is 301 or 307 or 400 or 403)
-                Warn($"origin {origin}", $"status {(int)response.StatusCode}: check its region, its credentials and the right s3:ListBucket");
+                Warn($"origin {origin}",
+                    $"status {(int)response.StatusCode}: check its region, its credentials and the right s3:ListBucket");
             return isBucket ? Buckets.Adapt(response) : response;
         }
         catch (Exception e) when (!Blame.IsOnOrigin(e, request, Now - began)

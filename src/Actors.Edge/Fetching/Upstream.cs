@@ -10,7 +10,8 @@ namespace Actors.Edge.Fetching;
 /// <summary>The way of a miss in a network. A fetch goes to other edges first, and each other request goes straight to an origin.</summary>
 internal sealed class Upstream
 {
-    /// <summary>An edge keeps one in so many objects from their owner. So a region stores a rare object once, and a hot one everywhere.</summary>
+    /// <summary>An edge keeps one in so many objects from their owner.</summary>
+    /// <remarks>So a region stores a rare object once, and a hot one everywhere.</remarks>
     private const int KeepOneIn = 10;
     private const int MaxChanged = 10_000;
 

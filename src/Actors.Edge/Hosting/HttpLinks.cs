@@ -34,7 +34,8 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
         if (replication.Settings.Tls?.ToConnectionTls() is { } tls)
             handler.ConnectCallback = (to, cancellation) => new(tls.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation));
 
-        (_replication, _peers, _origins) = (replication, new HttpMessageInvoker(handler), new OriginLinks(settings, _ => Encoding.Latin1, Meter));
+        (_replication, _peers, _origins) =
+            (replication, new HttpMessageInvoker(handler), new OriginLinks(settings, _ => Encoding.Latin1, Meter));
     }
 
     public long OriginBytes => Volatile.Read(ref _originBytes);

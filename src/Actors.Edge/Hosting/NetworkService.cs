@@ -52,7 +52,8 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     /// <summary>The settings of a node that has the block <c>actors.edges</c>.</summary>
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
-    public static (NodeSettings Node, NetworkSettings Network) Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? machines)
+    public static (NodeSettings Node, NetworkSettings Network) Read(
+        Config config, IReadOnlyDictionary<string, Func<IStateMachine>>? machines)
     {
         var options = ReplicationOptions.ReadUnchecked(config, StateMachines.Union(machines ?? StateMachines).ToDictionary());
         AddGroups(options, config);

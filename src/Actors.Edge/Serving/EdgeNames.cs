@@ -22,13 +22,15 @@ internal sealed class EdgeNames(NetworkNode node)
 
     /// <summary>A redirected request was signed for the distribution's own host name, with the port of any edge.</summary>
     public IEnumerable<string> SignedServers(HttpRequest request, Site site) => IsByEdgeName(request, site)
-        ? node.Settings.Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct().Select(port => Server(request, site.Host, port))
+        ? node.Settings.Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct()
+            .Select(port => Server(request, site.Host, port))
         : [ViewerGate.ServerOf(request)];
 
     /// <summary>For a page or a manifest: its URL at an edge in the viewer's region. The viewer then loads the rest from there.</summary>
     public string? NearerUrl(HttpRequest request, Site site, Signature? signature)
     {
-        var isEntry = request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal) || Behavior.IsManifest(request.Path.Value);
+        var isEntry = request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal)
+            || Behavior.IsManifest(request.Path.Value);
         var address = request.HttpContext.Connection.RemoteIpAddress;
         var region = node.Settings.Networks.RegionOf(address);
         if (!isEntry || !HttpMethods.IsGet(request.Method) || region == node.Settings.Region || IsByEdgeName(request, site)
@@ -36,7 +38,8 @@ internal sealed class EdgeNames(NetworkNode node)
             return null;
         var near = node.Edges.Live.Where(edge => edge.Address.Region == region && PortOf(edge.Address, request) is not null);
         return Owners.InOrder(near, $"{address}").FirstOrDefault() is { } best
-            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value) + ViewerGate.RawTarget(request)
+            ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value)
+                + ViewerGate.RawTarget(request)
             : null;
     }
 

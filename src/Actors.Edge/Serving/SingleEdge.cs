@@ -46,10 +46,13 @@ internal sealed class SingleEdge : IEdge, IEdgeRules, IDisposable
         var host = request.Host;
         if (host.Host is [_, .., '.'] name)
             host = new HostString(host.Value!.Remove(name.Length - 1, 1));
-        return Serves(host.Host) ? new Arrival(_site, Viewer.Of(request, host), (id, group) => _settings.Keys.GetValueOrDefault((id, group))) : null;
+        return Serves(host.Host)
+            ? new Arrival(_site, Viewer.Of(request, host), (id, group) => _settings.Keys.GetValueOrDefault((id, group)))
+            : null;
     }
 
-    public Visit Visit(HttpRequest request, Arrival arrival, Route route, string target) => new(_forwarder, _origins, route, target, arrival.Viewer);
+    public Visit Visit(HttpRequest request, Arrival arrival, Route route, string target) =>
+        new(_forwarder, _origins, route, target, arrival.Viewer);
 
     public HttpCacheBehavior BehaviorFor(CacheKey key) => _site.BehaviorFor(key.Path);
 

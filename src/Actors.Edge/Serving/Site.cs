@@ -82,7 +82,8 @@ internal sealed class Site
         return Routes[^1];
     }
 
-    private static ReadOnlySpan<char> PathOf(ReadOnlySpan<char> target) => target.IndexOf('?') is >= 0 and var query ? target[..query] : target;
+    private static ReadOnlySpan<char> PathOf(ReadOnlySpan<char> target) =>
+        target.IndexOf('?') is >= 0 and var query ? target[..query] : target;
 }
 
 /// <summary>The paths of a site that have the same behavior.</summary>
@@ -103,7 +104,7 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
     }
 
     /// <summary>A single edge without private paths leaves the cookies of a signature to its origin.</summary>
-    public CookieFilter CookiesFor(string method) => CookieFilter.For(method, Behavior.Cookies, dropsAnalytics: Behavior.Cache.IsCached) with
+    public CookieFilter CookiesFor(string method) => CookieFilter.For(method, Behavior.Cookies, Behavior.Cache.IsCached) with
     {
         OwnPrefix = KeyPrefix is not null || Site.HasPrivatePaths ? Signature.CookiePrefix : null,
     };

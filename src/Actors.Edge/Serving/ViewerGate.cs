@@ -44,7 +44,8 @@ internal sealed class ViewerGate
     public static string ServerOf(HttpRequest request) => $"{request.Scheme}://{request.Host.ToUriComponent()}";
 
     /// <summary>The path and query in the viewer's spelling, which a signature needs.</summary>
-    public static string RawTarget(HttpRequest request) => RawPath(request) is ['/', ..] raw ? raw + request.QueryString : UrlText.Of(request);
+    public static string RawTarget(HttpRequest request) =>
+        RawPath(request) is ['/', ..] raw ? raw + request.QueryString : UrlText.Of(request);
 
     /// <returns>Null when the request may pass.</returns>
     public OwnAnswer? Admit()
@@ -58,7 +59,8 @@ internal sealed class ViewerGate
             return new(200, "This path allows requests from other sites.");
         var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckMethodAndSize(behavior);
         if (index is not null)
-            refusal ??= CheckPath(route, AskedPath + index) ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null));
+            refusal ??= CheckPath(route, AskedPath + index)
+                ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null));
         if (refusal is not null)
             return refusal;
         var signature = (behavior.SignedBy ?? route.Behavior.SignedBy) is null ? null : _signature;
@@ -96,7 +98,8 @@ internal sealed class ViewerGate
         // A bucket gets none of these, so they must not keep its answer from being shared.
         if (behavior.HasOnlyBuckets && IsRead)
         {
-            foreach (var name in headers.Keys.Where(name => !HarmlessHeaders.IsHarmless(name) && !Validators.Conditions.Contains(name)).ToArray())
+            var unsent = headers.Keys.Where(name => !HarmlessHeaders.IsHarmless(name) && !Validators.Conditions.Contains(name));
+            foreach (var name in unsent.ToArray())
                 headers.Remove(name);
         }
     }
@@ -105,7 +108,8 @@ internal sealed class ViewerGate
     private OwnAnswer ToHttps()
     {
         var port = _request.Host.Port is null or 80 || _edge.TlsPort is null or 443 ? "" : $":{_edge.TlsPort}";
-        return new(IsRead ? 301 : 308, "This path needs HTTPS.", ("Location", $"https://{_arrival.Viewer.Name}{port}{RawTarget(_request)}"));
+        return new(IsRead ? 301 : 308, "This path needs HTTPS.",
+            ("Location", $"https://{_arrival.Viewer.Name}{port}{RawTarget(_request)}"));
     }
 
     /// <summary>The settings allow other sites, and the origin gets no <c>OPTIONS</c>.</summary>

@@ -28,7 +28,8 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
         switch (error?.GetBaseException())
         {
             case OriginTimeoutException late:
-                (answer.StatusCode, answer.Headers[PeerRequest.Failure]) = (StatusCodes.Status504GatewayTimeout, OriginTimeoutException.Mark);
+                (answer.StatusCode, answer.Headers[PeerRequest.Failure]) =
+                    (StatusCodes.Status504GatewayTimeout, OriginTimeoutException.Mark);
                 return late.Message;
             case BudgetSpentException spent:
                 answer.StatusCode = StatusCodes.Status503ServiceUnavailable;

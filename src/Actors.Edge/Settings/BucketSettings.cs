@@ -18,7 +18,8 @@ internal sealed record BucketSettings(Uri? Endpoint, string Region, AWSCredentia
             endpoint,
             endpoint is null || block.Has("region") ? block.Text("region", "the region of the bucket, such as eu-west-1") : "us-east-1",
             block.Has("access-key") || block.Has("secret-key")
-                ? new BasicAWSCredentials(block.Text("access-key", "the id of secret-key"), block.Text("secret-key", "the secret of access-key"))
+                ? new BasicAWSCredentials(
+                    block.Text("access-key", "the id of secret-key"), block.Text("secret-key", "the secret of access-key"))
                 : null);
     }
 }

@@ -77,7 +77,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     {
         var buckets = Behaviors.SelectMany(behavior => behavior.Servers).Where(OriginAddress.IsBucket).Select(OriginAddress.BucketOf);
         if (buckets.Except(local.Buckets.Keys).FirstOrDefault() is { } name)
-            throw new ConfigurationException($"{path}.buckets does not list {name}: add \"{name}\" {{ region = ... }} to the edge's own file");
+            throw new ConfigurationException(
+                $"{path}.buckets does not list {name}: add \"{name}\" {{ region = ... }} to the edge's own file");
     }
 
     /// <summary>The settings name the host, or a wildcard that covers it.</summary>

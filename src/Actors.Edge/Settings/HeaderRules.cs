@@ -13,7 +13,8 @@ internal sealed partial class HeaderRules(HeaderRules.Rule[] rules)
     private static readonly HashSet<string> Reserved = new(StringComparer.OrdinalIgnoreCase)
     {
         "Connection", "Keep-Alive", "TE", "Trailer", "Transfer-Encoding", "Upgrade", "Expect", "Host", "Content-Length", "Content-Encoding",
-        "Content-Range", "Range", "If-Range", "If-None-Match", "If-Modified-Since", "Age", "Date", "Cache-Status", "CDN-Loop", "Actors-Edge",
+        "Content-Range", "Range", "If-Range", "If-None-Match", "If-Modified-Since", "Age", "Date", "Cache-Status", "CDN-Loop",
+        "Actors-Edge",
     };
 
     public bool IsEmpty => rules.Length == 0;

@@ -34,7 +34,8 @@ internal static class KeyParts
     }
 
     private static IReadOnlyList<string> Patterns(SettingsBlock block, string key) =>
-        block.Words(key).FirstOrDefault(word => word.AsSpan().ContainsAny("?,;&=|\\\n") || word.ToLowerInvariant() is "all" or "none") is { } odd
+        block.Words(key)
+            .FirstOrDefault(word => word.AsSpan().ContainsAny("?,;&=|\\\n") || word.ToLowerInvariant() is "all" or "none") is { } odd
             ? throw block.Fault(key, $"has '{odd.ReplaceLineEndings(" ")}': list names, with * for any text, such as [id, \"utm_*\"]")
             : block.Words(key);
 }

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Actors.Edge.Settings;
 
-/// <summary>The settings of one edge that belong to no distribution. The blocks <c>edge</c> and <c>actors.edges</c> both have them.</summary>
+/// <summary>The settings of one edge that belong to no distribution, from the block <c>edge</c> or <c>actors.edges</c>.</summary>
 internal sealed record LocalSettings
 {
     public static readonly string[] Keys =

@@ -98,7 +98,9 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
             Local = block.Bytes("memory", long.MaxValue) >= 1 << 20
                 ? LocalSettings.Read(block, maxObject: memory => memory / 16, isEdge: defaults.Self is not null)
                 : throw block.Fault("memory", "must be at least 1 MiB"),
-            DiskBytes = disk is 0 or >= HttpCacheOptions.MinDiskBytes ? disk : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
+            DiskBytes = disk is 0 or >= HttpCacheOptions.MinDiskBytes
+                ? disk
+                : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
             Acme = AcmeSettings.Read(block),
             Networks = ReadNetworks(block.Block("networks"), defaults.Edges),

@@ -9,7 +9,8 @@ internal static class OriginAddress
     private const string BucketScheme = "s3://";
 
     public static Uri? Parse(string? text) =>
-        Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https" or "s3", Host: not "", Query: "" } ? url : null;
+        Uri.TryCreate(text, UriKind.Absolute, out var url)
+        && url is { Scheme: "http" or "https" or "s3", Host: not "", Query: "" } ? url : null;
 
     public static bool IsBucket(string origin) => origin.StartsWith(BucketScheme, StringComparison.Ordinal);
 
@@ -22,7 +23,8 @@ internal static class OriginAddress
     public static string Read(SettingsBlock block, string key, string text, NetworkSettings? network)
     {
         if (Parse(text) is not { } url || ((network is not null || url.Scheme == "s3") && url is not { UserInfo: "", Fragment: "" }))
-            throw block.Fault(key, $"= {text} is not the URL of a server: write such as \"http://127.0.0.1:9000\" or \"s3://bucket/folder\"");
+            throw block.Fault(
+                key, $"= {text} is not the URL of a server: write such as \"http://127.0.0.1:9000\" or \"s3://bucket/folder\"");
         var host = url.IdnHost.TrimEnd('.');
         if (network is not null && url.Scheme != "s3" && (host.EndsWith($".{network.Domain}", StringComparison.Ordinal)
             || network.Listeners.Contains(new NodeAddress(host == "localhost" ? "127.0.0.1" : host, url.Port))))

@@ -29,7 +29,8 @@ internal sealed partial record Pages(string? Index, string? Fallback, IReadOnlyD
     public bool MayReplace(int status) => Errors.ContainsKey(status) || (IsMissing(status) && (Fallback ?? Index) is not null);
 
     private static int StatusOf(SettingsBlock block, string name) =>
-        name.Length == 3 && int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var status) && status is >= 400 and < 600
+        name.Length == 3 && int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var status)
+        && status is >= 400 and < 600
             ? status
             : throw block.Fault(name, "is not the status of an error: write 400 to 599");
 

@@ -37,7 +37,8 @@ internal static class Presets
     {
         var settings = given.DeepClone().AsObject();
         if (settings["behaviors"] is JsonArray behaviors)
-            settings["behaviors"] = new JsonArray([.. behaviors.Select(item => item is JsonObject block ? Expand(block) : item?.DeepClone())]);
+            settings["behaviors"] =
+                new JsonArray([.. behaviors.Select(item => item is JsonObject block ? Expand(block) : item?.DeepClone())]);
         if (settings[Key] is not { } word)
             return settings;
         if (!All.TryGetValue(word.ToString(), out var preset))

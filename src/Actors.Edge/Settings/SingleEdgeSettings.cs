@@ -89,7 +89,8 @@ internal sealed record SingleEdgeSettings(
 
     private static IEnumerable<string> Misleading(SettingsBlock block, string? path)
     {
-        string?[] lines = [path is null ? null : Spellings.OfPattern(path), OfList("query"), OfList("cookies"), Spellings.OfList(block, "headers")];
+        string?[] lines =
+            [path is null ? null : Spellings.OfPattern(path), OfList("query"), OfList("cookies"), Spellings.OfList(block, "headers")];
         return lines.OfType<string>().Select(line => $"{block.Path}.{line}");
 
         string? OfList(string key) => KeyParts.Read(block, key, isSingle: true) is { Except: null, Only: { } names }

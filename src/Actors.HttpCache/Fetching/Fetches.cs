@@ -47,7 +47,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     /// <param name="mayWait">The client may share a fetch that began before its request.</param>
     /// <param name="part">What to get in place of the whole object.</param>
     public Fetch? JoinOrStart(
-        HttpContext client, CacheKey key, VaryKey vary, StoredResponse? stored, bool mayWait, IFetcher origin, out bool joined, Part? part = null)
+        HttpContext client, CacheKey key, VaryKey vary, StoredResponse? stored, bool mayWait, IFetcher origin,
+        out bool joined, Part? part = null)
     {
         Fetch fetch;
         var now = options.Clock.Now;
@@ -234,7 +235,8 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
 
         var coding = request.Compresses && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
         var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
-        var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes || !response.IsKeptElsewhere;
+        var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes
+            || !response.IsKeptElsewhere;
         fetch.Reply(answer, status, isStorable && fits && isWanted,
             mayJoin: isOwnError || fetch.IsSharedError || (isStorable && (freshness.MayBeShared || part is not null)));
         return coding;

@@ -63,11 +63,14 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
         var usual = new ForwarderRequestConfig { ActivityTimeout = timeout };
 
         // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
-        if (HttpMethods.IsPost(request.Method) && request.ContentType.AsSpan().StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase))
+        if (HttpMethods.IsPost(request.Method)
+            && request.ContentType.AsSpan().StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase))
             return usual with { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
 
         // The fetcher may choose another server, and all servers take a WebSocket over HTTP/1.1.
-        return HttpMethods.IsConnect(request.Method) || request.Headers.Upgrade.Count > 0 ? usual with { Version = HttpVersion.Version11 } : usual;
+        return HttpMethods.IsConnect(request.Method) || request.Headers.Upgrade.Count > 0
+            ? usual with { Version = HttpVersion.Version11 }
+            : usual;
     }
 
     private sealed class Sender(ServerFetcher fetcher) : HttpMessageHandler

@@ -9,7 +9,8 @@ internal sealed record NameFilter(IReadOnlyList<string>? Only, IReadOnlyList<str
 {
     public static readonly NameFilter None = new([]);
 
-    public bool Passes(string name) => Except is null ? Only?.Contains(name) ?? true : (Only is null || Fits(Only, name)) && !Fits(Except, name);
+    public bool Passes(string name) =>
+        Except is null ? Only?.Contains(name) ?? true : (Only is null || Fits(Only, name)) && !Fits(Except, name);
 
     public override string ToString() => string.Join(',', Only ?? ["*"]) + (Except is null ? "" : $" except {string.Join(',', Except)}");
 

@@ -20,7 +20,11 @@ internal static class EdgeCommand
 
     private static Command Serve(Terminal terminal)
     {
-        var origin = new Option<string?>("--origin") { Description = "The server whose responses are cached, such as http://127.0.0.1:9000", HelpName = "URL" };
+        var origin = new Option<string?>("--origin")
+        {
+            Description = "The server whose responses are cached, such as http://127.0.0.1:9000",
+            HelpName = "URL",
+        };
         origin.Validators.Add(given =>
         {
             if (OriginAddress.Parse(given.GetValueOrDefault<string>()) is null)
@@ -31,7 +35,10 @@ internal static class EdgeCommand
         var disk = new Option<string>("--disk") { Description = "A folder for up to 10 GiB of responses, which are there again after a restart; without it they are in memory only", HelpName = "DIR" };
         var config = new Option<string>("--config") { Description = "A HOCON file with more settings, such as config/edge.conf; the other options go first", HelpName = "FILE" };
         var preset = DistributionCommand.PresetOption();
-        var command = new Command("serve", "Serves and caches the responses of one server until Ctrl-C") { origin, preset, port, disk, config };
+        var command = new Command("serve", "Serves and caches the responses of one server until Ctrl-C")
+        {
+            origin, preset, port, disk, config,
+        };
         command.SetAction(async (parsed, stop) =>
         {
             var file = parsed.GetValue(config) is { } name ? UserPath.File(name) : null;

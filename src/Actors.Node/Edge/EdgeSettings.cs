@@ -48,7 +48,8 @@ internal sealed class EdgeSettings
         var edge = SingleEdgeSettings.BlockOf(config, given, "http", "management-port", "acme");
         var settings = new EdgeSettings { Edge = SingleEdgeSettings.Read(edge), ManagementPort = edge.Port("management-port") };
         var http = edge.Block("http", "host", "port", "plain-port", "certificate", "key");
-        (settings.Host, settings.Port, settings.PlainPort) = (http.Host("host"), http.Port("port") ?? settings.Port, http.Port("plain-port"));
+        (settings.Host, settings.Port, settings.PlainPort) =
+            (http.Host("host"), http.Port("port") ?? settings.Port, http.Port("plain-port"));
         if (http.Has("certificate") || http.Has("key"))
             settings.Certificate = CertificateFile.Read(http.Text("certificate", "the PEM file with the certificate for clients"), http.Text("key", "the PEM file with the key of the certificate"));
         if (edge.Has("acme") && settings.PlainPort is null)

@@ -64,7 +64,8 @@ internal static class DistributionCommand
         var (settings, file) = (SettingsArgument(), FileOption("A HOCON or JSON file with the settings"));
         var origin = new Option<string?>("--origin") { Description = "The server that has the content, such as http://127.0.0.1:9000", HelpName = "URL" };
         var preset = PresetOption();
-        return ClientCommand.Create(terminal, "create", "Creates a distribution, and prints its host name", [settings, origin, preset, file], async context =>
+        const string Purpose = "Creates a distribution, and prints its host name";
+        return ClientCommand.Create(terminal, "create", Purpose, [settings, origin, preset, file], async context =>
         {
             var document = With(DocumentOf(context, settings, file), context.Parsed, origin, preset);
             return terminal.Print((await ChangeAsync(context, HttpMethod.Post, "/v1/distributions", document.ToJsonString())).Distribution!.Host);
@@ -133,7 +134,8 @@ internal static class DistributionCommand
             if (text.Split('=', 2, StringSplitOptions.TrimEntries) is not [[_, ..] key, var value])
                 throw new CommandException(ExitCode.Usage, $"'{text}' is not a setting: write for example min-time=1h");
             var names = key.Split('.');
-            var block = names[..^1].Aggregate(document, (outer, inner) => outer[inner] as JsonObject ?? (outer[inner] = new JsonObject()).AsObject());
+            var block = names[..^1].Aggregate(
+                document, (outer, inner) => outer[inner] as JsonObject ?? (outer[inner] = new JsonObject()).AsObject());
             block[names[^1]] = value.Length > 0 ? value : null;
         }
 

@@ -1,5 +1,6 @@
 using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Storage;
+using Actors.HttpCache.Values;
 
 namespace Actors.HttpCache;
 
@@ -30,7 +31,7 @@ public sealed class HttpCachePurge
     public async Task<int> PurgeAllAsync(IReadOnlyList<string> targets, bool soft = false)
     {
         ArgumentNullException.ThrowIfNull(targets);
-        var count = _fetches.Purge([.. targets.Select(PurgeTarget.Parse)], soft ? _options.Clock.Now : null);
+        var count = _fetches.Purge([.. targets.Select(PurgeTarget.Parse).SelectMany(WithIndex)], soft ? _options.Clock.Now : null);
         foreach (var target in targets)
             _options.Events.OnPurged?.Invoke(target);
         if (await _store.SyncAsync())
@@ -38,4 +39,9 @@ public sealed class HttpCachePurge
         var what = targets is [var only] ? only : "Each target";
         throw new IOException($"{what} is purged, but its responses may come back after a restart: the disk takes no writes.");
     }
+
+    private PurgeTarget[] WithIndex(PurgeTarget target) =>
+        target.Kind is PurgeKind.Url && _options.Edge?.IndexOf(new CacheKey(target.Text)) is { } index
+            ? [target, new PurgeTarget(PurgeKind.Url, index)]
+            : [target];
 }

@@ -8,6 +8,9 @@ internal interface IEdgeRules
 {
     HttpCacheBehavior? BehaviorFor(CacheKey key);
 
+    /// <summary>The URL of the index object that answers for a folder. Null for another URL.</summary>
+    string? IndexOf(CacheKey key) => null;
+
     /// <summary>Null if the server must see the request, even when its response is stored.</summary>
     IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps);
 }

@@ -9,7 +9,7 @@ public sealed class PageTests
 {
     [Theory]
     [InlineData("preset = static", "/docs/", "200 /docs/index.html")]
-    [InlineData("preset = static", "/missing", "404 404 Not Found")]
+    [InlineData("preset = static", "/missing", "404 /missing")]
     [InlineData("preset = single-page", "/missing/7", "200 /index.html")]
     [InlineData("preset = single-page", "/missing/", "200 /index.html")]
     [InlineData("preset = single-page", "/missing.js", "404 /missing.js")]
@@ -36,6 +36,35 @@ public sealed class PageTests
     }
 
     [Fact]
+    public async Task No_GET_reaches_the_listing_of_a_folder_with_an_index_object()
+    {
+        await using var edge = await TestEdge.StartAsync("preset = static, methods = all");
+        await edge.GetAsync("/a/", "Sec-WebSocket-Key: a");
+        using var withBody = await edge.SendAsync("GET", "/b/", new StringContent("a"));
+        await edge.HeadersAsync("POST", "/c/");
+        Assert.Equal(["/a/index.html", "/b/index.html", "/c/"], edge.Asked.Select(request => request.Split('\n')[0]));
+    }
+
+    [Fact]
+    public async Task The_fallback_keeps_the_headers_that_the_application_has_set()
+    {
+        await using var edge = await TestEdge.StartAsync("preset = single-page");
+        Assert.Matches("(?s)^200.*X-Frame-Options: DENY", await edge.HeadersAsync("GET", "/missing"));
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/docs/?a=b/")]
+    public async Task A_purge_of_a_folder_removes_its_index_object(string target)
+    {
+        await using var edge = await TestEdge.StartAsync("preset = static");
+        await edge.GetAsync(target);
+        await edge.PurgeAsync(target);
+        await edge.GetAsync(target);
+        Assert.Equal(2, edge.Asked.Count);
+    }
+
+    [Fact]
     public async Task A_folder_without_its_slash_is_redirected()
     {
         await using var edge = await TestEdge.StartAsync("preset = static");
@@ -51,7 +80,7 @@ public sealed class PageTests
         var (file, until) = (Path.GetTempFileName(), DateTimeOffset.UtcNow.AddHours(1));
         await File.WriteAllTextAsync(file, key.ExportSubjectPublicKeyInfoPem());
         await using var edge = await TestEdge.StartAsync($$"""
-            preset = single-page, error-pages.404 = "/404.html", keys.readers.K1 = "{{file}}"
+            preset = single-page, methods = all, error-pages.404 = "/404.html", keys.readers.K1 = "{{file}}"
             behaviors = [{ path = "/a/index.html" }, { path = "*.html", signed-by = readers }, { path = "/a/*", signed-by = readers }]
             """);
         File.Delete(file);
@@ -62,6 +91,8 @@ public sealed class PageTests
         Assert.Equal(["200 /index.html", "404 /404.html"], [await edge.GetAsync("/missing", all), await edge.GetAsync("/missing.js", all)]);
         foreach (var target in new[] { "/", "/a/", "/missing", Signed("/a/missing") })
             Assert.Matches("^403", await edge.GetAsync(target));
+        Assert.Matches("^403", await edge.GetAsync("/", "Sec-WebSocket-Key: a"));
+        Assert.Matches("^403", await edge.HeadersAsync("POST", "/"));
         Assert.Equal("404 404 Not Found", await edge.GetAsync("/missing.js"));
 
         string Signed(string path) => signer.Sign("http://site.test" + path, until)["http://site.test".Length..];

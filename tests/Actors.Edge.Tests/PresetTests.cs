@@ -38,6 +38,15 @@ public sealed class PresetTests
     }
 
     [Fact]
+    public void An_application_beside_videos_keeps_no_manifest()
+    {
+        using var network = new TestNetwork("preset = video, behaviors = [{ path = \"/api/*\", preset = application }]");
+        Assert.Equal("old", network.Get("e1", "/api/mine.m3u8"));
+        network.Content = "new";
+        Assert.Equal("new", network.Get("e1", "/api/mine.m3u8"));
+    }
+
+    [Fact]
     public void A_network_compresses_a_text_once_on_its_way_through_shield_and_owner()
     {
         using var network = new TestNetwork("preset = static, shield = us") { Content = new string('a', 2_000) };

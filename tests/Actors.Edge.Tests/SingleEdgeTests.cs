@@ -45,6 +45,17 @@ public sealed class SingleEdgeTests
         Assert.Equal("200 /b/a", await edge.GetAsync("/a"));
     }
 
+    [Theory]
+    [InlineData("http://site.test/shop/a/", "http://site.test/a/")]
+    [InlineData("http://site.test/shopping", "http://site.test/shopping")]
+    [InlineData("/shop?a", "/?a")]
+    public async Task The_folder_is_taken_out_of_the_redirects_of_an_application(string sent, string seen)
+    {
+        await using var edge = await TestEdge.StartAsync("preset = application, origin = \"ORIGIN/shop\"");
+        edge.Origin = Results.Redirect(sent).ExecuteAsync;
+        Assert.Contains($"Location: {seen}", (await edge.HeadersAsync("GET", "/a")).Split('\n'));
+    }
+
     [Fact]
     public async Task An_application_shares_no_answer_by_its_validator()
     {

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Edge.Tests;
@@ -45,6 +46,11 @@ internal sealed class TestEdge : IAsyncDisposable
         var builder = Builder(listen => listen.UseHttpCacheHits());
         builder.Services.AddEdge(ConfigOf(settings, origin.Urls.Single()));
         var app = builder.Build();
+        app.Use(next => context =>
+        {
+            context.Response.Headers.XFrameOptions = "DENY";
+            return next(context);
+        });
         app.UseEdge();
         app.MapGet("/own", () => "the application");
         await app.StartAsync();
@@ -79,6 +85,9 @@ internal sealed class TestEdge : IAsyncDisposable
         request.Headers.Host ??= "site.test";
         return await _client.SendAsync(request);
     }
+
+    public Task<int> PurgeAsync(string target) =>
+        _servers[0].Services.GetRequiredService<HttpCachePurge>().PurgeAsync("http://site.test" + target);
 
     public async ValueTask DisposeAsync()
     {

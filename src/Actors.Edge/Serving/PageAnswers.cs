@@ -4,6 +4,7 @@ using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Primitives;
 
 namespace Actors.Edge.Serving;
 
@@ -15,6 +16,7 @@ internal sealed class PageAnswers(HttpContext context, ViewerGate gate, Func<Tas
     private static readonly string[] OfError = ["Retry-After", "WWW-Authenticate", "Set-Cookie", "Allow", "Content-Range"];
     private static readonly string[] OfPage = ["ETag", "Last-Modified", "Expires", "Age", "Accept-Ranges", "CDN-Cache-Control"];
 
+    private readonly KeyValuePair<string, StringValues>[] _ofApplication = [.. context.Response.Headers];
     private readonly Pages _pages = gate.Route.Behavior.Pages;
     private readonly string _name = gate.AskedPath[(gate.AskedPath.LastIndexOf('/') + 1)..];
 
@@ -47,6 +49,15 @@ internal sealed class PageAnswers(HttpContext context, ViewerGate gate, Func<Tas
             return;
         }
 
+        if (!_pages.Errors.TryGetValue(status, out var page))
+        {
+            // The path is no folder, so the viewer gets the origin's own page.
+            Clear();
+            gate.LeavePage();
+            await send();
+            return;
+        }
+
         response.OnStarting(() =>
         {
             foreach (var name in OfPage)
@@ -56,22 +67,30 @@ internal sealed class PageAnswers(HttpContext context, ViewerGate gate, Func<Tas
             (response.StatusCode, response.Headers.CacheControl) = (status, "no-store");
             return Task.CompletedTask;
         });
-        if (!_pages.Errors.TryGetValue(status, out var page) || Replace(page) is not null || !await TrySendAsync(other => other != 200))
+        if (Replace(page) is not null || !await TrySendAsync(other => other != 200))
             await AnswerAsync(new OwnAnswer(status, $"{status} {ReasonPhrases.GetReasonPhrase(status)}"));
     }
 
     private async Task<bool> IsFolderAsync() =>
         Replace($"{gate.AskedPath}/{_pages.Index}") is null && !await TrySendAsync(_ => true) && context.Response.StatusCode == 200;
 
-    private OwnAnswer? Replace(string path)
+    /// <summary>Keeps the headers that an application has set before the edge, such as that of HSTS.</summary>
+    private void Clear()
     {
         context.Response.Clear();
+        foreach (var (name, lines) in _ofApplication)
+            context.Response.Headers[name] = lines;
+    }
+
+    private OwnAnswer? Replace(string path)
+    {
+        Clear();
         return gate.AdmitPage(path);
     }
 
     private Task AnswerAsync(OwnAnswer answer)
     {
-        context.Response.Clear();
+        Clear();
         return answer.WriteAsync(context);
     }
 
@@ -81,9 +100,15 @@ internal sealed class PageAnswers(HttpContext context, ViewerGate gate, Func<Tas
         var body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
         var filter = new Filter(body, context.Response, isHeldBack);
         context.Features.Set<IHttpResponseBodyFeature>(filter);
-        await send();
-        context.Features.Set(body);
-        return filter.Chosen == body;
+        try
+        {
+            await send();
+            return filter.Chosen == body;
+        }
+        finally
+        {
+            context.Features.Set(body);
+        }
     }
 
     /// <summary>Drops the body of a response, if its status at the first write says so.</summary>

@@ -56,6 +56,10 @@ internal sealed class SingleEdge : IEdge, IEdgeRules, IDisposable
 
     public HttpCacheBehavior BehaviorFor(CacheKey key) => _site.BehaviorFor(key.Path);
 
+    public string? IndexOf(CacheKey key) => key.Path.EndsWith('/') && _site.RouteOf(key.Path).Behavior.Pages.Index is { } index
+        ? key.Url.Insert(key.Url.Split('?')[0].Length, index)
+        : null;
+
     public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps) => _site.HitRouteOf(target, isHttps);
 
     public void Dispose() => _links.Dispose();

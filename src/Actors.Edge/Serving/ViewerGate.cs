@@ -19,6 +19,7 @@ internal sealed class ViewerGate
     private readonly Arrival _arrival;
     private readonly TimeProvider _time;
     private readonly Signature? _signature;
+    private (Route Route, string Target) _admitted;
 
     public ViewerGate(IEdge edge, HttpRequest request, Arrival arrival, TimeProvider time)
     {
@@ -41,6 +42,10 @@ internal sealed class ViewerGate
     public bool IsRead => _request.Method is "GET" or "HEAD" && _request.Headers.SecWebSocketKey.Count == 0
         && _request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
 
+    /// <summary>A WebSocket over HTTP/2 comes as <c>CONNECT</c>, and reaches the origin as <c>GET</c>.</summary>
+    private bool IsGetOrHeadAtOrigin =>
+        HttpMethods.IsGet(_request.Method) || HttpMethods.IsHead(_request.Method) || HttpMethods.IsConnect(_request.Method);
+
     public static string ServerOf(HttpRequest request) => $"{request.Scheme}://{request.Host.ToUriComponent()}";
 
     /// <summary>The path and query in the viewer's spelling, which a signature needs.</summary>
@@ -51,7 +56,7 @@ internal sealed class ViewerGate
     public OwnAnswer? Admit()
     {
         var (asked, behavior) = (Route, Route.Behavior);
-        var index = AskedPath.EndsWith('/') && IsRead ? behavior.Pages.Index : null;
+        var index = AskedPath.EndsWith('/') ? behavior.Pages.Index : null;
         var route = index is null ? asked : asked.Site.RouteOf(AskedPath + index);
         if ((behavior.IsHttpsOnly || route.Behavior.IsHttpsOnly) && !_request.IsHttps)
             return ToHttps();
@@ -67,10 +72,18 @@ internal sealed class ViewerGate
         if (behavior.Redirects && _edge.NearerUrl(_request, asked.Site, signature) is { } url)
             return new(307, "Another edge is nearer.", ("Location", url));
         _request.QueryString = signature?.OtherQuery ?? _request.QueryString;
+
+        // Another method keeps its path. It still needs the signature of the index object, with which the origin may answer.
+        if (!IsGetOrHeadAtOrigin)
+            (route, index) = (asked, null);
         route.Behavior.Cache.Apply(_request);
         Enter(route, AskedPath + index + UrlText.Query(_request));
+        _admitted = (Route, Target);
         return null;
     }
+
+    /// <summary>Goes back to the object that <see cref="Admit"/> has let pass.</summary>
+    public void LeavePage() => (Route, Target) = _admitted;
 
     /// <summary>Admits another object in place of the asked one. The viewer must be allowed to ask for that object itself.</summary>
     public OwnAnswer? AdmitPage(string path)

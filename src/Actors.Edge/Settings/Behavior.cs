@@ -106,7 +106,7 @@ internal sealed record Behavior
         return new Behavior
         {
             Cache = cache,
-            ManifestCache = Of("manifest-time").Has("manifest-time") ? CacheWith(Time("manifest-time", default)) : cache,
+            ManifestCache = Of("manifest-time").IsSet("manifest-time") ? CacheWith(Time("manifest-time", default)) : cache,
             Origins = origins.Length > 0 || (isSingle && !own.Has("origin")) ? origins : throw own.Fault("origin", NoOrigin),
             SecondOrigins = second,
             HasOnlyBuckets = origins.Concat(second).All(OriginAddress.IsBucket),
@@ -141,7 +141,7 @@ internal sealed record Behavior
             DefaultTime = defaultTime,
             MaxTime = OptionalTime("max-time", TimeSpan.FromDays(365)) ?? TimeSpan.MaxValue,
             ErrorTime = OptionalTime("error-time", TimeSpan.FromSeconds(10)),
-            AgesFromArrival = !isSingle || Of("manifest-time").Has("manifest-time"),
+            AgesFromArrival = !isSingle || Of("manifest-time").IsSet("manifest-time"),
             Query = !isSingle && query?.Only is { } parts ? query with { Only = [.. parts, "_HLS_msn", "_HLS_part", "_HLS_skip"] } : query,
             Compresses = Switch("compress", false),
             AddsVariants = !isSingle || IsSet("headers") || cookies is not (null or { Only: [] }),

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Actors.Hosting.Configuration;
 using Actors.HttpCache.Values;
 
@@ -6,6 +7,8 @@ namespace Actors.Edge.Settings;
 /// <summary>Reads the settings <c>query</c> and <c>cookies</c>.</summary>
 internal static class KeyParts
 {
+    private static readonly SearchValues<char> NotInNames = SearchValues.Create("?,;&=|\\\n");
+
     /// <summary>Only a block has stars. A star in a plain list is a character of the name, and stored lists keep their meaning.</summary>
     public static bool HasPatterns(SettingsBlock block, string key) =>
         block.Has(key) && block.IsBlock(key) && block.Block(key).Names.Any(name => !name.All(char.IsAsciiDigit));
@@ -35,7 +38,7 @@ internal static class KeyParts
 
     private static IReadOnlyList<string> Patterns(SettingsBlock block, string key) =>
         block.Words(key)
-            .FirstOrDefault(word => word.AsSpan().ContainsAny("?,;&=|\\\n") || word.ToLowerInvariant() is "all" or "none") is { } odd
+            .FirstOrDefault(word => word.AsSpan().ContainsAny(NotInNames) || word.ToLowerInvariant() is "all" or "none") is { } odd
             ? throw block.Fault(key, $"has '{odd.ReplaceLineEndings(" ")}': list names, with * for any text, such as [id, \"utm_*\"]")
             : block.Words(key);
 }

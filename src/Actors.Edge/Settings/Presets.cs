@@ -6,7 +6,7 @@ namespace Actors.Edge.Settings;
 /// <summary>Words that stand for the settings of one kind of site.</summary>
 /// <remarks>
 /// A distribution stores the settings and not the word, so a later version changes no site. A preset adds no behavior, because that could
-/// stand before the behavior of a private path. Each preset names the same settings, so one in a behavior inherits nothing from another.
+/// stand before the behavior of a private path. Each preset names the same settings, so it inherits only header rules from another.
 /// </remarks>
 internal static class Presets
 {
@@ -14,7 +14,7 @@ internal static class Presets
 
     private const string Files = """
         origin-host = origin, methods = [GET, HEAD], cookies = none, query.except = ["utm_*", gclid, fbclid]
-        default-time = 1 d, error-time = 10 s, compress = on, index-object = index.html, fallback = none
+        default-time = 1 d, manifest-time = none, error-time = 10 s, compress = on, index-object = index.html, fallback = none
 
         """;
 
@@ -22,7 +22,7 @@ internal static class Presets
     {
         ["application"] = """
             origin-host = viewer, methods = all, cookies = all, query = all
-            default-time = 0 s, error-time = 0 s, compress = on, index-object = none, fallback = none
+            default-time = 0 s, manifest-time = none, error-time = 0 s, compress = on, index-object = none, fallback = none
             """,
         ["static"] = Files,
         ["single-page"] = Files + "fallback = \"/index.html\", response-headers.default.Cache-Control = no-cache",

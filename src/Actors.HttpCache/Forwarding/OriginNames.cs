@@ -26,11 +26,13 @@ internal sealed partial class OriginNames(IEnumerable<string> servers, string or
         if (url is ['/', not '/', ..])
             return BelowFolder(url) ?? url;
         var start = Server().Match(url).Value;
-        if (!Uri.TryCreate(start.StartsWith('/') ? $"{viewer.Scheme}:{start}" : start, UriKind.Absolute, out var named)
-            || (named.Host == viewer.Name && (named.IsDefaultPort || named.Authority == viewer.Host))
-            || Array.Find(_servers, server => IsNameOf(server, named, viewer)) is not { } origin)
+        if (!Uri.TryCreate(start.StartsWith('/') ? $"{viewer.Scheme}:{start}" : start, UriKind.Absolute, out var named))
             return url;
         var rest = url[start.Length..];
+        if (named.Host == viewer.Name && (named.IsDefaultPort || named.Authority == viewer.Host))
+            return originHost is OriginHosts.Viewer ? start + (BelowFolder(rest) ?? rest) : url;
+        if (Array.Find(_servers, server => IsNameOf(server, named, viewer)) is not { } origin)
+            return url;
         if (origin.AbsolutePath.TrimEnd('/') is { Length: > 0 } folder)
         {
             if (!rest.StartsWith(folder + "/", StringComparison.Ordinal))
@@ -60,6 +62,7 @@ internal sealed partial class OriginNames(IEnumerable<string> servers, string or
         {
             "" or "/" => "/",
             ['/', not ('/' or '\\'), ..] rest => rest,
+            ['?' or '#', ..] rest => "/" + rest,
             _ => null,
         };
 

@@ -1,0 +1,45 @@
+using System.Net;
+using Actors.Hosting.Configuration;
+using Actors.Tests;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Edge.Tests;
+
+public sealed class EmbeddedNetworkTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task An_application_runs_a_node_of_a_network_in_front_of_its_own_endpoints()
+    {
+        var (file, own, viewers, calls) = (Path.Combine(_folder, "node.conf"), Ports.Free(), Ports.Free(), 0);
+        await File.WriteAllTextAsync(file, $$"""
+            actors { cluster = shop, node = e1, data-directory = "{{_folder}}/e1", nodes.e1 = "127.0.0.1:{{Ports.Free()}}" }
+            actors.edges {
+              control = [e1]
+              nodes.e1 { viewers = "127.0.0.1:{{viewers}}", peers = "127.0.0.1:{{Ports.Free()}}" }
+              distributions.shop { preset = static, hosts = [site.test], origin = "http://127.0.0.1:{{own}}" }
+            }
+            """);
+        var builder = WebApplication.CreateBuilder(new WebApplicationOptions { EnvironmentName = "Development" });
+        builder.Logging.ClearProviders();
+        builder.Services.AddEdge(ConfigFile.Load(file));
+        await using var app = builder.Build();
+        app.Urls.Add($"http://127.0.0.1:{own}");
+        app.MapGet("/index.html", () => $"call {Interlocked.Increment(ref calls)}");
+        await app.StartAsync();
+
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = "site.test" } };
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var url = new Uri($"http://127.0.0.1:{viewers}/");
+        while ((await client.GetAsync(url, limit.Token)).StatusCode is HttpStatusCode.MisdirectedRequest)
+            await Task.Delay(100, limit.Token);     // the distribution does not exist yet
+        Assert.Equal("call 1", await client.GetStringAsync(url));
+
+        await app.StopAsync();
+        await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(url));
+    }
+}

@@ -33,7 +33,7 @@ internal sealed class ProcessMemory(long memory) : IDisposable
     private bool _isDisposed;
 
     /// <summary>What the cache may use. The rest is for the runtime, and for garbage between two collections.</summary>
-    public long Capacity { get; } = Math.Max(memory / 2, Math.Min(memory / 8 * 7, memory - OfRuntime - (memory / 32)));
+    public long Capacity { get; } = Math.Max(memory / 2, Math.Min(memory / 8 * 7, memory - OfRuntime - (memory / 32 * 3)));
 
     /// <summary>A small cache gets more than its share, or the process would do nothing but collect.</summary>
     private long Allowed => Math.Max(memory + (memory / 4), Capacity + OfRuntime + (32 << 20));
@@ -74,7 +74,7 @@ internal sealed class ProcessMemory(long memory) : IDisposable
 
             // A blocking collection waits for the one in the background. That slows the fetches down if they outrun it.
             // Compacting puts the new responses into the gaps that evicted ones have left.
-            var isBehind = _heap > HeapLimit + (Spare / 6);
+            var isBehind = _heap > HeapLimit + (Spare / 8);
             GC.Collect(1, GCCollectionMode.Forced, blocking: isBehind, compacting: true);
             (_heap, _survivors) = (GC.GetTotalMemory(false), Survivors());
             if (Environment.WorkingSet > SizeLimit)
@@ -102,9 +102,10 @@ internal sealed class ProcessMemory(long memory) : IDisposable
     /// <summary>The process was idle until the first response arrived.</summary>
     private void Begin()
     {
-        _sizeLimit = Environment.WorkingSet + Allowed - (Spare / 8) - (4 * Portion);
+        // A compaction takes more memory before it frees any, so it begins well below the bound.
+        _sizeLimit = Environment.WorkingSet + Allowed - (Spare / 4) - (4 * Portion);
         GC.Collect(1);
-        _heapLimit = GC.GetTotalMemory(false) + Capacity + (Spare / 2);
+        _heapLimit = GC.GetTotalMemory(false) + Capacity + (Spare * 2 / 5);
 
         // Requests that store nothing make garbage too.
         using var flow = ExecutionContext.SuppressFlow();

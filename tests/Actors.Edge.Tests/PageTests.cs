@@ -101,6 +101,7 @@ public sealed class PageTests
     [Theory]
     [InlineData("/")]
     [InlineData("/index.html")]
+    [InlineData("/?a")]
     public void One_invalidation_renews_all_deep_links_at_all_edges(string target)
     {
         using var network = new TestNetwork("preset = single-page");

@@ -118,8 +118,9 @@ internal sealed class Sites
     public IEnumerable<PurgeTarget> PurgesOf(Change change) => change.Invalidation is not { Distribution: var id } invalidation ? [] :
         from edition in _records[id].Editions().Append(Find(id)?.Edition).OfType<Edition>()
         from named in invalidation.Targets
-        from target in Find(id)?.RouteOf(named).Behavior.Pages.Index is { } index && named is ['/', ..] and [.., '/']
-            ? [named, named + index]
+        let path = named.Split('?')[0]
+        from target in Find(id)?.RouteOf(named).Behavior.Pages.Index is { } index && path is ['/', ..] and [.., '/']
+            ? [named, path + index]
             : new[] { named }
         from purge in InvalidationTarget.Purges(Site.KeyPrefixOf(id, edition), target)
         select purge;

@@ -35,7 +35,7 @@ internal sealed partial class OriginNames(IEnumerable<string> servers, string or
             return url;
         if (origin.AbsolutePath.TrimEnd('/') is { Length: > 0 } folder)
         {
-            if (!rest.StartsWith(folder + "/", StringComparison.Ordinal))
+            if (!(rest.Split('?', '#')[0] + "/").StartsWith(folder + "/", StringComparison.Ordinal))
                 return url;     // the cache cannot serve it
             rest = rest[folder.Length..];
         }

@@ -23,6 +23,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public IReplicatedGroup Group => group;
 
+    private WriteBatches Batches => field ?? LazyInitializer.EnsureInitialized(ref field, NewBatches);
+
     public static OperationFailedException DeletedDuringRecovery(string id, long number) => new(
         Outcome.Failed,
         $"event {number} of '{id}' was deleted before the recovery could read it: start the actor again, from its newest snapshot");
@@ -42,12 +44,13 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         command.Int32(events.Count);
         foreach (var (content, tags) in events)
         {
-            var record = new ByteWriter();
-            new EventRecord(await StoreAsync(content).ConfigureAwait(false), tags).Write(record);
-            command.Block(record.Written);
+            var start = command.Length + sizeof(int);
+            command.Int32(0);
+            new EventRecord(await StoreAsync(content).ConfigureAwait(false), tags).Write(command);
+            command.SetInt32(start - sizeof(int), command.Length - start);
         }
 
-        var reply = new ByteReader(await SubmitAsync(command).ConfigureAwait(false));
+        var reply = new ByteReader(await Batches.SubmitAsync(id, command).ConfigureAwait(false));
         if (!reply.Bool())
         {
             throw new OperationFailedException(
@@ -162,6 +165,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public async Task DeleteAsync(string id, long to)
     {
+        Batches.Flush(id);
         var command = Begin(JournalRequest.DeleteEvents, id);
         command.Int64(to);
         while (new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool())
@@ -172,6 +176,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public async Task SaveSnapshotAsync(string id, long number, DateTime timestamp, ReadOnlyMemory<byte> content)
     {
+        Batches.Flush(id);
         var command = Begin(JournalRequest.SaveSnapshot, id);
         command.Int64(number);
         command.Int64(timestamp.Ticks);
@@ -273,6 +278,8 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         writer.Int64(range.MaxTime.Ticks);
         return writer;
     }
+
+    private WriteBatches NewBatches() => new(SubmitAsync, time);
 
     private async Task<(JournalLayout Layout, long Index)> ReadLayoutAsync()
     {

@@ -9,6 +9,7 @@ internal static class JournalKeys
     private const byte CountersKind = (byte)'c', GroupsKind = (byte)'g', SeparateKind = (byte)'h';
     private const byte IdKind = (byte)'i', IdPlaceKind = (byte)'j', SkippedKind = (byte)'k';
     private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t', RemovalsKind = (byte)'r';
+    private const byte RunKind = (byte)'b', BlockKind = (byte)'w', BitmapKind = (byte)'m', BlocksFromKind = (byte)'x';
     private const byte SnapshotKind = (byte)'s';
     private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v';
 
@@ -20,6 +21,9 @@ internal static class JournalKeys
 
     /// <summary>Present when each plugin id has its own data. Only the first group has this key.</summary>
     public static byte[] Separate => [SeparateKind];
+
+    /// <inheritdoc cref="EventLists.BlocksFrom"/>
+    public static byte[] BlocksFrom => [BlocksFromKind];
 
     /// <summary>No upload with a lower number is open.</summary>
     public static byte[] OldestUpload => [OldestUploadKind];
@@ -40,6 +44,15 @@ internal static class JournalKeys
 
     /// <summary>The place of an event with a tag.</summary>
     public static byte[] Tag(ReadOnlySpan<byte> tag, long place) => WithNumber(TagKind, tag, place);
+
+    /// <summary>Several events of an id; see <see cref="EventRows"/>.</summary>
+    public static byte[] Run(ReadOnlySpan<byte> id, long run) => WithNumber(RunKind, id, run);
+
+    /// <summary>The ids and numbers at the places of a block; see <see cref="EventLists"/>.</summary>
+    public static byte[] Block(long block) => WithNumber(BlockKind, block);
+
+    /// <summary>The places of a block that have an event with a tag, or any event for an empty tag.</summary>
+    public static byte[] Bitmap(ReadOnlySpan<byte> tag, long block) => WithNumber(BitmapKind, tag, block);
 
     /// <summary>A count of <see cref="Persistence.Removals"/>.</summary>
     public static byte[] Removals(byte list, long span) => WithNumber(RemovalsKind, [list], span);

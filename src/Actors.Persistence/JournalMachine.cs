@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -11,11 +10,13 @@ namespace Actors.Persistence;
 /// <para>
 /// At the second level, a new journal keeps plugin ids apart, no offset is used twice after a restore or an accepted loss, deletions are
 /// counted in <see cref="Removals"/>, parts that nothing refers to are removed early, and events can get <see cref="SkipMarks"/>.
+/// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
 /// </para>
 /// </remarks>
 internal sealed class JournalMachine : IStateMachine, ILossAware
 {
     public const int SecondLevel = 2;
+    public const int ThirdLevel = 3;
 
     /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
     public const long RestoredFrom = 1_000_000_000_000_000;
@@ -37,7 +38,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
     private static readonly SnapshotRange Any = new(0, long.MaxValue, DateTime.MinValue, DateTime.MaxValue);
 
-    public byte HighestLevel => SecondLevel;
+    public byte HighestLevel => ThirdLevel;
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
@@ -52,9 +53,10 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
         switch (request)
         {
-            case JournalRequest.Write: Write(ref reader, context, answer); break;
+            case JournalRequest.Write: EventWrites.Apply(ref reader, context, answer, hasMany: false); break;
+            case JournalRequest.WriteMany: EventWrites.Apply(ref reader, context, answer, hasMany: true); break;
             case JournalRequest.AddPart: answer.Int64(Uploads.Add(context, reader.Int64(), reader.Int32(), reader.Block().Span)); break;
-            case JournalRequest.DeleteEvents: answer.Bool(DeleteEvents(context, reader.Block().Span, reader.Int64())); break;
+            case JournalRequest.DeleteEvents: answer.Bool(DeleteEvents(context, reader.Block(), reader.Int64())); break;
             case JournalRequest.SaveSnapshot: SaveSnapshot(ref reader, context); break;
             case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context, reader.Block().Span, ReadRange(ref reader))); break;
             case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
@@ -101,74 +103,6 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>
     public static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
 
-    /// <summary>Stores events if they follow the present ones. The answer says whether they did, and the highest number.</summary>
-    private static void Write(ref ByteReader reader, ApplyContext context, ByteWriter answer)
-    {
-        var (state, id, first) = (context.State, reader.Block(), reader.Int64());
-        var known = IdRecord.Of(state, id.Span);
-        var record = known ?? IdRecord.New;
-        // If a snapshot is ahead of the events, the actor continues after the snapshot.
-        var follows = first == record.Highest + 1 || (first > record.Highest && state.Get(JournalKeys.Snapshot(id.Span, first - 1)) is not null);
-        answer.Bool(follows);
-        if (!follows)
-        {
-            answer.Int64(record.Highest);
-            if (state.Level >= SecondLevel)
-                DropParts(ref reader, state);
-            return;
-        }
-
-        HashSet<int> topics = [Topics.AllEvents, Topics.OfId(id.Span)];
-        if (known is null)
-        {
-            AddId(state, id.Span);
-            topics.Add(Topics.NewIds);
-        }
-
-        record = record.ContinuedAt(first);
-        var counters = JournalCounters.Of(state);
-        var (place, number) = (counters.Events, first);
-        if (state.Level >= SecondLevel && context.Index >= RestoredFrom)
-            place = Math.Max(place, context.Index - 1);     // the places that follow the backup's may have been used
-        for (var left = reader.Int32(); left > 0; left--, number++)
-        {
-            var bytes = reader.Block();
-            var value = new ByteWriter(sizeof(long) + bytes.Length);
-            value.Int64(++place);
-            value.Raw(bytes.Span);
-            state.Put(JournalKeys.Event(id.Span, number), value.ToArray());
-
-            var where = new ByteWriter(16 + id.Length);
-            where.Int64(number);
-            where.Raw(id.Span);
-            state.Put(JournalKeys.Place(place), where.ToArray());
-
-            var fields = new ByteReader(bytes);
-            var stored = EventRecord.Read(ref fields);
-            Uploads.Keep(state, stored.Content);
-            foreach (var tag in stored.Tags)
-            {
-                state.Put(JournalKeys.Tag(Encoding.UTF8.GetBytes(tag), place), []);
-                topics.Add(Topics.OfTag(tag));
-            }
-        }
-
-        (record with { Highest = number - 1 }).Save(state, id.Span);
-        (counters with { Events = place }).Save(state);
-        context.Publish(News, Topics.Encode(topics));
-        answer.Int64(number - 1);
-    }
-
-    /// <summary>Removes the parts of refused events. No deletion would ever reach them.</summary>
-    private static void DropParts(ref ByteReader events, IStateSpace state)
-    {
-        for (var left = events.Int32(); left > 0; left--)
-        {
-            var fields = new ByteReader(events.Block());
-            Uploads.Drop(state, Content.Read(ref fields).Upload);
-        }
-    }
-
     private static void Skip(ApplyContext context, ReadOnlySpan<byte> id, long to)
     {
         var state = context.State;
@@ -203,35 +137,28 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     }
 
     /// <summary>Deletes the events up to a number. Returns true when there are more to remove, so that the client asks again.</summary>
-    private static bool DeleteEvents(ApplyContext context, ReadOnlySpan<byte> id, long to)
+    private static bool DeleteEvents(ApplyContext context, ReadOnlyMemory<byte> id, long to)
     {
         var (state, removals) = (context.State, new Removals());
-        if (IdRecord.Of(state, id) is not { } record)
+        if (IdRecord.Of(state, id.Span) is not { } record)
             return false;
         record = record with { Deleted = Math.Max(record.Deleted, Math.Min(to, record.Highest)) };
-        for (var step = 0; step < MaxSteps && record.Removed < record.Deleted; step++)
+        var (rows, blocksFrom) = (new EventRows(state, id), EventLists.BlocksFrom(state));
+        for (var last = record.Removed + Math.Min(MaxSteps, record.Deleted - record.Removed); record.Removed < last;)
         {
             record = record with { Removed = record.Removed + 1 };
-            var key = JournalKeys.Event(id, record.Removed);
-            if (state.Get(key) is not { } bytes)
+            if (rows.Get(record.Removed) is not { IsEmpty: false } bytes)
                 continue;
             var reader = new ByteReader(bytes);
             var (place, stored) = (reader.Int64(), EventRecord.Read(ref reader));
-            state.Delete(key);
+            rows.Remove(state, record.Removed, last);
             if (SkipMarks.IsSkipped(bytes))
-                SkipMarks.Count(state, id, -1);
-            state.Delete(JournalKeys.Place(place));
-            removals.Add([], place);
-            foreach (var tag in stored.Tags.Select(Encoding.UTF8.GetBytes))
-            {
-                state.Delete(JournalKeys.Tag(tag, place));
-                removals.Add(tag, place);
-            }
-
+                SkipMarks.Count(state, id.Span, -1);
+            EventLists.Remove(state, place, stored.Tags, isInBlock: place >= blocksFrom, removals);
             Uploads.Remove(state, stored.Content);
         }
 
-        record.Save(state, id);
+        record.Save(state, id.Span);
         if (state.Level >= SecondLevel)
             removals.Save(state);
         return record.Removed < record.Deleted || RemoveForgottenParts(context);
@@ -286,20 +213,20 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     /// <summary>Reads a page of an actor's events. The answer has the number at which the next page begins.</summary>
     private static void ReadEvents(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
-        var id = reader.Block().Span;
+        var id = reader.Block();
         var (from, to, withSkipped) = (reader.Int64(), reader.Int64(), reader.Remaining > 0 && reader.Bool());
-        var record = IdRecord.Of(state, id) ?? IdRecord.New;
+        var (record, rows) = (IdRecord.Of(state, id.Span) ?? IdRecord.New, new EventRows(state, id));
         var number = Math.Max(from, record.Deleted + 1);
         to = Math.Min(to, record.Highest);
         var page = new ByteWriter();
         for (var step = 0; step < MaxSteps && number <= to; step++, number++)
         {
-            if (state.Get(JournalKeys.Event(id, number)) is not { } stored || (!withSkipped && SkipMarks.IsSkipped(stored)))
+            if (rows.Get(number) is not { IsEmpty: false } stored || (!withSkipped && SkipMarks.IsSkipped(stored)))
                 continue;
             if (IsFull(page, stored.Length))
                 break;
             page.Int64(number);
-            page.Block(stored);
+            page.Block(stored.Span);
         }
 
         answer.Int64(number);
@@ -313,12 +240,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         var last = JournalCounters.Of(state).Events;
         to = Removals.EndOfPage(state, tag.Span, after, Math.Min(to, last));
         var (page, seen) = (new ByteWriter(), Math.Max(after, to));
-        foreach (var (place, where) in tag.IsEmpty ? Places(state, after, to) : Tagged(state, tag.Span, after, to))
+        foreach (var (place, number, id) in EventLists.Between(state, tag, after, to))
         {
-            var fields = new ByteReader(where);
-            var number = fields.Int64();
-            var id = where.AsSpan(sizeof(long));
-            var stored = state.Get(JournalKeys.Event(id, number))!;
+            var stored = new EventRows(state, id).Get(number);
             if (SkipMarks.IsSkipped(stored))
                 continue;
             if (IsFull(page, stored.Length + id.Length))
@@ -327,9 +251,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
                 break;
             }
 
-            page.Block(id);
+            page.Block(id.Span);
             page.Int64(number);
-            page.Block(stored);
+            page.Block(stored.Span);
         }
 
         answer.Int64(last);
@@ -387,27 +311,6 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             answer.Int64(number);
     }
 
-    /// <summary>The places after one and up to another that still have an event, with its number and id.</summary>
-    /// <remarks>A live query reads a few places at the end. There single reads are faster than a scan.</remarks>
-    private static IEnumerable<(long Place, byte[] Where)> Places(IStateReader state, long after, long to)
-    {
-        const int Few = 16;
-        if (to - after > Few)
-        {
-            return state.Scan(JournalKeys.Place(after + 1), JournalKeys.Place(to + 1))
-                .Select(pair => (JournalKeys.NumberOf(pair.Key), pair.Value));
-        }
-
-        return Enumerable.Range(1, (int)Math.Max(0, to - after))
-            .Select(step => (Place: after + step, Where: state.Get(JournalKeys.Place(after + step))!))
-            .Where(found => found.Where is not null);
-    }
-
-    private static IEnumerable<(long Place, byte[] Where)> Tagged(IStateReader state, ReadOnlySpan<byte> tag, long after, long to)
-        => to <= after ? [] : state.Scan(JournalKeys.Tag(tag, after + 1), JournalKeys.Tag(tag, to + 1))
-            .Select(pair => JournalKeys.NumberOf(pair.Key))
-            .Select(place => (place, state.Get(JournalKeys.Place(place))!));
-
     private static IEnumerable<StoredSnapshot> SnapshotsIn(IStateReader state, ReadOnlySpan<byte> id, SnapshotRange range)
     {
         if (range.MinNumber > range.MaxNumber)
@@ -425,7 +328,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
     private static SnapshotRange ReadRange(ref ByteReader reader) => new(reader.Int64(), reader.Int64(), new DateTime(reader.Int64(), DateTimeKind.Utc), new DateTime(reader.Int64(), DateTimeKind.Utc));
 
-    private static void AddId(IStateSpace state, ReadOnlySpan<byte> id)
+    public static void AddId(IStateSpace state, ReadOnlySpan<byte> id)
     {
         var counters = JournalCounters.Of(state);
         counters = counters with { Ids = counters.Ids + 1 };

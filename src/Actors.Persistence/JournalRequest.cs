@@ -25,6 +25,9 @@ internal enum JournalRequest : byte
     /// <summary>Marks an event as skipped, or takes that back. From the second level on.</summary>
     Mark = 9,
 
+    /// <summary>Several writes, each with its own answer. From the third level on.</summary>
+    WriteMany = 10,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,

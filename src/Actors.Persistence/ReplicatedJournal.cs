@@ -16,12 +16,18 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     private readonly PluginData _data;
     private readonly PayloadCodec _codec;
     private readonly PendingChanges _pending = new();
+    private readonly WriteReplies _replies = new(Context.Self);
+
+    /// <summary>The settings let Akka's circuit breaker act before the journal's own time-out.</summary>
+    private readonly bool _needsBreaker;
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
         (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
+        _needsBreaker = config.GetInt("circuit-breaker.max-failures") < int.MaxValue
+            || config.GetTimeSpan("circuit-breaker.call-timeout") < config.GetTimeSpan("timeout");
     }
 
     /// <summary>Healthy while each group of the journal commits a command.</summary>
@@ -52,21 +58,52 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     /// <inheritdoc/>
     protected override async Task<IImmutableList<Exception>> WriteMessagesAsync(IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
-        var events = messages.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload).ToList();
-        if (events.Count == 0)
-            return null!;       // the request only keeps the order of what the actor has deferred
-        var first = events[0];
-        if (events.Where((persistent, i) => persistent.PersistenceId != first.PersistenceId || persistent.SequenceNr != first.SequenceNr + i).FirstOrDefault() is { } other)
-            throw new ArgumentException($"event {other.SequenceNr} of '{other.PersistenceId}' does not follow event {first.SequenceNr} of '{first.PersistenceId}' in one request, so nothing was stored");
-        var encoded = events.ConvertAll(_codec.Encode);
-        var id = first.PersistenceId;
-        await ChangeAsync(id, journal => journal.WriteAsync(id, first.SequenceNr, encoded)).ConfigureAwait(false);
+        await WriteAsync(messages).ConfigureAwait(false);
         return null!;       // no event was rejected
     }
 
     /// <inheritdoc/>
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
         => ChangeAsync(persistenceId, journal => journal.DeleteAsync(persistenceId, toSequenceNr));
+
+    /// <summary>Answers a write directly. Akka's way costs a timer, several tasks and a second actor for each write.</summary>
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        if (message is not WriteMessages request || _needsBreaker)
+            return base.AroundReceive(receive, message);
+        try
+        {
+            _ = _replies.SendAsync(request, WriteAsync(PreparePersistentBatch(request.Messages).ToList()), rejection: null);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            _ = _replies.SendAsync(request, Task.CompletedTask, rejection: e);
+        }
+
+        return true;
+    }
+
+    private async Task WriteAsync(IEnumerable<AtomicWrite> messages)
+    {
+        var (id, first, encoded) = ("", 0L, new List<(ReadOnlyMemory<byte>, IReadOnlyList<string>)>(1));
+        foreach (var write in messages)
+        {
+            var events = (IReadOnlyList<IPersistentRepresentation>)write.Payload;
+            for (var i = 0; i < events.Count; i++)
+            {
+                var next = events[i];
+                (id, first) = encoded.Count == 0 ? (next.PersistenceId, next.SequenceNr) : (id, first);
+                encoded.Add(next.PersistenceId == id && next.SequenceNr == first + encoded.Count
+                    ? _codec.Encode(next)
+                    : throw new ArgumentException($"event {next.SequenceNr} of '{next.PersistenceId}' does not follow event {first} "
+                        + $"of '{id}' in one request, so nothing was stored"));
+            }
+        }
+
+        // A request without events only keeps the order of what the actor has deferred.
+        if (encoded.Count > 0)
+            await ChangeAsync(id, journal => journal.WriteAsync(id, first, encoded)).ConfigureAwait(false);
+    }
 
     private Task ChangeAsync(string id, Func<JournalClient, Task> change)
     {

@@ -71,8 +71,10 @@ internal sealed class PersistenceSwarm
         var node = SimGroup.Run(_simulation, context, _nodes, groups, GroupLevel.Newest);
         SimParts.PassHints(context, node);
         var time = new SimTime(context);
+        var journal = new JournalClient(node.Connect(Journal), time, TimeSpan.FromSeconds(3));
         foreach (var id in new[] { "coordinator", "cart" })
-            _ = LiveAsync(id, new JournalClient(node.Connect(Journal), time, TimeSpan.FromSeconds(3)), context, time);
+            _ = LiveAsync(id, journal, context, time);
+        _ = CrowdAsync(journal, context, time);
         var holder = new UInt128(0, (ulong)context.Random.NextInt64());
         _holders[context.Id] = new LeaseHolder(node.Connect(Leases), Lease, context.Id.Value, holder, Times, time, node.Jobs);
         _ = HoldAsync(_holders[context.Id], context, time);
@@ -105,6 +107,30 @@ internal sealed class PersistenceSwarm
             {
                 if (e.Outcome is Outcome.Failed)
                     _simulation.Reached("an actor was refused");
+            }
+        }
+    }
+
+    /// <summary>Writes for several ids at once, so that they share commands. Each node does so, and gets some of them refused.</summary>
+    private async Task CrowdAsync(JournalClient journal, SimNodeContext context, TimeProvider time)
+    {
+        for (var round = 1; ; round++)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(context.Random.Next(3_000)), time).ConfigureAwait(false);
+            try
+            {
+                var last = await Task.WhenAll(Enumerable.Range(0, 6).Select(i => RecoverAsync($"crowd {i}", journal))).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(context.Random.Next(200)), time).ConfigureAwait(false);
+                await Task.WhenAll(last.Select(async (number, i) =>
+                {
+                    var text = $"{context.Id} {context.Life}.{round} {i}";
+                    await journal.WriteAsync($"crowd {i}", number + 1, [(Encoding.UTF8.GetBytes(text), [])]).ConfigureAwait(false);
+                    Confirm($"crowd {i}", number + 1, text);
+                })).ConfigureAwait(false);
+            }
+            catch (OperationFailedException)
+            {
+                // The next round recovers.
             }
         }
     }

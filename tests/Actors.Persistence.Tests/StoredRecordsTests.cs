@@ -19,7 +19,7 @@ public sealed class StoredRecordsTests
             "StoredPersistenceRecords",
             [
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
-                .. await SecondLevelAsync(), .. await MarksAsync(),
+                .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -47,6 +47,14 @@ public sealed class StoredRecordsTests
         await journal.DeleteAsync("cart", 1);
 
         return [.. Records("journal at level 2", group), .. group.Changes.Select(change => Line("journal, change", change.Payload.Span))];
+    }
+
+    private static async Task<IEnumerable<string>> ThirdLevelAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.ThirdLevel);
+        await HeldGroup.TogetherAsync(group, "abcd", (journal, id) => journal.WriteAsync($"{id}", 1, [(Bytes(3), ["tag"]), (Bytes(4), [])]));
+        return Records("journal at level 3", group);
     }
 
     private static async Task<IEnumerable<string>> MarksAsync()

@@ -22,17 +22,17 @@ internal static class SkipMarks
         var state = context.State;
         if (state.Level < JournalMachine.SecondLevel)      // replies are replicated state, so these are the words of earlier versions
             throw new CommandRejectedException($"{(byte)JournalRequest.Mark} is not a command of this version");
-        var id = reader.Block().Span;
+        var id = reader.Block();
         var number = reader.Int64();
         var mark = new SkipMark(reader.Bool(), reader.Text(), context.Timestamp.UtcDateTime, reader.Text());
-        var key = JournalKeys.Event(id, number);
-        var row = number > IdRecord.Of(state, id)?.Deleted ? state.Get(key) : null;
-        answer.Bool(row is not null);
-        if (row is null || IsSkipped(row) == mark.Skipped)
+        var rows = new EventRows(state, id);
+        var row = number > IdRecord.Of(state, id.Span)?.Deleted ? rows.Get(number) : default;
+        answer.Bool(!row.IsEmpty);
+        if (row.IsEmpty || IsSkipped(row) == mark.Skipped)
             return;
 
         var changed = new ByteWriter();
-        changed.Raw(row.AsSpan(0, EndOfEvent(row)));
+        changed.Raw(row.Span[..EndOfEvent(row)]);
         var marks = Of(row).Append(mark).TakeLast(MaxKept).ToList();
         changed.Int32(marks.Count);
         foreach (var kept in marks)
@@ -43,8 +43,9 @@ internal static class SkipMarks
             changed.Text(kept.Reason);
         }
 
-        state.Put(key, changed.ToArray());
-        Count(state, id, mark.Skipped ? 1 : -1);
+        rows.Remove(state, number);
+        state.Put(JournalKeys.Event(id.Span, number), changed.ToArray());
+        Count(state, id.Span, mark.Skipped ? 1 : -1);
     }
 
     /// <summary>The marks in the row of an event, the oldest first.</summary>

@@ -7,6 +7,7 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Akka.Persistence;
+using Akka.Persistence.Journal;
 using Akka.Persistence.Sql;
 using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,7 +23,14 @@ internal sealed record JournalOrder(int Seconds, int Warmup, int Entities, strin
     public IReadOnlyList<int> Ports { get; init; } = [];
 }
 
-internal sealed record JournalResult(IReadOnlyList<double> EventsPerSecond, double RecoveryMs, double StartSeconds);
+internal sealed record JournalResult(IReadOnlyList<double> EventsPerSecond, double RecoveryMs, double StartSeconds)
+{
+    /// <summary>Of 1,000 actors that tag each event, and delete their events after each snapshot.</summary>
+    public double TidyEventsPerSecond { get; init; }
+
+    /// <summary>The time for recovering one event that was written among those of 1,000 actors.</summary>
+    public double MixedRecoveryMicroseconds { get; init; }
+}
 
 /// <summary>An application with persistent actors, which measures its journal.</summary>
 internal static class JournalApplication
@@ -36,14 +44,17 @@ internal static class JournalApplication
     public static async Task<JournalResult> RunAsync(JournalOrder order, CancellationToken cancellation)
     {
         var (rates, recoveries) = (new List<double>(), new List<double>());
+        var (tidy, mixed) = (0.0, 0.0);
         await WithSystemAsync(order, async system =>
         {
-            await RateAsync(system, "warm", 100, order.Warmup);
+            await RateAsync(system, "warm", 100, order.Warmup, isTidy: true);
             foreach (var writers in Writers)
                 rates.Add(await RateAsync(system, $"of-{writers}", writers, order.Seconds));
+            tidy = await RateAsync(system, "tidy", Writers[^1], order.Seconds, isTidy: true);
             await Start(system, "old").Ask<long>(new Fill(History), Limit);
             while (recoveries.Count < 9)
                 recoveries.Add(await RecoveryMsAsync(system, "old"));
+            mixed = await MixedRecoveryAsync(system);
             Report.Progress($"{string.Join(", ", rates.Select(rate => $"{rate:f0}"))} events/s, recovery in {Statistics.Median(recoveries):f0} ms; creating {order.Entities} entities");
             var region = await RegionAsync(system, () => { });
             await Parallel.ForAsync(0, order.Entities, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (id, _) => await region.Ask<long>(new ShardingEnvelope($"{id}", new Fill(1)), Limit, cancellation));
@@ -60,27 +71,48 @@ internal static class JournalApplication
             await awake.Task.WaitAsync(Limit, cancellation);
             clock.Stop();
         }, cancellation);
-        return new JournalResult(rates, Statistics.Median(recoveries), clock.Elapsed.TotalSeconds);
+        return new JournalResult(rates, Statistics.Median(recoveries), clock.Elapsed.TotalSeconds)
+        {
+            TidyEventsPerSecond = tidy,
+            MixedRecoveryMicroseconds = mixed,
+        };
     }
 
     public static Task PersistAsync(IActorRef writer) => writer.Ask<long>(new Fill(1), Limit);
 
-    public static async Task<double> RateAsync(ActorSystem system, string name, int count, int seconds)
+    public static async Task<double> RateAsync(ActorSystem system, string name, int count, int seconds, bool isTidy = false)
     {
         var actors = Enumerable.Range(0, count).Select(i => Start(system, $"{name}-{i}")).ToList();
         await Task.WhenAll(actors.Select(actor => actor.Ask<long>(new Fill(0), Limit)));
         var start = Stopwatch.GetTimestamp();
-        var events = await Task.WhenAll(actors.Select(actor => actor.Ask<long>(new WriteUntil(start + (seconds * Stopwatch.Frequency)), Limit)));
+        var end = start + (seconds * Stopwatch.Frequency);
+        var events = await Task.WhenAll(actors.Select((actor, i) => actor.Ask<long>(new WriteUntil(end, isTidy ? i : null), Limit)));
         var elapsed = Stopwatch.GetElapsedTime(start);
         actors.ForEach(system.Stop);
         return events.Sum() / elapsed.TotalSeconds;
     }
 
-    private static async Task<double> RecoveryMsAsync(ActorSystem system, string id)
+    /// <summary>Each journal gets the same events. Then a fifth of the actors recover, one after the other.</summary>
+    private static async Task<double> MixedRecoveryAsync(ActorSystem system)
+    {
+        const int Events = 100;
+        var actors = Enumerable.Range(0, Writers[^1]).Select(i => Start(system, $"mixed-{i}")).ToList();
+        for (var i = 0; i < Events; i++)
+            await Task.WhenAll(actors.Select(PersistAsync));
+        actors.ForEach(system.Stop);
+        var times = new List<double>();
+        for (var i = 0; i < actors.Count; i += 5)
+            times.Add(await RecoveryMsAsync(system, $"mixed-{i}", Events));
+        return Statistics.Median(times) * 1_000 / Events;
+    }
+
+    private static async Task<double> RecoveryMsAsync(ActorSystem system, string id, int history = History)
     {
         var clock = Stopwatch.StartNew();
         var events = await Start(system, id).Ask<long>(new Fill(0), Limit);
-        return events == History ? clock.Elapsed.TotalMilliseconds : throw new BenchmarkException($"{events} of {History} events were recovered");
+        return events == history
+            ? clock.Elapsed.TotalMilliseconds
+            : throw new BenchmarkException($"{events} of {history} events were recovered");
     }
 
     public static IActorRef Start(ActorSystem system, string id) => system.ActorOf(Props.Create(() => new Writer(id, null)));
@@ -139,12 +171,15 @@ internal static class JournalApplication
     private sealed record Fill(int Events);
 
     /// <summary>Persists one event after the other, until this timestamp.</summary>
-    private sealed record WriteUntil(long End);
+    /// <param name="Tidy">Chooses one of ten tags, and the events after which snapshots follow. Null for neither.</param>
+    private sealed record WriteUntil(long End, int? Tidy);
 
     /// <summary>Answers each command with the number of its events.</summary>
     private sealed class Writer : ReceivePersistentActor
     {
         private static readonly byte[] Event = System.Security.Cryptography.RandomNumberGenerator.GetBytes(100);
+
+        private static readonly Tagged[] TaggedEvents = [.. Enumerable.Range(0, 10).Select(tag => new Tagged(Event, [$"tag-{tag}"]))];
 
         private long _events;
 
@@ -160,15 +195,18 @@ internal static class JournalApplication
                 DeferAsync(fill, _ => Sender.Tell(_events));
             });
             Command<WriteUntil>(Write);
+            Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
+            Command<DeleteMessagesSuccess>(_ => { });
         }
 
         public override string PersistenceId { get; }
 
         private void Count(byte[] stored) => _events++;
 
-        private void Write(WriteUntil command) => Persist(Event, stored =>
+        private void Write(WriteUntil command) => Persist<object>(command.Tidy is { } own ? TaggedEvents[own % 10] : Event, _ =>
         {
-            Count(stored);
+            if ((++_events + command.Tidy) % 100 == 0)
+                SaveSnapshot(Event);
             if (Stopwatch.GetTimestamp() < command.End)
                 Self.Forward(command);
             else

@@ -33,6 +33,11 @@ internal static class JournalRun
             ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
             results.Select(IReadOnlyList<string> (row) =>
                 [row.Key, row.Key is "actors" or "backup" ? "3" : "1", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
+        Report.Table(
+            "1,000 actors",
+            ["journal", "events/s with tags and deletions", "recovery of a mixed event"],
+            results.Select(IReadOnlyList<string> (row) =>
+                [row.Key, $"{row.Value.TidyEventsPerSecond:n0}", $"{row.Value.MixedRecoveryMicroseconds:f1} µs"]));
         report.Close(results);
     }
 

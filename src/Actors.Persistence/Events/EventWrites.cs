@@ -1,0 +1,152 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Persistence;
+
+/// <summary>Applies the writes of one command. The rows that they share are stored once.</summary>
+internal sealed class EventWrites
+{
+    private readonly ApplyContext _context;
+    private readonly IStateSpace _state;
+    private readonly HashSet<int> _topics = [];
+    private readonly Dictionary<string, long> _bits = [];       // by tag, of the new events in the open block
+    private readonly ByteWriter _block = new();
+    private readonly long _before;
+    private readonly bool _hadBlocks;
+    private long _place;
+
+    private EventWrites(ApplyContext context)
+    {
+        (_context, _state) = (context, context.State);
+        (_before, _hadBlocks) = (JournalCounters.Of(_state).Events, EventLists.BlocksFrom(_state) is not null);
+
+        // The places that follow those of a backup may have been used.
+        var isRestored = _state.Level >= JournalMachine.SecondLevel && context.Index >= JournalMachine.RestoredFrom;
+        _place = isRestored ? Math.Max(_before, context.Index - 1) : _before;
+    }
+
+    /// <summary>A restore may bring blocks into a new group before that has reached the level.</summary>
+    private bool SharesRows => _hadBlocks || _state.Level >= JournalMachine.ThirdLevel;
+
+    /// <summary>For each write, the answer says whether its events were stored, and the highest number of its id.</summary>
+    public static void Apply(ref ByteReader reader, ApplyContext context, ByteWriter answer, bool hasMany)
+    {
+        if (hasMany && context.State.Level < JournalMachine.ThirdLevel)      // replies are replicated state: the words of earlier versions
+            throw new CommandRejectedException($"{(byte)JournalRequest.WriteMany} is not a command of this version");
+        var writes = new EventWrites(context);
+        do
+            writes.Write(ref reader, answer);
+        while (hasMany && reader.Remaining > 0);
+        writes.End();
+    }
+
+    /// <summary>Stores events if they follow the present ones.</summary>
+    private void Write(ref ByteReader reader, ByteWriter answer)
+    {
+        var id = reader.Block().Span;
+        var (number, known) = (reader.Int64(), IdRecord.Of(_state, id));
+        var record = known ?? IdRecord.New;
+
+        // If a snapshot is ahead of the events, the actor continues after the snapshot.
+        var follows = number == record.Highest + 1
+            || (number > record.Highest && _state.Get(JournalKeys.Snapshot(id, number - 1)) is not null);
+        answer.Bool(follows);
+        if (!follows)
+        {
+            answer.Int64(record.Highest);
+            if (_state.Level >= JournalMachine.SecondLevel)
+                DropParts(ref reader);
+            return;
+        }
+
+        _topics.Add(Topics.AllEvents);
+        _topics.Add(Topics.OfId(id));
+        if (known is null)
+        {
+            JournalMachine.AddId(_state, id);
+            _topics.Add(Topics.NewIds);
+        }
+
+        record = record.ContinuedAt(number);
+        for (var left = reader.Int32(); left > 0; left--)
+            Add(id, number++, reader.Block());
+        (record with { Highest = number - 1 }).Save(_state, id);
+        answer.Int64(number - 1);
+    }
+
+    private void Add(ReadOnlySpan<byte> id, long number, ReadOnlyMemory<byte> record)
+    {
+        if ((_place + 1) % EventLists.BlockPlaces == 0)
+            SaveBlock();
+        EventRows.Add(_state, id, number, ++_place, record.Span, SharesRows);
+        if (SharesRows)
+        {
+            _block.Byte((byte)(_place % EventLists.BlockPlaces));
+            _block.Int64(number);
+            _block.Block(id);
+            List("");
+        }
+        else
+        {
+            _state.Put(JournalKeys.Place(_place), [.. EventLists.RowOf(number), .. id]);
+        }
+
+        var fields = new ByteReader(record);
+        var stored = EventRecord.Read(ref fields);
+        Uploads.Keep(_state, stored.Content);
+        for (var i = 0; i < stored.Tags.Count; i++)
+        {
+            List(stored.Tags[i]);
+            _topics.Add(Topics.OfTag(stored.Tags[i]));
+        }
+    }
+
+    private void List(string tag)
+    {
+        if (SharesRows)
+            CollectionsMarshal.GetValueRefOrAddDefault(_bits, tag, out _) |= EventLists.BitOf(_place);
+        else
+            _state.Put(JournalKeys.Tag(Encoding.UTF8.GetBytes(tag), _place), []);
+    }
+
+    private void SaveBlock()
+    {
+        if (_block.Length == 0)
+            return;
+        var block = _place / EventLists.BlockPlaces;
+        _state.Put(JournalKeys.Block(block), [.. Earlier(JournalKeys.Block(block)) ?? [], .. _block.Written]);
+        foreach (var (tag, bits) in _bits)
+        {
+            var key = JournalKeys.Bitmap(Encoding.UTF8.GetBytes(tag), block);
+            _state.Put(key, EventLists.RowOf(EventLists.BitsOf(Earlier(key)) | bits));
+        }
+
+        _bits.Clear();
+        _block.Truncate(0);
+
+        byte[]? Earlier(byte[] key) => block == _before / EventLists.BlockPlaces ? _state.Get(key) : null;
+    }
+
+    /// <summary>Removes the parts of refused events. No deletion would ever reach them.</summary>
+    private void DropParts(ref ByteReader events)
+    {
+        for (var left = events.Int32(); left > 0; left--)
+        {
+            var fields = new ByteReader(events.Block());
+            Uploads.Drop(_state, Content.Read(ref fields).Upload);
+        }
+    }
+
+    private void End()
+    {
+        if (_topics.Count == 0)
+            return;     // all writes were refused
+        SaveBlock();
+        if (SharesRows && !_hadBlocks)
+            _state.Put(JournalKeys.BlocksFrom, EventLists.RowOf(_before + 1));
+        (JournalCounters.Of(_state) with { Events = _place }).Save(_state);
+        _context.Publish(JournalMachine.News, Topics.Encode(_topics));
+    }
+}

@@ -1,0 +1,113 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Wire;
+
+namespace Actors.Persistence;
+
+/// <summary>Sends the writes of many actors as one command. Each write has its own answer.</summary>
+/// <remarks>A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits.</remarks>
+internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> submit, TimeProvider time)
+{
+    /// <summary>With an id and a tag each, the change of a command can still name its <see cref="Topics"/>.</summary>
+    private const int MaxWrites = 120;
+    private const int MaxBytes = 48 << 10;
+    private const int AnswerBytes = 1 + sizeof(long);
+
+    /// <summary>The longest wait for other writes. Without it, a write to a far group would wait for a second round trip.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(2);
+
+    /// <summary>For this long, writes go singly after the group has refused a batch: for its level, or for its size.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _lock = new();
+    private List<Write> _waiting = [];
+    private ITimer? _timer;
+    private int _bytes;
+    private int _flying;
+    private long? _refusedAt;
+
+    /// <param name="command">A whole <see cref="JournalRequest.Write"/>.</param>
+    /// <returns>The answer to that command.</returns>
+    public Task<ReadOnlyMemory<byte>> SubmitAsync(string id, ByteWriter command)
+    {
+        var write = new Write(id, command);
+        lock (_lock)
+        {
+            if (_bytes + command.Length > MaxBytes)
+                Send();
+            _waiting.Add(write);
+            _bytes += command.Length;
+            if (_waiting.Count >= Math.Min(_flying, MaxWrites) || (_refusedAt is { } then && time.GetElapsedTime(then) < Pause))
+                Send();
+            else
+                _timer ??= time.CreateTimer(_ => Flush(), null, Linger, Timeout.InfiniteTimeSpan);
+        }
+
+        return write.Task;
+    }
+
+    /// <summary>Sends the waiting writes now, so that no later command for <paramref name="id"/> passes them.</summary>
+    public void Flush(string? id = null)
+    {
+        lock (_lock)
+        {
+            if (id is null || _waiting.Exists(write => write.Id == id))
+                Send();
+        }
+    }
+
+    private static ByteWriter Join(List<Write> writes)
+    {
+        var command = new ByteWriter(writes.Sum(write => write.Command.Length));
+        command.Byte((byte)JournalRequest.WriteMany);
+        foreach (var write in writes)
+            command.Raw(write.Command.Written[1..]);
+        return command;
+    }
+
+    /// <summary>Runs under the lock, so that commands keep their order.</summary>
+    private void Send()
+    {
+        if (_waiting is not [_, ..] writes)
+            return;
+        _timer?.Dispose();
+        (_waiting, _bytes, _timer) = ([], 0, null);
+        _ = SendAsync(writes);
+    }
+
+    private async Task SendAsync(List<Write> writes)
+    {
+        _flying += writes.Count;
+        var sent = submit(writes is [var only] ? only.Command : Join(writes));
+        await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var failure = sent.IsCanceled ? new TaskCanceledException(sent) : sent.Exception?.InnerException;
+        lock (_lock)
+        {
+            _flying -= writes.Count;
+            if (writes.Count > 1 && failure is OperationFailedException { Outcome: Outcome.Failed or Outcome.TooLarge })
+            {
+                // Nothing was stored. Alone, a write cannot fail for another one.
+                _refusedAt = time.GetTimestamp();
+                writes.ForEach(write => _ = SendAsync([write]));
+                return;
+            }
+
+            if (_flying == 0)
+                Send();
+        }
+
+        for (var i = 0; i < writes.Count; i++)
+        {
+            if (failure is null)
+                writes[i].SetResult((await sent.ConfigureAwait(false)).Slice(i * AnswerBytes, AnswerBytes));
+            else
+                writes[i].SetException(failure);
+        }
+    }
+
+    private sealed class Write(string id, ByteWriter command) : TaskCompletionSource<ReadOnlyMemory<byte>>
+    {
+        public string Id => id;
+        public ByteWriter Command => command;
+    }
+}

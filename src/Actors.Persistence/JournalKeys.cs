@@ -11,7 +11,7 @@ internal static class JournalKeys
     private const byte EventKind = (byte)'e', PlaceKind = (byte)'o', TagKind = (byte)'t', RemovalsKind = (byte)'r';
     private const byte RunKind = (byte)'b', BlockKind = (byte)'w', BitmapKind = (byte)'m', BlocksFromKind = (byte)'x';
     private const byte SnapshotKind = (byte)'s';
-    private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v';
+    private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v', NoUploadKind = (byte)'n';
 
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
@@ -24,6 +24,9 @@ internal static class JournalKeys
 
     /// <inheritdoc cref="EventLists.BlocksFrom"/>
     public static byte[] BlocksFrom => [BlocksFromKind];
+
+    /// <summary>Present when no upload is open, so that a deletion need not search for one.</summary>
+    public static byte[] NoUpload => [NoUploadKind];
 
     /// <summary>No upload with a lower number is open.</summary>
     public static byte[] OldestUpload => [OldestUploadKind];

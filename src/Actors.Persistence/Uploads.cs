@@ -22,6 +22,8 @@ internal static class Uploads
         {
             RemoveForgotten(context);
             upload = context.Index;
+            if (context.State.Get(JournalKeys.NoUpload) is not null)
+                context.State.Delete(JournalKeys.NoUpload);
         }
         else if (context.State.Get(JournalKeys.Upload(upload)) is null)
             throw new CommandRejectedException($"the parts sent before were removed, because none had come for {Patience.TotalHours} h");
@@ -72,12 +74,17 @@ internal static class Uploads
     /// <summary>Removes the oldest open upload, if its client has given it up. Returns true when it did.</summary>
     public static bool RemoveForgotten(ApplyContext context)
     {
+        if (context.State.Get(JournalKeys.NoUpload) is not null)
+            return false;
+
         // Each finished upload has left a removed row, which the scan need not pass again.
         var (state, remembers) = (context.State, context.State.Level >= JournalMachine.SecondLevel);
         var from = remembers ? state.Get(JournalKeys.OldestUpload) : null;
         var (key, open) = state.Scan(from ?? JournalKeys.Upload(0), JournalKeys.Upload(long.MaxValue)).FirstOrDefault();
         if (remembers)
             state.Put(JournalKeys.OldestUpload, key ?? JournalKeys.Upload(context.Index));
+        if (key is null && state.Level >= JournalMachine.ThirdLevel)
+            state.Put(JournalKeys.NoUpload, []);
         if (key is null || context.Timestamp - ReadOpen(open).Time <= Patience)
             return false;
         Drop(state, JournalKeys.NumberOf(key));

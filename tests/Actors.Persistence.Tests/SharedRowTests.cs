@@ -47,6 +47,21 @@ public sealed class SharedRowTests
         Assert.Equal(["a", "b"], (await ListAsync("", 0)).Select(each => each.Id));
     }
 
+    [Fact]
+    public async Task A_deletion_finds_a_forgotten_upload_although_an_earlier_one_found_none()
+    {
+        _group.RaiseLevel(JournalMachine.ThirdLevel);
+        await _journal.SkipAsync("cart", 1);
+        await _journal.DeleteAsync("cart", 1);
+        byte[] firstPart = [(byte)JournalRequest.AddPart, .. new byte[12], 6, 0, 0, 0, .. "secret"u8];
+        Assert.Equal(Replication.Outcome.Ok, (await _group.SubmitAsync(firstPart)).Outcome);
+        _group.Step = 2 * Uploads.Patience;
+
+        await _journal.DeleteAsync("cart", 1);
+
+        AssertGone("secret");
+    }
+
     [Theory]
     [Seeds(30)]
     public async Task A_journal_that_reaches_the_level_answers_like_a_list_and_keeps_nothing_that_is_deleted(int seed)

@@ -8,7 +8,7 @@ internal sealed class LogIndex
 {
     public const int NumberBytes = 8;
 
-    /// <summary>The memory of a key, in an array that is half full.</summary>
+    /// <summary>The memory of a key: its entry, and the copy of it in a snapshot.</summary>
     public const int BytesPerKey = 32;
 
     private readonly List<Series> _series = [];     // in the order of their heads
@@ -24,7 +24,7 @@ internal sealed class LogIndex
         {
             var at = IndexOf(head);
             if (at == _series.Count || !head.SequenceEqual(_series[at].Head))
-                _series.Insert(at, new Series(head.ToArray()));
+                _series.Insert(at, new Series(head.ToArray(), new()));
             _recent = _series[at];
         }
 
@@ -127,67 +127,47 @@ internal sealed class LogIndex
     }
 
     /// <summary>The keys with one head, in the order of their numbers.</summary>
-    private sealed class Series(byte[] head)
+    private sealed class Series(byte[] head, PagedList<(ulong Number, LogPlace Place)> entries)
     {
-        private (ulong Number, LogPlace Place)[] _entries = new (ulong, LogPlace)[4];
-        private int _start;     // entries before it were removed
-
         public byte[] Head => head;
 
-        public int Count { get; private set; }
+        public int Count => entries.Count;
 
         /// <summary>True while the places ascend with the numbers, as in a replicated log. The first key is then the oldest.</summary>
         public bool IsAppendedOnly { get; private set; } = true;
 
-        private Span<(ulong Number, LogPlace Place)> Entries => _entries.AsSpan(_start, Count);
-
-        public LogPlace PlaceAt(int index) => _entries[_start + index].Place;
+        public LogPlace PlaceAt(int index) => entries[index].Place;
 
         public byte[] KeyAt(int index)
         {
             var key = new byte[head.Length + NumberBytes];
             head.CopyTo(key, 0);
-            BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(head.Length), _entries[_start + index].Number);
+            BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(head.Length), entries[index].Number);
             return key;
         }
 
         public LogPlace? Find(ulong number)
         {
             var at = IndexOf(number);
-            return at < Count && Entries[at].Number == number ? Entries[at].Place : null;
+            return at < Count && entries[at].Number == number ? entries[at].Place : null;
         }
 
         public void Put(ulong number, LogPlace place)
         {
             var at = IndexOf(number);
             IsAppendedOnly &= at == Count && (at == 0 || PlaceAt(at - 1).Value <= place.Value);
-            if (at < Count && Entries[at].Number == number)
+            if (at < Count && entries[at].Number == number)
             {
-                Entries[at].Place = place;
+                entries[at].Place = place;
                 return;
             }
 
-            if (_start + Count == _entries.Length)
-                MakeRoom();
-            Count++;
-            Entries[at..^1].CopyTo(Entries[(at + 1)..]);
-            Entries[at] = (number, place);
+            entries.Insert(at, (number, place));
         }
 
-        public void Remove(int from, int to)
-        {
-            if (from >= to)
-                return;
-            if (from == 0)
-                _start += to;
-            else
-                Entries[to..].CopyTo(Entries[from..]);
-            Count -= to - from;
-            if (_entries.Length > 1024 && Count < _entries.Length / 4)
-                Move(new (ulong, LogPlace)[_entries.Length / 2]);
-        }
+        public void Remove(int from, int to) => entries.Remove(from, to);
 
-        public Series Copy(int from, int to) => new(head) { _entries = Entries[from..to].ToArray(), Count = to - from, IsAppendedOnly = IsAppendedOnly };
+        public Series Copy(int from, int to) => new(head, entries.Copy(from, to)) { IsAppendedOnly = IsAppendedOnly };
 
         /// <summary>The index of the first key that is not below <paramref name="bound"/>.</summary>
         public int At(ReadOnlySpan<byte> bound)
@@ -206,10 +186,9 @@ internal sealed class LogIndex
 
         private int IndexOf(ulong number)
         {
-            var entries = Entries;
-            if (entries.Length == 0 || entries[^1].Number < number)
-                return entries.Length;
-            var (low, high) = (0, entries.Length - 1);
+            if (Count == 0 || entries[^1].Number < number)
+                return Count;
+            var (low, high) = (0, Count - 1);
             while (low < high)
             {
                 var middle = (low + high) / 2;
@@ -220,15 +199,6 @@ internal sealed class LogIndex
             }
 
             return low;
-        }
-
-        // Reuses the space of removed entries when that is at least half, and otherwise doubles the array.
-        private void MakeRoom() => Move(_start >= _entries.Length / 2 ? _entries : new (ulong, LogPlace)[2 * _entries.Length]);
-
-        private void Move((ulong, LogPlace)[] entries)
-        {
-            Entries.CopyTo(entries);
-            (_entries, _start) = (entries, 0);
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Actors.Storage;
 using CsCheck;
 
@@ -40,6 +41,22 @@ public class LogIndexTests
                 Assert.Equal(Text(Between(model, from, to)), Text(index.Copy(from, to)));
             }
         });
+
+    [Fact]
+    public void No_put_into_a_long_log_allocates_a_large_array()
+    {
+        var (index, key, most) = (new LogIndex(), new byte[LogIndex.NumberBytes], 0L);
+        for (var number = 0u; number <= 300_000; number++)
+        {
+            BinaryPrimitives.WriteUInt64BigEndian(key, number);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            index.Put(key, new LogPlace(1, number));
+            most = Math.Max(most, GC.GetAllocatedBytesForCurrentThread() - before);
+        }
+
+        Assert.InRange(most, 1, 85_000);
+        Assert.Equal(new LogPlace(1, 300_000), index.Find(key));
+    }
 
     private static IEnumerable<KeyValuePair<byte[], LogPlace>> Between(IEnumerable<KeyValuePair<byte[], LogPlace>> pairs, byte[] from, byte[] to) =>
         pairs.Where(pair => BytesComparer.Instance.Compare(pair.Key, from) >= 0 && BytesComparer.Instance.Compare(pair.Key, to) < 0);

@@ -20,7 +20,7 @@ public class BackupTests(ITestOutputHelper output)
         {
             await up.CommandAsync("load", folder.File("lines")).SucceedsAsync();
             await File.WriteAllLinesAsync(folder.File("more"), Enumerable.Range(1, 30_000).Select(n => string.Create(CultureInfo.InvariantCulture, $"more-{n}")));
-            var loading = up.CommandAsync("load", folder.File("more"));
+            var loading = up.CommandAsync("load", folder.File("more"), "--parallel", "16");
             await up.CommandAsync("backup", backup).SucceedsAsync();
             await loading.SucceedsAsync();
             await up.CommandAsync("backup", backup).FailsAsync(2, "already exists");

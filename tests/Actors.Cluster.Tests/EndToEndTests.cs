@@ -15,7 +15,7 @@ public class EndToEndTests(ITestOutputHelper output)
         var lines = await File.ReadAllLinesAsync(Needs.WordList);
         await RealUp.WithAsync(output, async (up, _) =>
         {
-            var loading = up.CommandAsync("load", Needs.WordList);
+            var loading = up.CommandAsync("load", Needs.WordList, "--parallel", "64");      // slow enough to last until the kill
             var status = await RealCluster.UntilAsync($"{LoadedBeforeKill} lines", async () =>
                 await up.StatusAsync() is { } now && now.Groups.Single().Members.Max(member => member.CommitIndex) > LoadedBeforeKill ? now : null);
             var primary = status.Nodes.Single(node => node.Name == status.Groups.Single().Primary);

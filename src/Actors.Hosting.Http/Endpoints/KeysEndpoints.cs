@@ -146,11 +146,17 @@ internal static class KeysEndpoints
             response.Headers.ETag = Conditions.TagOf(revision);
     }
 
-    private static byte[] KeyOf(HttpContext context) => RequestTarget.Key(context) switch
+    private static byte[] KeyOf(HttpContext context)
     {
-        { Length: 0 } => throw new ProblemException(Problem.BadParameter("key", $"must be 1 to {KeyValueLimits.MaxKeyBytes} bytes, is empty")),
-        var key => key,
-    };
+        var key = RequestTarget.Key(context);
+        return KeyProblem(key) is { } problem ? throw new ProblemException(problem) : key;
+    }
+
+    /// <summary>The refusal of a key that no path can name. Null for any other key.</summary>
+    internal static Problem? KeyProblem(byte[] key) =>
+        key.Length == 0 ? Problem.BadParameter("key", $"must be 1 to {KeyValueLimits.MaxKeyBytes} bytes, is empty")
+        : key.Contains((byte)0) ? Problem.BadParameter("key", "must not contain the byte 0")
+        : null;
 
     /// <summary>Reads the idempotency token. An empty one is refused: it would mean no token, but the client wanted protection.</summary>
     public static byte[] TokenOf(HttpRequest request)
@@ -159,13 +165,16 @@ internal static class KeysEndpoints
         if (header.Count == 0)
             return [];
         var token = Encoding.UTF8.GetBytes(header.ToString());
-        return token.Length switch
-        {
-            0 => throw new ProblemException(Problem.BadParameter("Idempotency-Key", $"must be 1 to {MaxTokenBytes} bytes, is empty")),
-            > MaxTokenBytes => throw new ProblemException(Problem.TooLarge($"Idempotency-Key of {token.Length} bytes is over the limit of {MaxTokenBytes} bytes")),
-            _ => token,
-        };
+        return TokenProblem(token, "Idempotency-Key") is { } problem ? throw new ProblemException(problem) : token;
     }
+
+    /// <summary>The refusal of an idempotency token with a wrong length. Null for a right one, and for none.</summary>
+    internal static Problem? TokenProblem(byte[]? token, string name) => token?.Length switch
+    {
+        0 => Problem.BadParameter(name, $"must be 1 to {MaxTokenBytes} bytes, is empty"),
+        > MaxTokenBytes => Problem.TooLarge($"{name} of {token.Length} bytes is over the limit of {MaxTokenBytes} bytes"),
+        _ => null,
+    };
 
     /// <summary>
     /// The condition that the group checks while it applies a write. The group can check only one. If there are several, this method compares them with the
@@ -189,7 +198,7 @@ internal static class KeysEndpoints
         return conditions.HasMatch ? Precondition.IfRevision(present.Revision) : Precondition.None;
     }
 
-    private static void RefuseConditions(HttpRequest request)
+    internal static void RefuseConditions(HttpRequest request)
     {
         foreach (var header in (string[])["If-Match", "If-None-Match"])
         {

@@ -42,6 +42,12 @@ internal sealed record Problem(int Status, string Code, string Detail)
     /// <summary>How many seconds a client should wait before it tries again.</summary>
     public int? RetryAfter { get; init; }
 
+    /// <summary>The member <c>type</c> of the document.</summary>
+    public string Type => "urn:actors:problem:" + Code;
+
+    /// <summary>The member <c>write</c> of the document.</summary>
+    public string WriteWord => Write is WriteFate.Unknown ? "unknown" : "not-applied";
+
     public static Problem BadParameter(string parameter, string rule) => new(400, "bad-parameter", $"{parameter} {rule}") { Parameter = parameter };
 
     public static Problem TooLarge(string detail) => new(413, "too-large", detail);
@@ -76,12 +82,15 @@ internal sealed record Problem(int Status, string Code, string Detail)
             Count.Add(0, new KeyValuePair<string, object?>("code", code));
     }
 
+    /// <summary>Counts this problem in the metrics.</summary>
+    public void Record() => Count.Add(1, new KeyValuePair<string, object?>("code", Code));
+
     /// <summary>
     /// Writes this as a problem document (RFC 9457) with the additional members <c>write</c>, <c>parameter</c> and <c>presentValue</c>.
     /// </summary>
     public async Task WriteAsync(HttpContext context)
     {
-        Count.Add(1, new KeyValuePair<string, object?>("code", Code));
+        Record();
         var response = context.Response;
         response.StatusCode = Status;
         response.ContentType = "application/problem+json";
@@ -89,7 +98,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
             response.Headers.RetryAfter = seconds.ToString(System.Globalization.CultureInfo.InvariantCulture);
         await using var json = new Utf8JsonWriter(response.BodyWriter, TextOrBase64.Readable);
         json.WriteStartObject();
-        json.WriteString("type", "urn:actors:problem:" + Code);
+        json.WriteString("type", Type);
         json.WriteString("title", ReasonPhrases.GetReasonPhrase(Status));
         json.WriteNumber("status", Status);
         json.WriteString("detail", Detail);
@@ -98,7 +107,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         if (PresentValue is { } present)
             json.WriteBytes("presentValue", present.Span);
         if (RequestTarget.IsKeyWrite(context))
-            json.WriteString("write", Write is WriteFate.Unknown ? "unknown" : "not-applied");
+            json.WriteString("write", WriteWord);
         json.WriteEndObject();
     }
 }

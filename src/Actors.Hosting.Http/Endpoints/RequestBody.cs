@@ -5,6 +5,9 @@ namespace Actors.Hosting.Http;
 /// <summary>Reads bodies of limited size.</summary>
 internal static class RequestBody
 {
+    /// <summary>The first buffer for a body of unknown length.</summary>
+    private const int FirstBytes = 16_384;
+
     /// <summary>
     /// The whole body. A body of more than <paramref name="limit"/> bytes is refused with status 413. The error calls it
     /// <paramref name="name"/>.
@@ -15,9 +18,17 @@ internal static class RequestBody
         if (request.ContentLength > limit)
             throw TooLarge($"{name} of {request.ContentLength} bytes");
         // Try to read one byte more than allowed or announced, to notice a longer body.
-        var buffer = new byte[(int)(request.ContentLength ?? limit) + 1];
-        var count = await request.Body.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, request.HttpContext.RequestAborted);
-        return count <= limit ? buffer.AsMemory(0, count) : throw TooLarge(name);
+        var (buffer, count) = (new byte[(int)(request.ContentLength ?? Math.Min(limit, FirstBytes)) + 1], 0);
+        while (await request.Body.ReadAsync(buffer.AsMemory(count), request.HttpContext.RequestAborted) is > 0 and var read)
+        {
+            count += read;
+            if (count > limit)
+                throw TooLarge(name);
+            if (count == buffer.Length)
+                Array.Resize(ref buffer, (int)Math.Min(2L * count, limit + 1L));
+        }
+
+        return buffer.AsMemory(0, count);
 
         ProblemException TooLarge(string what) => new(Problem.TooLarge($"{what} is over the limit of {limit} bytes"));
     }

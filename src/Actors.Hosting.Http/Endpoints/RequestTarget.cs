@@ -52,8 +52,9 @@ internal static class RequestTarget
         : throw new ProblemException(Problem.BadParameter("key", "must follow /v1/groups/GROUP/keys/ or /v1/keyspaces/NAME/keys/, without '.' or '..' before it"));
 
     /// <summary>True when the request asks for a change of a key.</summary>
-    public static bool IsKeyWrite(HttpContext context) =>
-        context.Features.Get<KeyFeature>() is not null && !HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method);
+    public static bool IsKeyWrite(HttpContext context) => context.Features.Get<KeyFeature>() is not null
+        ? !HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method)
+        : context.GetEndpoint()?.Metadata.GetMetadata<ApiRoute>()?.Body?.Shape == typeof(PutList);
 
     /// <summary>Percent-decodes <paramref name="text"/>. Errors call it <paramref name="name"/>.</summary>
     public static byte[] Decode(ReadOnlySpan<char> text, bool plusIsSpace, string name)

@@ -37,6 +37,8 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             new("POST", key, Right.Write, "changeKey" + suffix, "Increments a number (op=incr), or compares and sets a value (op=cas).",
                 r => KeysEndpoints.PostAsync(r.Context, r.Keys))
             { Parameters = [Required("op"), Number("by"), token], Body = AnyJson, Answers = [(200, Text), (204, null)] },
+            new("POST", path + PutsEndpoint.Path, Right.Write, "putKeys" + suffix, "Writes many values, each with its own outcome.",
+                r => PutsEndpoint.PostAsync(r.Context, r.Keys)) { Body = Json<PutList>(), Answer = Json<PutOutcomes>() },
             new("GET", path + "/keys", Right.Read, "listKeys" + suffix, "Reads a page of keys.",
                 r => ScanEndpoint.GetAsync(r.Context, r.Keys))
             { Parameters = ["prefix", "after", Number("limit"), new("values", "boolean"), "read"], Answer = Json<KeyPage>() },

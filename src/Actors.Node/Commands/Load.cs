@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
-using Actors.Hosting.Http;
+using static System.FormattableString;
 
 namespace Actors.Node.Commands;
 
@@ -10,6 +10,7 @@ namespace Actors.Node.Commands;
 /// <remarks>
 /// A line is sent again until it is acknowledged. Writing the same value twice does no harm, so no tokens are needed. When a line is not
 /// acknowledged in time, the load stops, because each further line would probably take as long.
+/// All lines with one key go through one queue, and each is sent only after the one before it has ended.
 /// </remarks>
 /// <param name="context">The cluster and the group.</param>
 /// <param name="retryFor">How long to try each line.</param>
@@ -17,9 +18,11 @@ namespace Actors.Node.Commands;
 internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines keys) : IDisposable
 {
     private const int MaxComplaints = 10;
+    private const int MaxLinesInRequest = 100;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
+    private readonly PutSender _sender = new(context);
     private readonly Stopwatch _time = Stopwatch.StartNew();
     private readonly CancellationTokenSource _giveUp = new();
     private readonly List<(long Line, string Text)> _complaints = [];
@@ -52,11 +55,12 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
 
     public async Task RunAsync(IAsyncEnumerable<TextLine> lines, int parallel)
     {
-        var queue = Channel.CreateBounded<TextLine>(parallel);
-        var workers = Enumerable.Range(0, parallel).Select(_ => WorkAsync(queue.Reader)).ToArray();
+        var requests = (parallel + MaxLinesInRequest - 1) / MaxLinesInRequest;
+        var queues = Enumerable.Range(0, requests).Select(_ => Channel.CreateBounded<Line>(parallel)).ToArray();
+        var workers = queues.Select(queue => WorkAsync(queue.Reader, parallel / requests)).ToArray();
         try
         {
-            await ReadAsync(lines, queue.Writer);
+            await ReadAsync(lines, queues);
         }
         catch (OperationCanceledException)
         {
@@ -64,15 +68,20 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
         }
         finally
         {
-            queue.Writer.Complete();
+            foreach (var queue in queues)
+                queue.Writer.Complete();
             await Task.WhenAll(workers);
             _time.Stop();
         }
     }
 
-    public void Dispose() => _giveUp.Dispose();
+    public void Dispose()
+    {
+        _giveUp.Dispose();
+        _sender.Dispose();
+    }
 
-    private async Task ReadAsync(IAsyncEnumerable<TextLine> lines, ChannelWriter<TextLine> queue)
+    private async Task ReadAsync(IAsyncEnumerable<TextLine> lines, Channel<Line>[] queues)
     {
         await foreach (var line in lines.WithCancellation(_giveUp.Token))
         {
@@ -80,19 +89,10 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
                 continue;
             if (keys.IsPadded(line) && _padded++ == 0)
                 _firstPadded = line.Number;
-            await queue.WriteAsync(line, _giveUp.Token);
-        }
-    }
-
-    private async Task WorkAsync(ChannelReader<TextLine> queue)
-    {
-        await foreach (var line in queue.ReadAllAsync())
-        {
-            if (_giveUp.IsCancellationRequested)
-                return;
             try
             {
-                await PutAsync(line.Number, $"{context.Path}/keys/{RequestTarget.Encode(keys.KeyOf(line))}", Encoding.ASCII.GetBytes(line.Number.ToString(CultureInfo.InvariantCulture)));
+                var next = new Line(line.Number, keys.KeyOf(line));
+                await queues[(uint)next.Name.GetHashCode(StringComparison.Ordinal) % queues.Length].Writer.WriteAsync(next, _giveUp.Token);
             }
             catch (CommandException e)
             {
@@ -101,49 +101,57 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
         }
     }
 
-    private async Task PutAsync(long number, string path, byte[] value)
+    private async Task WorkAsync(ChannelReader<Line> queue, int linesInRequest)
+    {
+        var waiting = new List<Line>();
+        while ((waiting.Count > 0 || await queue.WaitToReadAsync()) && !_giveUp.IsCancellationRequested)
+        {
+            while (waiting.Count < linesInRequest && queue.TryRead(out var next))
+                waiting.Add(next);
+            // The puts of a request have no order, so it takes only the first line of each key.
+            var firsts = waiting.DistinctBy(line => line.Name).ToList();
+            waiting = [.. waiting.Except(firsts)];
+            await PutAsync(firsts);
+        }
+    }
+
+    private async Task PutAsync(List<Line> lines)
     {
         var started = Stopwatch.GetTimestamp();
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; await TryAsync(lines) is [_, ..] open; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
-            var (failure, wait) = await TryAsync(path, value);
-            if (failure is null)
-            {
-                Interlocked.Increment(ref _acknowledged);
-                return;
-            }
-
-            if (failure.ExitCode != ExitCode.Unavailable)
-            {
-                Refuse(number, failure.Message);
-                return;
-            }
-
+            var wait = open.Max(each => each.Wait);
             var next = wait > TimeSpan.Zero ? wait : pause;
             if (Stopwatch.GetElapsedTime(started) + next > retryFor)
             {
-                Interlocked.Increment(ref _notAcknowledged);
-                Complain(number, failure.Message + (wait > retryFor ? string.Create(CultureInfo.InvariantCulture, $"; the node asked for a pause of {wait.TotalSeconds:0} s, which is longer than --retry-for") : ""));
+                var note = Invariant($"; the node asked for a pause of {wait.TotalSeconds:0} s, which is longer than --retry-for");
+                Interlocked.Add(ref _notAcknowledged, open.Count);
+                foreach (var (line, reason, _) in open)
+                    Complain(line.Number, wait > retryFor ? reason + note : reason);
                 await _giveUp.CancelAsync();
                 return;
             }
 
+            lines = [.. open.Select(each => each.Line)];
             await Task.Delay(next);
         }
     }
 
-    /// <summary>Sends a line once. Returns why it was not acknowledged (null when it was), and how long the node asks to wait before the next attempt.</summary>
-    private async Task<(CommandException? Failure, TimeSpan Wait)> TryAsync(string path, byte[] value)
+    /// <summary>Sends lines once, and counts those that have ended. Returns the others.</summary>
+    private async Task<List<(Line Line, string Reason, TimeSpan Wait)>> TryAsync(List<Line> lines)
     {
-        try
+        var open = new List<(Line, string, TimeSpan)>();
+        foreach (var (line, (failure, wait)) in lines.Zip(await _sender.TryAsync([.. lines.Select(each => each.Put)])))
         {
-            var answer = await context.Client.SendAsync(path, target => new HttpRequestMessage(HttpMethod.Put, target) { Content = new ByteArrayContent(value) });
-            return answer.IsOk ? default : (answer.ToException(), answer.RetryAfter);
+            if (failure is null)
+                Interlocked.Increment(ref _acknowledged);
+            else if (failure.ExitCode != ExitCode.Unavailable)
+                Refuse(line.Number, failure.Message);
+            else
+                open.Add((line, failure.Message, wait));
         }
-        catch (CommandException e)
-        {
-            return (e, TimeSpan.Zero);
-        }
+
+        return open;
     }
 
     private void Refuse(long number, string reason)
@@ -159,5 +167,15 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
             if (_complaints.Count < MaxComplaints)
                 _complaints.Add((number, string.Create(CultureInfo.InvariantCulture, $"line {number}: {reason}")));
         }
+    }
+
+    private sealed class Line(long number, byte[] key)
+    {
+        public long Number { get; } = number;
+
+        /// <summary>The key with one character for each byte, for comparisons.</summary>
+        public string Name { get; } = Encoding.Latin1.GetString(key);
+
+        public (byte[] Key, byte[] Value) Put { get; } = (key, Encoding.ASCII.GetBytes(Invariant($"{number}")));
     }
 }

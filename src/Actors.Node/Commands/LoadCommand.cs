@@ -12,7 +12,8 @@ internal static class LoadCommand
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "A text file with lines of at most 1024 bytes, or - for standard input; empty lines are skipped" };
-        var parallel = NumberOption.Create("--parallel", "How many lines to send at the same time, 1 to 1024", otherwise: 64, min: 1, max: 1024);
+        var parallel = NumberOption.Create(
+            "--parallel", "How many lines to send at the same time, 1 to 1024", otherwise: 400, min: 1, max: 1024);
         var retryFor = NumberOption.Create("--retry-for", "How long to try one line before the load stops, in seconds", otherwise: 30.0, min: 0.0, max: 3600.0, helpName: "SECONDS");
         var encoding = new Option<string>("--encoding") { Description = $"The encoding of a file without a byte-order mark, such as windows-1252; {TextLines.Bytes} loads the bytes unchanged", HelpName = "NAME", DefaultValueFactory = _ => "utf-8" };
         var escaped = new Option<bool>("--escaped") { Description = "The lines are output of 'scan --keys', with its escapes: \\n for a line feed, \\u001b for ESC, base64:... for bytes" };

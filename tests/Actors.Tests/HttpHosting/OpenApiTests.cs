@@ -26,6 +26,8 @@ public sealed class OpenApiTests(MappedApiTests.Application application) : IClas
                 await client.PutKeyAsync("default", "a/b c", null, null, "once", new MemoryStream("hello"u8.ToArray()));
                 using var value = await client.GetKeyAsync("default", "a/b c", "barrier", null, null, null, null);
                 var page = await client.ListKeysAsync("default", "a/", null, 10, false, null);
+                var puts = new Generated.PutList { Puts = [new Generated.PutEntry { Key = "many", ValueBase64 = [255] }] };
+                var put = (await client.PutKeysAsync("default", puts)).Outcomes.Single();
                 var status = await client.GetStatusAsync("stock");
                 try
                 {
@@ -35,7 +37,7 @@ public sealed class OpenApiTests(MappedApiTests.Application application) : IClas
                 catch (Generated.ApiException<Generated.ProblemDocument> e)
                 {
                     var text = new StreamReader(value.Stream).ReadToEnd();
-                    return $"{text}, {page.Entries.Single().Key}, {status.Groups.Single().Primary}, {e.Result.Detail}";
+                    return $"{text}, {put.Status}, {page.Entries.Single().Key}, {status.Groups.Single().Primary}, {e.Result.Detail}";
                 }
             }
         }
@@ -89,7 +91,8 @@ public sealed class OpenApiTests(MappedApiTests.Application application) : IClas
 
         var user = Compile(new CSharpClientGenerator(document, settings).GenerateFile(), User).GetType("User")!;
 
-        Assert.Equal("hello, a/b c, n1, there is no such key", await (Task<string>)user.GetMethod("RunAsync")!.Invoke(null, [Node.Http])!);
+        Assert.Equal(
+            "hello, 204, a/b c, n1, there is no such key", await (Task<string>)user.GetMethod("RunAsync")!.Invoke(null, [Node.Http])!);
     }
 
     private static Dictionary<string, JsonElement> Operations(JsonElement document) => document.GetProperty("paths").EnumerateObject()

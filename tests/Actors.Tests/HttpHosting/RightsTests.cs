@@ -67,7 +67,7 @@ public sealed partial class RightsTests : IDisposable
 
         static int NeededFor(ApiRoute route) => route.Method == "GET"
             ? (route.Path.Split('/')[^1] is "backup" or "backups" or "runs" or "{run}" or "deletion" or "accept-loss" ? 2 : 0)
-            : route.Path.EndsWith("/keys/{key}", StringComparison.Ordinal)
+            : route.Path.EndsWith("/keys/{key}", StringComparison.Ordinal) || route.Path.EndsWith("/puts", StringComparison.Ordinal)
                 || route.Path is "/v1/broadcast/{group}" or "/v1/distributions/{id}/invalidations" ? 1 : 2;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -28,6 +29,42 @@ public sealed class LoadTests : CommandTest
             Node.Group.Canned.Enqueue(new GroupReply(outcome, default, 0, TimeSpan.Zero, "not now"));
         Assert.Equal(0, (await LoadAsync("load", FileOf("a\nb\nc\n"), "--parallel", "1")).ExitCode);
         Assert.Equal(3, Node.Group.Index);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Lines_with_one_key_keep_their_order_whether_or_not_the_node_knows_requests_with_many_puts(bool knows)
+    {
+        const int Lines = 600;
+        var methods = new ConcurrentQueue<string>();
+        await using var node = await NodeServer.StartAsync(onRequest: request =>
+        {
+            methods.Enqueue(request.Method);
+            if (!knows)
+                request.Path = request.Path.Value!.Replace("/puts", "/unknown");
+        });
+        for (var i = 0; i < 10; i++)
+            node.Group.Canned.Enqueue(new GroupReply(Outcome.Unknown, default, 0, TimeSpan.Zero, "no answer"));
+        var file = FileOf(string.Join('\n', Enumerable.Range(0, Lines).Select(i => $"k{i / 3 % 50}")));
+
+        Assert.StartsWith($"{Lines} lines acknowledged", (await LoadAsync("load", file, "--at", node.Url)).Output);
+
+        Assert.Equal(Lines, node.Group.Index);
+        Assert.Equal(knows ? 0 : Lines + 10, methods.Count(method => method == "PUT"));
+        Assert.InRange(methods.Count(method => method == "POST"), 1, knows ? Lines / 2 : 4);
+        var changes = (await RunAsync("watch", "k", "--after", "0", "--count", $"{Lines}", "--at", node.Url)).Output.TrimEnd().Split('\n');
+        var keys = changes.Select(change => change.Split('\t')).ToLookup(change => change[^2], change => change[^1].PadLeft(3, '0'));
+        Assert.Equal(50, keys.Count);
+        Assert.All(keys, numbers => Assert.Equal(numbers.Order(), numbers));
+    }
+
+    [Fact]
+    public async Task An_answer_without_outcomes_acknowledges_no_line()
+    {
+        using var server = new CannedServer("200 OK");
+        var (exitCode, _, error) = await LoadAsync("load", FileOf("a\n"), "--retry-for", "0", "--at", $"http://{server.Host}");
+        Assert.Equal((3, "line 1: the answer does not come from an actors node: check --at\n"), (exitCode, error));
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class NodeServer : IAsyncDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
-    public static async Task<NodeServer> StartAsync(string? token = null, string http = "")
+    public static async Task<NodeServer> StartAsync(string? token = null, string http = "", Action<HttpRequest>? onRequest = null)
     {
         var replication = new FakeReplication();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -69,6 +69,16 @@ public sealed class NodeServer : IAsyncDisposable
             builder.Services.AddHealthChecks().AddCheck(tag, () => server!.Health[tag], ["replication", tag]);
         var app = builder.Build();
         _ = app.Services.GetRequiredService<PrometheusMetrics>();
+        if (onRequest is not null)
+        {
+            app.Use(rest => context =>
+            {
+                onRequest(context.Request);
+                return rest(context);
+            });
+            app.UseRouting();
+        }
+
         app.UseHttpApi();
         server = new NodeServer(app) { Replication = replication, Catalog = catalog };
         await app.StartAsync();

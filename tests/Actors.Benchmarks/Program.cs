@@ -141,9 +141,14 @@ internal static class Program
         var system = new Option<string>("--system") { Description = "The system to measure", DefaultValueFactory = _ => Ours };
         var minutes = Number("--minutes", "Length of the run in minutes", 10);
         var outstanding = Number("--outstanding", "Writes in flight", 64);
-        return Run(new Command("soak", "Elections, memory and throughput during minutes of writes") { system, minutes, outstanding }, args,
-            (parsed, report, cancellation) => SoakRun.RunAsync(
-                new SoakRun.Options(parsed.GetRequiredValue(system), parsed.GetRequiredValue(minutes), parsed.GetRequiredValue(outstanding)), report, cancellation));
+        var warmup = Number("--warmup", "Seconds of load before the first minute that are not counted", 15);
+        const string Description = "Elections, memory, throughput and the longest write during minutes of writes";
+        var command = new Command("soak", Description) { system, minutes, outstanding, warmup };
+        return Run(command, args, (parsed, report, cancellation) => SoakRun.RunAsync(
+            new SoakRun.Options(
+                parsed.GetRequiredValue(system), parsed.GetRequiredValue(minutes), parsed.GetRequiredValue(outstanding),
+                parsed.GetRequiredValue(warmup)),
+            report, cancellation));
     }
 
     private static Command BusyCommand(string[] args)

@@ -48,10 +48,12 @@ internal sealed record DriveResult(
     public double OtherPercentOfMachine => OtherCpuSeconds * 100 / (Seconds * Environment.ProcessorCount);
 }
 
-/// <summary>The load generator: N loops, each with one request in flight (a closed loop). Runs in a process of its own.</summary>
-internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationToken cancellation)
+/// <summary>The load generator: N loops, each with one request in flight (a closed loop).</summary>
+/// <param name="request">Sends one request, and throws when it fails.</param>
+/// <param name="serverPids">The processes whose CPU time is counted.</param>
+internal sealed class Driver(Func<Task> request, IReadOnlyList<int> serverPids, CancellationToken cancellation)
 {
-    /// <summary>The hidden command that runs it.</summary>
+    /// <summary>The hidden command that runs it in a process of its own.</summary>
     public const string Command = "drive";
 
     private const int WarmupOutstanding = 64;
@@ -61,22 +63,30 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
     {
         await using var client = await LoadClients.ConnectAsync(order.Target, order.ValueBytes);
         await using var writer = order.HasHotKey ? await LoadClients.ConnectAsync(order.Target, order.ValueBytes) : null;
-        var driving = new Driver(client, order, cancellation).RunAsync();
+        var driving = RunAsync(client, order, cancellation);
         while (writer is not null && !driving.IsCompleted)
             await writer.WriteAsync(0);
         return await driving;
     }
 
-    private async Task<DriveResult> RunAsync()
+    private static async Task<DriveResult> RunAsync(ILoadClient client, DriveOrder order, CancellationToken cancellation)
     {
         if (order.Operation == Operation.Read)
             await Parallel.ForAsync(0, LoadClients.Keys, new ParallelOptions { MaxDegreeOfParallelism = WarmupOutstanding }, async (key, _) => await client.WriteAsync(key));
-        await LoopsAsync(Math.Max(WarmupOutstanding, order.Outstanding), order.WarmupSeconds, new Tally());
+        Func<int, Task> send = order.Operation == Operation.Write ? client.WriteAsync : client.ReadAsync;
+        var driver = new Driver(() => send(order.HasHotKey ? 0 : Random.Shared.Next(LoadClients.Keys)), order.ServerPids, cancellation);
+        await driver.WarmUpAsync(Math.Max(WarmupOutstanding, order.Outstanding), order.WarmupSeconds);
+        return await driver.MeasureAsync(order.Outstanding, order.Seconds);
+    }
 
+    public Task WarmUpAsync(int outstanding, int seconds) => LoopsAsync(outstanding, seconds, new Tally());
+
+    public async Task<DriveResult> MeasureAsync(int outstanding, int plannedSeconds)
+    {
         var tally = new Tally();
         var clock = Stopwatch.StartNew();
         var before = CpuTimes();
-        await LoopsAsync(order.Outstanding, order.Seconds, tally);
+        await LoopsAsync(outstanding, plannedSeconds, tally);
         var seconds = clock.Elapsed.TotalSeconds;
         var after = CpuTimes();
         var each = after.Servers.Zip(before.Servers, (end, start) => end - start).ToList();
@@ -95,10 +105,9 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
         for (var start = Stopwatch.GetTimestamp(); start < end; start = Stopwatch.GetTimestamp())
         {
             cancellation.ThrowIfCancellationRequested();
-            var key = order.HasHotKey ? 0 : Random.Shared.Next(LoadClients.Keys);
             try
             {
-                await (order.Operation == Operation.Write ? client.WriteAsync(key) : client.ReadAsync(key));
+                await request();
                 tally.Add(Stopwatch.GetElapsedTime(start));
             }
             catch (Exception e)
@@ -110,7 +119,7 @@ internal sealed class Driver(ILoadClient client, DriveOrder order, CancellationT
     }
 
     private (double[] Servers, double Self, double Machine) CpuTimes() =>
-        ([.. order.ServerPids.Select(ProcessCpu.Seconds)], ProcessCpu.Seconds(Environment.ProcessId), ProcessCpu.MachineSeconds());
+        ([.. serverPids.Select(ProcessCpu.Seconds)], ProcessCpu.Seconds(Environment.ProcessId), ProcessCpu.MachineSeconds());
 
     /// <summary>Counts from many threads.</summary>
     private sealed class Tally

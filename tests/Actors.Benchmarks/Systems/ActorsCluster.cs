@@ -130,6 +130,23 @@ internal sealed class ActorsCluster : IElectsLeader
         }
     }
 
+    /// <summary>For each bound in milliseconds: how many syncs of all servers took at most that long.</summary>
+    public async Task<SortedList<double, long>> SyncsAsync(CancellationToken cancellation)
+    {
+        var counts = new SortedList<double, long>();
+        for (var server = 0; server < Servers.Count; server++)
+        {
+            foreach (var (line, value) in await MetricsAsync(server, "actors_store_sync_duration_seconds_bucket{", "le=", cancellation))
+            {
+                var seconds = line.Split("le=\"")[1].Split('"')[0];
+                var bound = seconds == "+Inf" ? double.PositiveInfinity : 1000 * double.Parse(seconds, CultureInfo.InvariantCulture);
+                counts[bound] = counts.GetValueOrDefault(bound) + long.Parse(value, CultureInfo.InvariantCulture);
+            }
+        }
+
+        return counts;
+    }
+
     /// <summary>For each server that answers: how many heartbeat intervals were at most this long. The key has the upper bound in seconds.</summary>
     public async Task<IReadOnlyDictionary<(int Server, string Bound), long>> SilencesAsync(CancellationToken cancellation)
     {

@@ -28,6 +28,8 @@ internal static class Program
         {
             ThroughputCommand("writes", "Throughput, latency and server CPU of acknowledged writes", Operation.Write, args),
             ThroughputCommand("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),
+            HttpCommand(args),
+            YcsbCommand(args),
             FailoverCommand(args),
             ShardsCommand(args),
             MovesCommand(args),
@@ -96,6 +98,38 @@ internal static class Program
                     operation, parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(rounds),
                     parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(valueBytes), parsed.GetValue(hotKey)),
                 report, cancellation));
+    }
+
+    private static Command HttpCommand(string[] args)
+    {
+        var puts = Number("--puts", "Puts in a request with many", 100);
+        var requests = Number("--requests", "How many such requests are in flight. The other clients have as many puts in flight", 4);
+        var rounds = Number("--rounds", "How many times each measurement is repeated", 3);
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 5);
+        var warmup = Number("--warmup", "Seconds of load from each client that are not counted", 12);
+        var command = new Command("http", "Puts over HTTP, beside the native client") { puts, requests, rounds, seconds, warmup };
+        return Run(command, args, (parsed, report, cancellation) => HttpPutsRun.RunAsync(
+            new HttpPutsRun.Options(
+                parsed.GetRequiredValue(puts), parsed.GetRequiredValue(requests), parsed.GetRequiredValue(rounds),
+                parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
+            report, cancellation));
+    }
+
+    private static Command YcsbCommand(string[] args)
+    {
+        var against = Names("--against", "The other systems to compare with", "etcd,redis");
+        var keys = Number("--keys", "The number of keys", 1_000_000);
+        var valueBytes = Number("--value-bytes", "Length of each value in bytes", 1000);
+        var outstanding = Number("--outstanding", "Requests in flight", 256);
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 120);
+        var warmup = Number("--warmup", "Seconds of load before each measurement that are not counted", 12);
+        const string Description = "YCSB's workloads A (50 % reads) and B (95 % reads) on many keys";
+        var command = new Command("ycsb", Description) { against, keys, valueBytes, outstanding, seconds, warmup };
+        return Run(command, args, (parsed, report, cancellation) => YcsbRun.RunAsync(
+            new YcsbRun.Options(
+                parsed.GetRequiredValue(against), parsed.GetRequiredValue(keys), parsed.GetRequiredValue(valueBytes),
+                parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
+            report, cancellation));
     }
 
     private static Command FailoverCommand(string[] args)

@@ -64,8 +64,7 @@ internal static class ThroughputRun
                 var order = new DriveOrder(
                     target, options.Operation, outstanding, options.WarmupSeconds, options.Seconds, options.ValueBytes, [.. system.Servers.Select(s => s.Pid)]);
                 var result = await ChildProgram.RunAsync<DriveOrder, DriveResult>(Machine.Loopback, Driver.Command, order with { HasHotKey = options.HasHotKey }, cancellation);
-                if (result.Errors > 0)
-                    throw new BenchmarkException($"{target.Name}: {result.Errors} of {result.Errors + result.Operations} requests failed, the first with: {result.FirstError}");
+                result.RequireNoErrors(target.Name);
                 Report.Progress($"round {round}/{options.Rounds} {target.Name} {outstanding} outstanding: {result.PerSecond:n0}/s");
                 samples.Add(new Sample(round, target.Name, target.Meaning, outstanding, result));
             }

@@ -9,7 +9,7 @@ using Akka.Configuration;
 namespace Actors.Benchmarks.Load;
 
 /// <summary>The project's own client, in a separate actor system, over Akka.Remote.</summary>
-internal sealed class ActorsLoadClient : ILoadClient
+internal sealed class ActorsLoadClient : IRecordClient
 {
     public const string Kind = "actors";
     public const string KeyspaceKind = "actors-keyspace";
@@ -57,6 +57,14 @@ internal sealed class ActorsLoadClient : ILoadClient
         var result = await _client.GetAsync(_keys[key], mode);
         if (result.Outcome is not Outcome.Ok || result.Value.Length != _value.Length)
             throw new InvalidDataException($"actors: {LoadClients.Key(key)} does not hold what was written: {result.Outcome} {result.Error}");
+    }
+
+    public async Task<long> ReadLengthAsync(byte[] key)
+    {
+        var result = await _client.GetAsync(key);
+        if (result.Outcome is not Outcome.Ok)
+            throw new InvalidDataException($"actors: {result.Outcome}: {result.Error}");
+        return result.Value.Length;
     }
 
     public async ValueTask DisposeAsync() => await _system.Terminate();

@@ -46,6 +46,13 @@ internal sealed record DriveResult(
     public double ClientMicrosPerOperation => ClientCpuSeconds * 1e6 / Operations;
 
     public double OtherPercentOfMachine => OtherCpuSeconds * 100 / (Seconds * Environment.ProcessorCount);
+
+    /// <exception cref="BenchmarkException">A request to <paramref name="target"/> has failed.</exception>
+    public void RequireNoErrors(string target)
+    {
+        if (Errors > 0)
+            throw new BenchmarkException($"{target}: {Errors} of {Errors + Operations} requests failed, the first with: {FirstError}");
+    }
 }
 
 /// <summary>The load generator: N loops, each with one request in flight (a closed loop).</summary>

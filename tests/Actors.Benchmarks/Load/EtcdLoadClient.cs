@@ -5,7 +5,7 @@ using Grpc.Net.Client;
 namespace Actors.Benchmarks.Load;
 
 /// <summary>Put and linearizable Range over one HTTP/2 connection to each endpoint, in turn.</summary>
-internal sealed class EtcdLoadClient : ILoadClient
+internal sealed class EtcdLoadClient : IRecordClient
 {
     public const string Kind = "etcd";
 
@@ -29,6 +29,15 @@ internal sealed class EtcdLoadClient : ILoadClient
         var reply = await Next().RangeAsync(new RangeRequest { Key = _keys[key], Serializable = false }, deadline: Deadline());
         if (reply.Kvs.Count != 1 || reply.Kvs[0].Value.Length != _value.Length)
             throw new InvalidDataException($"etcd: {LoadClients.Key(key)} does not hold what was written");
+    }
+
+    public async Task PutAsync(byte[] key, byte[] value) =>
+        await Next().PutAsync(new PutRequest { Key = ByteString.CopyFrom(key), Value = ByteString.CopyFrom(value) }, deadline: Deadline());
+
+    public async Task<long> ReadLengthAsync(byte[] key)
+    {
+        var reply = await Next().RangeAsync(new RangeRequest { Key = ByteString.CopyFrom(key) }, deadline: Deadline());
+        return reply.Kvs is [var found] ? found.Value.Length : 0;
     }
 
     public ValueTask DisposeAsync()

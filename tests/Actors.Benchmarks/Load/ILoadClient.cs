@@ -31,6 +31,15 @@ internal interface ILoadClient : IAsyncDisposable
     Task ReadAsync(int key);
 }
 
+/// <summary>A client that also takes any keys and values.</summary>
+internal interface IRecordClient : ILoadClient
+{
+    Task PutAsync(byte[] key, byte[] value);
+
+    /// <summary>Reads a value, and returns its length. A missing key has the length 0.</summary>
+    Task<long> ReadLengthAsync(byte[] key);
+}
+
 /// <summary>Creates clients, and the keys and the value that all kinds of client use.</summary>
 internal static class LoadClients
 {

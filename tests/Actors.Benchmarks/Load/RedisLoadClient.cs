@@ -3,7 +3,7 @@ using StackExchange.Redis;
 namespace Actors.Benchmarks.Load;
 
 /// <summary>SET and GET at the primary, pipelined over one connection. This is the intended and fastest use of StackExchange.Redis.</summary>
-internal sealed class RedisLoadClient : ILoadClient
+internal sealed class RedisLoadClient : IRecordClient
 {
     public const string Kind = "redis";
 
@@ -30,6 +30,10 @@ internal sealed class RedisLoadClient : ILoadClient
         if ((await Database.StringGetAsync(_keys[key])).Length() != _value.Length)
             throw new InvalidDataException($"redis: {LoadClients.Key(key)} does not hold what was written");
     }
+
+    public Task PutAsync(byte[] key, byte[] value) => Database.StringSetAsync(key, value);
+
+    public async Task<long> ReadLengthAsync(byte[] key) => (await Database.StringGetAsync(key)).Length();
 
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
 }

@@ -100,6 +100,7 @@ internal sealed class ClusterRoot : IShardNodes
         return !keyspace.IsOpen || holders.Count == 0 || !Local.Copy.Cluster.IsSettled ? keyspace : keyspace with
         {
             Nodes = [.. holders.Select(card => card.Name)],
+            AwaitedNodes = Local.Copy.Usable.Count(card => card.Keyspaces.All(each => each.Name != keyspace.Name)),
             Zones = cards.Where(card => card.Zone.Length > 0).ToDictionary(card => card.Name, card => card.Zone),
         };
     }

@@ -31,8 +31,10 @@ public sealed record KeyspaceSettings
     public bool SurvivesRegion { get; init; }
 
     /// <summary>
-    /// The number of shards with which the keyspace begins, at most <see cref="MaxShards"/>. It cannot be changed later. 0, the default, means 8 for each of <see cref="Nodes"/>, or as many as the
-    /// keyspace has already. With <see cref="IsSorted"/>, a keyspace always begins with one shard, or with one for each region.
+    /// The number of shards with which the keyspace begins, at most <see cref="MaxShards"/>. It cannot be changed later.
+    /// 0, the default, means one for each of <see cref="Nodes"/>, or as many as the keyspace has already. A shard is then split
+    /// whenever there are more nodes than shards.
+    /// With <see cref="IsSorted"/>, a keyspace always begins with one shard, or with one for each region.
     /// </summary>
     public int Shards { get; init; }
 
@@ -116,7 +118,14 @@ public sealed record KeyspaceSettings
     internal PlaceOrder Order => new(ShardKeyParts, IsSorted, HasHomes);
 
     /// <summary>The shards with which the keyspace begins.</summary>
-    internal FoundingShards Founding => new(Order, Shards > 0 ? Shards : IsSorted ? Homes.Count : Math.Min(8 * Nodes.Count, MaxShards), Homes);
+    internal FoundingShards Founding =>
+        new(Order, Shards > 0 ? Shards : IsSorted ? Homes.Count : Math.Min(Nodes.Count + AwaitedNodes, MaxShards), Homes);
+
+    /// <summary>The nodes that do not know the keyspace yet. They count at its beginning, because splits give unequal shards.</summary>
+    internal int AwaitedNodes { get; init; }
+
+    /// <summary>True when each node should have a shard to lead.</summary>
+    internal bool GrowsWithNodes => Shards == 0 && !IsSorted;
 
     /// <summary>The regions in which keys are at home, in order; a single empty name when keys have none.</summary>
     internal IReadOnlyList<string> Homes => HasHomes ? [.. Nodes.Select(RegionOf).Distinct().Order(StringComparer.Ordinal)] : [""];

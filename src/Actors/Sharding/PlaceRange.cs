@@ -26,9 +26,14 @@ internal sealed record PlaceRange(byte[] From, byte[]? To)
     /// <param name="home">The beginning of all places of the range that have keys. A hash comes after it.</param>
     public byte[]? Middle(byte[] home)
     {
-        var (first, end) = ((UInt128)HashAfter(home, From), To is not null && To.AsSpan().StartsWith(home) ? HashAfter(home, To) : UInt128.One << 64);
-        return end - first < 2 ? null : Place(home, (ulong)(first + ((end - first) / 2)));
+        var width = Width(home);
+        return width < 2 ? null : Place(home, (ulong)(HashAfter(home, From) + (width / 2)));
     }
+
+    /// <summary>The number of hashes in the range.</summary>
+    /// <param name="home">See <see cref="Middle"/>.</param>
+    public UInt128 Width(byte[] home) =>
+        (To is not null && To.AsSpan().StartsWith(home) ? HashAfter(home, To) : UInt128.One << 64) - HashAfter(home, From);
 
     /// <summary>The place of a hash.</summary>
     public static byte[] Place(byte[] home, ulong hash)

@@ -20,15 +20,18 @@ internal sealed class ShardReshaper(Func<KeyspaceSettings> present, Keyspace key
         if (keyspace.Map is not { } map || map.Moves.Any(move => move.IsUnderWay))
             return;
         var settings = present();
-        _sizes.Settings = settings.IsOpen ? settings with { Shards = map.Founding.Count } : settings;
+        (_sizes.Settings, _sizes.Founded) = (settings, map.Founding.Count);
         var measured = looks.ToDictionary(look => look.Shard.Group);
         if (settings.Homes.FirstOrDefault(home => map.Groups.All(shard => shard.Home != home)) is { } home)
             await LogAsync($"region {home} gets a shard", keyspace.ExtendAsync(home, settings)).ConfigureAwait(false);
         else if (map.Shards.All(shard => measured.ContainsKey(shard.Group)) && _sizes.Next([.. map.Shards.Select(SizeOf)], Now) is { } step)
             await TakeAsync(step, stop).ConfigureAwait(false);
 
-        ShardSize SizeOf(Shard shard) =>
-            new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Shard.EntriesPerSecond);
+        ShardSize SizeOf(Shard shard, int number) =>
+            new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Shard.EntriesPerSecond)
+            {
+                Width = map.Order.IsSorted ? 0 : map.RangeOf(number).Width(map.Order.HomeOf(shard.Home)),
+            };
     }
 
     private async Task TakeAsync((GroupId Group, Reshaping How) step, CancellationToken stop)
@@ -37,6 +40,7 @@ internal sealed class ShardReshaper(Func<KeyspaceSettings> present, Keyspace key
         {
             Reshaping.SplitData => ("split by size", keyspace.SplitAsync(step.Group, stop)),
             Reshaping.SplitWrites => ("split by load", keyspace.SplitWritesAsync(step.Group)),
+            Reshaping.SplitForNode => ("split for a further node", keyspace.SplitAsync(step.Group, stop)),
             _ => ("merged", keyspace.MergeAsync(step.Group, stop)),
         };
         await LogAsync($"{step.Group} is {what}", change).ConfigureAwait(false);

@@ -7,7 +7,11 @@ namespace Actors.Sharding;
 /// <param name="Home">See <see cref="Shard.Home"/>.</param>
 /// <param name="Bytes">About how many bytes its state takes.</param>
 /// <param name="EntriesPerSecond">How many log entries it commits.</param>
-internal sealed record ShardSize(GroupId Group, string Home, long Bytes, double EntriesPerSecond);
+internal sealed record ShardSize(GroupId Group, string Home, long Bytes, double EntriesPerSecond)
+{
+    /// <summary>See <see cref="PlaceRange.Width"/>; 0 in a sorted keyspace.</summary>
+    public UInt128 Width { get; init; }
+}
 
 /// <summary>How the range of a shard should change.</summary>
 internal enum Reshaping
@@ -17,6 +21,9 @@ internal enum Reshaping
 
     /// <summary>The shard is busy, so each part gets half of its writes.</summary>
     SplitWrites,
+
+    /// <summary>A node has no shard to lead, so each part gets half of the places.</summary>
+    SplitForNode,
 
     /// <summary>The shard and the shard before it are small and idle.</summary>
     Merge,
@@ -34,6 +41,9 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
 
     /// <summary>The settings with the present nodes.</summary>
     public KeyspaceSettings Settings { get; set; } = settings;
+
+    /// <summary>The number of shards with which the keyspace began. The default of the settings may be another one by now.</summary>
+    public int Founded { get; set; } = settings.Shards;
 
     private ShardPace Pace => Settings.Pace;
 
@@ -68,7 +78,11 @@ internal sealed class ShardSizes(KeyspaceSettings settings)
         foreach (var shard in shards.Where(shard => shard.EntriesPerSecond > most).OrderByDescending(shard => shard.EntriesPerSecond))
             yield return (shard.Group, Reshaping.SplitWrites);
 
-        if (shards.Count <= Settings.Founding.Count / Settings.Homes.Count)
+        var forNodes = Settings.GrowsWithNodes ? Settings.NodesOf(shards[0].Home).Count : 0;
+        if (shards.Count < forNodes)
+            yield return (shards.MaxBy(shard => shard.Width)!.Group, Reshaping.SplitForNode);
+
+        if (shards.Count <= Math.Max(forNodes, Founded / Settings.Homes.Count))
             yield break;
         foreach (var (_, second) in shards.Zip(shards.Skip(1)).Where(AreSmall))
             yield return (second.Group, Reshaping.Merge);

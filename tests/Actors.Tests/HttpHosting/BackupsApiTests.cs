@@ -147,7 +147,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
             Replication = options =>
             {
                 options.Backup = new() { To = $"{Root}/own" };
-                options.AddKeyspace("k", () => new KeyValueMachine());
+                options.AddKeyspace("k", () => new KeyValueMachine(), keyspace => keyspace with { Shards = 8 });
             },
         };
         await Node.StartWorkerAsync(akka => akka.WithReplicationApi(Node.Port));

@@ -42,6 +42,29 @@ public sealed class ShardSizesTests
         Assert.Null(_sizes.Next([Shard(1, 0), Shard(2, 0)], 2 * Settings.Pace.MergeAfter));
     }
 
+    [Theory]
+    [InlineData(0, false, true)]
+    [InlineData(2, false, false)]
+    [InlineData(0, true, false)]
+    public void The_widest_shard_is_split_for_a_further_node_unless_the_number_is_set_or_keys_are_sorted(int set, bool sorts, bool isSplit)
+    {
+        var sizes = new ShardSizes(Settings with { Shards = set, IsSorted = sorts });
+        ShardSize[] shards = [Shard(1, 900) with { Width = 1 }, Shard(2, 0) with { Width = 2 }];
+        Assert.Equal(isSplit ? (shards[1].Group, Reshaping.SplitForNode) : null, sizes.Next(shards, TimeSpan.Zero));
+    }
+
+    [Theory]
+    [InlineData(1, 3, false)]
+    [InlineData(1, 4, true)]
+    [InlineData(24, 24, false)]
+    public void Merges_leave_a_shard_for_each_node_and_those_of_the_beginning(int founded, int count, bool isMerged)
+    {
+        var sizes = new ShardSizes(Settings with { Shards = 0 }) { Founded = founded };
+        var shards = Enumerable.Range(1, count).Select(number => Shard(number, 0)).ToList();
+        Assert.Null(sizes.Next(shards, TimeSpan.Zero));
+        Assert.Equal(isMerged ? Reshaping.Merge : null, sizes.Next(shards, Settings.Pace.MergeAfter)?.How);
+    }
+
     [Fact]
     public void A_shard_that_cannot_be_split_does_not_hold_up_the_others()
     {

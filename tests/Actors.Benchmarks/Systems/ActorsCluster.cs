@@ -20,7 +20,7 @@ internal sealed class ActorsCluster : IElectsLeader
     private readonly bool _isDirected;
     private readonly bool _isMajority;
     private readonly int _groups;
-    private readonly int _shards;
+    private readonly int? _shards;
     private readonly string _reads;
     private readonly string _example;
     private readonly string _folder;
@@ -31,19 +31,27 @@ internal sealed class ActorsCluster : IElectsLeader
     /// <param name="isChain">True for a chain, with the directory on its first members. False for primary-backup.</param>
     /// <param name="groups">How many groups. Only the first one gets requests.</param>
     /// <param name="reads">How linearizable reads are guarded: <c>barrier</c>, <c>lease</c> or <c>any</c>.</param>
-    /// <param name="shards">The number of shards of a keyspace that gets the requests. 0: there is no keyspace, and the group gets them.</param>
+    /// <param name="shards">The shards of a keyspace that gets the requests, or 0 for its default. Null: the group gets them.</param>
     /// <param name="isDirected">True when the views come from the directory. Always true for a chain.</param>
     /// <param name="isMajority">True when a write is acknowledged as soon as a majority has synced it.</param>
     /// <param name="canChange">True for a cluster with a directory, in which the group can change its protocol.</param>
     /// <param name="program">The node program; null for the one that was built with the benchmarks.</param>
     public ActorsCluster(
-        Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int shards = 0,
+        Site site, bool isChain = false, int groups = 1, string reads = "barrier", bool isDirected = false, int? shards = null,
         bool isMajority = false, bool canChange = false, string? program = null)
     {
         _isMajority = isMajority;
         _example = canChange ? "change.conf" : isChain ? "chain.conf" : "primary-backup.conf";
         (_isChain, _groups, _reads, _isDirected, _shards) = (isChain, groups, reads, isChain || isDirected, shards);
-        Name = isMajority ? "majority" : shards > 0 ? "keyspace" : (isChain, isDirected, reads) switch { (true, _, "lease" or "any") => $"chain-{reads}", (true, _, _) => "chain", (_, true, _) => "directed", (_, _, "lease") => "lease", _ => "actors" };
+        Name = isMajority ? "majority" : shards == 0 ? "keyspace" : shards > 0 ? $"keyspace-{shards}"
+            : (isChain, isDirected, reads) switch
+            {
+                (true, _, "lease" or "any") => $"chain-{reads}",
+                (true, _, _) => "chain",
+                (_, true, _) => "directed",
+                (_, _, "lease") => "lease",
+                _ => "actors",
+            };
         Name = program is null ? Name : "other-build";
         var count = site.Machines.Count;
         Version = NodeProgram.Version;
@@ -79,7 +87,8 @@ internal sealed class ActorsCluster : IElectsLeader
         Task.FromResult<IReadOnlyList<LoadTarget>>([TargetAt(Enumerable.Range(0, Servers.Count), operation)]);
 
     public LoadTarget TargetAt(IEnumerable<int> servers, Operation operation) => new(
-        Name, _shards > 0 ? ActorsLoadClient.KeyspaceKind : ActorsLoadClient.Kind, _endpoints,     // all servers, because a client must know the address of every possible primary
+        Name, _shards is null ? ActorsLoadClient.Kind : ActorsLoadClient.KeyspaceKind,
+        _endpoints,     // all servers, because a client must know the address of every possible primary
         (operation, _isChain, _reads) switch
         {
             (Operation.Write, _, _) when _isMajority => "a write is synced by a majority",
@@ -175,7 +184,7 @@ internal sealed class ActorsCluster : IElectsLeader
     {
         var statuses = await Task.WhenAll(_urls.Select(url => Http.GetStringAsync($"{url}/v1/status", cancellation)));
         var leaderships = JsonDocument.Parse(statuses[0]).RootElement.GetProperty("groups").EnumerateArray().Select(LeadershipOf).ToList();
-        if (leaderships.Count != _groups + _shards || leaderships.Contains(null))
+        if (leaderships.Count != _groups + (_shards == 0 ? Servers.Count : _shards ?? 0) || leaderships.Contains(null))
             return null;
         if (!_isDirected)
             return leaderships[0];
@@ -240,7 +249,7 @@ internal sealed class ActorsCluster : IElectsLeader
             {{(_isDirected && !_isChain ? "actors.groups.default.authority = directory" : "")}}
             {{(_isMajority ? "actors.groups.default.commit = majority" : "")}}
             actors.groups.default.reads = {{_reads}}
-            {{(_shards == 0 ? "" : $"actors.keyspaces.{ActorsLoadClient.Keyspace}.shards = {_shards}")}}
+            {{(_shards is null ? "" : $"actors.keyspaces.{ActorsLoadClient.Keyspace}{(_shards > 0 ? $".shards = {_shards}" : " { }")}")}}
             {{string.Concat(Enumerable.Range(1, _groups - 1).Select(g => $"actors.groups.more-{g} {{ }}\n"))}}
             """);
         return file;

@@ -7,7 +7,8 @@ internal static class SystemCatalog
     {
         ["actors"] = site => new ActorsCluster(site),
         ["other-build"] = site => new ActorsCluster(site, program: NodeProgram.OtherBuild),
-        ["keyspace"] = site => new ActorsCluster(site, shards: 24),
+        ["keyspace"] = site => new ActorsCluster(site, shards: 0),
+        ["keyspace-24"] = site => new ActorsCluster(site, shards: 24),
         ["majority"] = site => new ActorsCluster(site, isMajority: true),
         ["lease"] = site => new ActorsCluster(site, reads: "lease"),
         ["directed"] = site => new ActorsCluster(site, isDirected: true),

@@ -95,6 +95,9 @@ public sealed record GroupSettings
 
     internal const int DefaultCopies = 3;
 
+    /// <summary>True for a shard whose log also stays within its part of the <see cref="Storage.LogBudget"/>.</summary>
+    internal bool SharesLog { get; init; }
+
     internal Placing Placing
     {
         get => field is not Placing.Members ? field : HasDefaultMembers ? Placing.System : Copies is null ? field : Placing.Copies;

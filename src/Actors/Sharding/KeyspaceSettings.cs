@@ -154,6 +154,7 @@ public sealed record KeyspaceSettings
             InitialMembers = defaults.InitialMembers,
             Founder = defaults.InitialMembers[0],
             Placing = Placing.Shard,
+            SharesLog = group.LogLimitBytes == defaults.LogLimitBytes,
             FirstRevision = FirstRevision,
             Copies = CopiesWanted,
             MinInView = Math.Min(group.MinInView, defaults.InitialMembers.Count),       // there may be more copies now than at the beginning

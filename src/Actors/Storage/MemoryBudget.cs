@@ -46,4 +46,7 @@ internal sealed record MemoryBudget(long Bytes)
 internal sealed record GroupMemory(long History, long LogCache, long Changes, long Transfers) : INoSerializationVerificationNeeded
 {
     public static readonly GroupMemory Unlimited = new(long.MaxValue, long.MaxValue, long.MaxValue, long.MaxValue);
+
+    /// <summary>A shard's part of the <see cref="LogBudget"/>.</summary>
+    public long ShardLog { get; init; } = long.MaxValue;
 }

@@ -32,7 +32,6 @@ internal sealed class ReplicatedLog
 
     private readonly IStore _store;
     private readonly GroupKeys _keys;
-    private readonly long _limitBytes;
     private readonly Queue<(long Ticket, long UpTo)> _inFlight = new();
     private WriteSet _writes = new();
 
@@ -55,7 +54,7 @@ internal sealed class ReplicatedLog
         _store = store;
         _keys = keys;
         CacheBytesLimit = cacheBytesLimit;
-        _limitBytes = limitBytes;
+        BytesLimit = limitBytes;
         if (store.Get(Table.Meta, keys.Base) is { } start)
             Base = LogBase.Decode(start);
     }
@@ -77,6 +76,9 @@ internal sealed class ReplicatedLog
 
     /// <summary>About how many bytes the entries have.</summary>
     public long Bytes => _markedBytes + _bytesSinceMark;
+
+    /// <summary>The bytes of entries above which the log may be cut.</summary>
+    public long BytesLimit { get; set; }
 
     /// <summary>The bytes of durable entries that are kept in memory.</summary>
     public long CacheBytesLimit
@@ -238,10 +240,10 @@ internal sealed class ReplicatedLog
     /// <remarks>The cut is one of the log's next writes. The store keeps them in order after the state that covers the cut, so no crash keeps the cut and loses that state.</remarks>
     public void Cut(long covered)
     {
-        if (Bytes <= _limitBytes)
+        if (Bytes <= BytesLimit)
             return;
         var start = Base;
-        while (Bytes > _limitBytes / 2 && _marks.Count > 0 && _marks[0].Base.Position.Index <= covered)
+        while (Bytes > BytesLimit / 2 && _marks.Count > 0 && _marks[0].Base.Position.Index <= covered)
         {
             var mark = _marks.PopFront();
             _markedBytes -= mark.Bytes;
@@ -321,7 +323,7 @@ internal sealed class ReplicatedLog
         _cacheBytes += entry.Bytes;
         (Last, LastHash, LastTimestamp) = (entry.Position, entry.Hash, entry.Timestamp);
         _bytesSinceMark += entry.Bytes;
-        if (_bytesSinceMark >= _limitBytes / MarksPerLimit)
+        if (_bytesSinceMark >= BytesLimit / MarksPerLimit)
             Mark(_bytesSinceMark);
     }
 

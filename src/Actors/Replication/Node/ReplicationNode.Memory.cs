@@ -10,9 +10,12 @@ public sealed partial class ReplicationNode
     /// <summary>Returns the present share. When it has changed, the running replicas get it too.</summary>
     private GroupMemory ShareMemory()
     {
-        var share = _environment.Memory?.ShareOf(       // the root is small, and has no history
-            _groups.Keys.Count(group => group != ReservedGroups.Root && Holds(group) && !_elsewhere.Contains(group)));
-        if (share is not null && share != _share)
+        if (_environment.Memory is not { } memory)
+            return _share;
+        var held = _groups.Keys       // the root is small, and has no history
+            .Where(group => group != ReservedGroups.Root && Holds(group) && !_elsewhere.Contains(group)).ToList();
+        var share = memory.ShareOf(held.Count) with { ShardLog = LogBudget.ShareOf(held.Count(group => _groups[group].SharesLog)) };
+        if (share != _share)
             ForwardToReplicas(_share = share);
         return _share;
     }

@@ -22,6 +22,8 @@ internal abstract partial class Replica
     {
         _memory = memory;
         _log.CacheBytesLimit = Math.Min(_settings.LogCacheBytes, memory.LogCache);
+        if (_settings.SharesLog)
+            _log.BytesLimit = Math.Min(_settings.LogLimitBytes, memory.ShardLog);
         _applier.Events.BytesLimit = memory.History;
         _applier.Events.Trim();
     }

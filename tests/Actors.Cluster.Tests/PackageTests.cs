@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -51,6 +52,11 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         var tools = _scratch.File("tools");
         // The package brings all that it needs: no other source is asked.
         await RequireAsync([NodeProgram.DotNet, "tool", "install", "Actors.Node", "--tool-path", tools, "--source", packages.Folder], _scratch.Path);
+        foreach (var name in (string[])["Actors.Node.dll", "Actors.dll", "Akka.dll"])
+        {
+            using var assembly = new PEReader(File.OpenRead(Directory.GetFiles(tools, name, SearchOption.AllDirectories).Single()));
+            Assert.True(assembly.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0, $"{name} is not compiled ahead of time");
+        }
 
         var empty = Directory.CreateDirectory(_scratch.File("empty")).FullName;
         using var up = new RealUp(empty, program: [Path.Combine(tools, "actors")]);
@@ -119,8 +125,13 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
 
         public async Task InitializeAsync()
         {
-            await NodeProgram.RunAsync(
-                [NodeProgram.DotNet, "pack", Path.Combine(SourceTree.Root, "Actors.sln"), "--no-build", "--configuration", SourceTree.Configuration, "--output", Folder, .. NothingStays], Folder).SucceedsAsync();
+            string[] pack =
+            [
+                NodeProgram.DotNet, "pack", Path.Combine(SourceTree.Root, "Actors.sln"), "--no-build",
+                "--configuration", SourceTree.Configuration, "--output", Folder, .. NothingStays,
+                $"-p:PackReadyToRun={LongTests.WhyNot is null}",       // only a long test runs the tool
+            ];
+            await NodeProgram.RunAsync(pack, Folder, TimeSpan.FromMinutes(5)).SucceedsAsync();
             const string Library = "Actors.";
             Version = Directory.EnumerateFiles(Folder, "*.nupkg").Select(file => Path.GetFileNameWithoutExtension(file)!).Single(name => name.StartsWith(Library, StringComparison.Ordinal) && char.IsDigit(name[Library.Length]))[Library.Length..];
         }

@@ -5,7 +5,8 @@ namespace Actors.Cluster.Tests;
 /// <summary>The access log of real edges, with GoAccess and logrotate.</summary>
 public sealed class EdgeAccessLogTests(ITestOutputHelper output) : IDisposable
 {
-    private const string JsonFormat = """{"time":"%dT%tZ","address":"%h","host":"%v","method":"%m","target":"%U","protocol":"%H","status":"""
+    private const string JsonFormat =
+        """{"time":"%dT%tZ","address":"%h","host":"%v","method":"%m","target":"%U","protocol":"%H","status":"""
         + "\"%s\",\"bytes\":\"%b\",\"microseconds\":\"%D\",\"cache\":\"%C\",\"referer\":\"%R\",\"agent\":\"%u\"}";
 
     private readonly Scratch _folder = new();

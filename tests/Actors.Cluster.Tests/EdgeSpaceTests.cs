@@ -43,7 +43,8 @@ public sealed class EdgeSpaceTests(ITestOutputHelper output)
     });
 
     private static int MiBOf(int pid, string figure) => int.Parse(
-        File.ReadLines($"/proc/{pid}/status").Single(line => line.StartsWith(figure, StringComparison.Ordinal))[figure.Length..^2], null) / 1024;
+        File.ReadLines($"/proc/{pid}/status")
+            .Single(line => line.StartsWith(figure, StringComparison.Ordinal))[figure.Length..^2], null) / 1024;
 
     private Task WithNetworkAsync(Func<RealEdges, Scratch, Task> test) =>
         RealEdges.WithAsync(output, 2, $"actors.edges {{ memory = {MemoryMiB} MiB, disk = 1 GiB }}", async (network, folder) =>

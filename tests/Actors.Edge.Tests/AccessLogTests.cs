@@ -70,6 +70,7 @@ public sealed class AccessLogTests : IDisposable
     [InlineData("file = log, format = xml", "edge.access-log.format")]
     public void A_wrong_setting_is_named(string settings, string key) => Assert.StartsWith(
         key,
-        Assert.Throws<ConfigurationException>(() => new ServiceCollection().AddEdge(TestEdge.ConfigOf($"access-log {{ {settings} }}"))).Message,
+        Assert.Throws<ConfigurationException>(
+            () => new ServiceCollection().AddEdge(TestEdge.ConfigOf($"access-log {{ {settings} }}"))).Message,
         StringComparison.Ordinal);
 }

@@ -119,7 +119,8 @@ internal sealed class PersistenceSwarm
             await Task.Delay(TimeSpan.FromMilliseconds(context.Random.Next(3_000)), time).ConfigureAwait(false);
             try
             {
-                var last = await Task.WhenAll(Enumerable.Range(0, 6).Select(i => RecoverAsync($"crowd {i}", journal))).ConfigureAwait(false);
+                var last = await Task.WhenAll(Enumerable.Range(0, 6).Select(i => RecoverAsync($"crowd {i}", journal)))
+                    .ConfigureAwait(false);
                 await Task.Delay(TimeSpan.FromMilliseconds(context.Random.Next(200)), time).ConfigureAwait(false);
                 await Task.WhenAll(last.Select(async (number, i) =>
                 {

@@ -22,7 +22,8 @@ public sealed class SharedRowTests
         _group.RaiseLevel(level);
         var ids = Enumerable.Range(0, 500);
 
-        var stored = await HeldGroup.TogetherAsync(_group, ids, (journal, i) => journal.WriteAsync($"{i}", i % 7 > 0 ? 1 : 2, [(default, [])]));
+        var stored = await HeldGroup.TogetherAsync(
+            _group, ids, (journal, i) => journal.WriteAsync($"{i}", i % 7 > 0 ? 1 : 2, [(default, [])]));
 
         Assert.Equal(ids.Select(i => i % 7 > 0), stored);
         Assert.Equal(ids.Where(i => i % 7 > 0).Select(i => $"{i}").Order(), (await ListAsync("", 0)).Select(each => each.Id).Order());
@@ -101,7 +102,8 @@ public sealed class SharedRowTests
             }
 
             var (tag, live) = (Tags[random.Next(Tags.Length)], model.Except(skipped).ToList());
-            var (listed, replayed) = (await ListAsync(tag, 0), await _journal.ReplayAsync(id, 1, long.MaxValue, long.MaxValue).ToListAsync());
+            var (listed, replayed) =
+                (await ListAsync(tag, 0), await _journal.ReplayAsync(id, 1, long.MaxValue, long.MaxValue).ToListAsync());
             Assert.Equal(live.Where(each => tag == "" || each.Tags.Contains(tag)).Select(each => each.Name), listed.Select(NameOf));
             Assert.Equal(live.Where(each => each.Id == id).Select(each => each.Name), replayed.Select(NameOf));
             if (listed.Count > 0 && random.Next(listed.Count) is var seen)

@@ -53,7 +53,8 @@ public sealed class StoredRecordsTests
     {
         var group = new AppliedGroup(new JournalMachine());
         group.RaiseLevel(JournalMachine.ThirdLevel);
-        await HeldGroup.TogetherAsync(group, "abcd", (journal, id) => journal.WriteAsync($"{id}", 1, [(Bytes(3), ["tag"]), (Bytes(4), [])]));
+        await HeldGroup.TogetherAsync(
+            group, "abcd", (journal, id) => journal.WriteAsync($"{id}", 1, [(Bytes(3), ["tag"]), (Bytes(4), [])]));
         return Records("journal at level 3", group);
     }
 

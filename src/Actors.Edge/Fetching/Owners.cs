@@ -48,7 +48,8 @@ internal sealed class Owners(NetworkNode node, Origins origins)
         if (live.FindAll(other => other.Rank < ownRank) is not [_, ..] before)
             return [];
         var limit = Math.Max(HighLoad, 1.25 * (live.Average(each => each.Edge.Report?.Load) ?? 0));
-        return [.. before.Where(each => each.Edge.Report!.Load <= limit).OrderBy(each => each.Rank).Take(2).Select(each => new Hop(each.Edge, role))];
+        return [.. before.Where(each => each.Edge.Report!.Load <= limit).OrderBy(each => each.Rank).Take(2)
+            .Select(each => new Hop(each.Edge, role))];
     }
 
     /// <summary>A region through which the origin answers at least a fifth sooner than on the direct path.</summary>

@@ -82,7 +82,8 @@ internal sealed class Follower
 
     /// <summary>Without the control group, asks the nearest edge that reaches it or knows more. Fresh reports come first.</summary>
     public Task AskNeighbourAsync() =>
-        !HasControl && _node.Edges.Live.Where(edge => edge.Name != Settings.Node && (edge.Report!.HasControl || edge.Report.Revision > Fence))
+        !HasControl && _node.Edges.Live
+            .Where(edge => edge.Name != Settings.Node && (edge.Report!.HasControl || edge.Report.Revision > Fence))
             .MinBy(edge => (_node.Edges.Rounds.IsWaiting(edge), edge.RoundTrip)) is { } neighbour
             ? RenewAsync(after => _node.Links.NewsAsync(neighbour.Address, after, 2 * Settings.PeerTimeout))
             : Task.CompletedTask;

@@ -49,7 +49,8 @@ internal sealed class EdgeListeners : IHostLifetime
         var disk = new EdgeFolder(folder, settings.Certificates, node.Log) { MakeRoom = store.GiveWay };
         Edge = new EdgeNode(node, disk, Server.Services, Random.Shared);
         var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
-        Server.Run(context => context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : viewers(context));
+        Server.Run(context =>
+            context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : viewers(context));
     }
 
     public WebApplication Server { get; }

@@ -87,7 +87,8 @@ internal readonly ref struct PlainRequest
 
         if (!rest.StartsWith("\r\n"u8))
             return false;
-        request = new PlainRequest(target, isUsual ? host : default, headers, data.Length - rest.Length + 2) { Referer = referer, Agent = agent };
+        request = new PlainRequest(
+            target, isUsual ? host : default, headers, data.Length - rest.Length + 2) { Referer = referer, Agent = agent };
         return true;
     }
 

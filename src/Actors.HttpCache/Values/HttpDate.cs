@@ -18,7 +18,9 @@ internal static class HttpDate
         if (DateTimeOffset.TryParseExact(text, "r", CultureInfo.InvariantCulture, DateTimeStyles.None, out var usual))
             return usual;
         var weekday = text.TakeWhile(char.IsAsciiLetter).Count();
-        return weekday >= 3 && DateTimeOffset.TryParseExact(text[weekday..].ToUpperInvariant(), Formats, Culture, DateTimeStyles.AssumeUniversal, out var date)
+        return weekday >= 3
+            && DateTimeOffset.TryParseExact(
+                text[weekday..].ToUpperInvariant(), Formats, Culture, DateTimeStyles.AssumeUniversal, out var date)
             ? date
             : null;
     }

@@ -16,7 +16,8 @@ internal static class EdgeCommand
 {
     private static readonly TimeSpan OriginLimit = TimeSpan.FromSeconds(2);
 
-    public static Command Create(Terminal terminal) => new("edge", "An HTTP cache in front of another server") { Serve(terminal), Purge(terminal) };
+    public static Command Create(Terminal terminal) =>
+        new("edge", "An HTTP cache in front of another server") { Serve(terminal), Purge(terminal) };
 
     private static Command Serve(Terminal terminal)
     {

@@ -77,7 +77,8 @@ internal static class EventLists
         let found = tag.IsEmpty ? row.Value : state.Get(JournalKeys.Place(row.Number))!
         select new ListedEvent(row.Number, BinaryPrimitives.ReadInt64LittleEndian(found), found.AsMemory(sizeof(long)));
 
-    private static IEnumerable<ListedEvent> InBlocks(IStateReader state, ReadOnlyMemory<byte> tag, long after, long to) => to <= after ? [] :
+    private static IEnumerable<ListedEvent> InBlocks(IStateReader state, ReadOnlyMemory<byte> tag, long after, long to) =>
+        to <= after ? [] :
         from bitmap in Rows(state, block => JournalKeys.Bitmap(tag.Span, block), (after + 1) / BlockPlaces, to / BlockPlaces)
         from listed in InBlock(state, bitmap.Number, BitsOf(bitmap.Value))
         where listed.Place > after && listed.Place <= to

@@ -136,7 +136,8 @@ internal sealed class CacheServer : IDisposable
               keepalive_requests 1000000000;
               open_file_cache max=10000;
               proxy_temp_path {{folder}}/temp;
-              proxy_cache_path {{copies}}/cache levels=2:2 keys_zone=all:{{Math.Max(16, MaxObjects / 8000)}}m max_size={{memory}} inactive=1d use_temp_path=off manager_files=10000 manager_sleep=50ms;
+              proxy_cache_path {{copies}}/cache levels=2:2 keys_zone=all:{{Math.Max(16, MaxObjects / 8000)}}m max_size={{memory}}
+                inactive=1d use_temp_path=off manager_files=10000 manager_sleep=50ms;
               upstream origin { server 127.0.0.1:{{originPort}}; keepalive 64; keepalive_requests 1000000000; }
               server {
                 listen 127.0.0.1:{{port}};
@@ -149,7 +150,8 @@ internal sealed class CacheServer : IDisposable
               }
             }
             """);
-        return new CacheServer("nginx", $"nginx {Tool.Nginx.Version("-v")}", port, [Tool.Nginx.Path, "-e", "stderr", "-c", config, "-p", folder], log);
+        return new CacheServer(
+            "nginx", $"nginx {Tool.Nginx.Version("-v")}", port, [Tool.Nginx.Path, "-e", "stderr", "-c", config, "-p", folder], log);
     }
 
     private static CacheServer Varnish(string folder, int port, int originPort, long memory)

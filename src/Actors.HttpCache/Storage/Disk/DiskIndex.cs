@@ -10,7 +10,8 @@ internal sealed class DiskIndex(int maxVariants)
     public const int EntryBytes = 176;
 
     /// <summary>One large table would need its memory three times while it grows.</summary>
-    private readonly Dictionary<UInt128, DiskEntry>[] _tables = [.. Enumerable.Range(0, 64).Select(_ => new Dictionary<UInt128, DiskEntry>())];
+    private readonly Dictionary<UInt128, DiskEntry>[] _tables =
+        [.. Enumerable.Range(0, 64).Select(_ => new Dictionary<UInt128, DiskEntry>())];
 
     /// <summary>URLs that have responses.</summary>
     public int Count => _tables.Sum(table => table.Count);

@@ -176,7 +176,6 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     public async Task SaveSnapshotAsync(string id, long number, DateTime timestamp, ReadOnlyMemory<byte> content)
     {
-        Batches.Flush(id);
         var command = Begin(JournalRequest.SaveSnapshot, id);
         command.Int64(number);
         command.Int64(timestamp.Ticks);

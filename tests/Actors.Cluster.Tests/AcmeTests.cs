@@ -90,7 +90,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
             await RunAsync("invalidate", "files.test", "/a", "--wait").SucceedsAsync();
             await ServesAsync("files.test");
 
-            // Pebble validates at n2, whose released program has stored the challenge as a blank.
+            // Pebble validates at n2. Its released program has stored the challenge as a blank.
             await StartAsync(2, isNew: true);
             await ServesAsync("shop.test");
             await ServesAsync("files.test");

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Real edges whose memory or disk is full.</summary>
+/// <summary>Real edges with a full memory or disk.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class EdgeSpaceTests(ITestOutputHelper output)
 {

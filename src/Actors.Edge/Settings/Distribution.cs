@@ -71,7 +71,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
                 + "put the narrower pattern first");
     }
 
-    /// <summary>Whoever may change a distribution must not reach each bucket that the edge's credentials can read.</summary>
+    /// <summary>A distribution may use only listed buckets, because the edge's credentials may read others too.</summary>
     /// <param name="path">Of the block with the edge's own settings.</param>
     public void RequireBuckets(LocalSettings local, string path)
     {

@@ -95,7 +95,7 @@ public sealed record GroupSettings
 
     internal const int DefaultCopies = 3;
 
-    /// <summary>True for a shard whose log also stays within its part of the <see cref="Storage.LogBudget"/>.</summary>
+    /// <summary>True if the shard's log also stays within its part of the <see cref="Storage.LogBudget"/>.</summary>
     internal bool SharesLog { get; init; }
 
     internal Placing Placing

@@ -11,7 +11,7 @@ namespace Actors.Benchmarks.Load;
 /// <param name="WarmupSeconds">The time before the measurement. At least 64 requests are in flight then, so that both sides get compiled and connected.</param>
 /// <param name="Seconds">The time of the measurement.</param>
 /// <param name="ValueBytes">The length of the value.</param>
-/// <param name="ServerPids">The processes whose CPU time is counted.</param>
+/// <param name="ServerPids">The CPU time of these processes is counted.</param>
 internal sealed record DriveOrder(
     LoadTarget Target, Operation Operation, int Outstanding, int WarmupSeconds, int Seconds, int ValueBytes, IReadOnlyList<int> ServerPids)
 {
@@ -57,7 +57,7 @@ internal sealed record DriveResult(
 
 /// <summary>The load generator: N loops, each with one request in flight (a closed loop).</summary>
 /// <param name="request">Sends one request, and throws when it fails.</param>
-/// <param name="serverPids">The processes whose CPU time is counted.</param>
+/// <param name="serverPids">The CPU time of these processes is counted.</param>
 internal sealed class Driver(Func<Task> request, IReadOnlyList<int> serverPids, CancellationToken cancellation)
 {
     /// <summary>The hidden command that runs it in a process of its own.</summary>

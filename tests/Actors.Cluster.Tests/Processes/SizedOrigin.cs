@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>An origin whose path <c>/SIZE/anything</c> has that many bytes.</summary>
+/// <summary>An origin that answers <c>/SIZE/anything</c> with that many bytes.</summary>
 internal sealed class SizedOrigin(WebApplication server) : IAsyncDisposable
 {
     public string Url => server.Urls.Single();

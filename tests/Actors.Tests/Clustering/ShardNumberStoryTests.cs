@@ -3,7 +3,7 @@ using Actors.TestKit;
 
 namespace Actors.Tests.ClusteringTests;
 
-/// <summary>The number of shards of a keyspace whose settings name none.</summary>
+/// <summary>The number of shards of a keyspace without the setting <c>shards</c>.</summary>
 public sealed class ShardNumberStoryTests
 {
     [Theory]

@@ -16,12 +16,21 @@ internal readonly struct Cork : IDisposable
     [ThreadStatic]
     private static List<ICorked>? Held;     // null outside of a batch
 
+    [ThreadStatic]
+    private static List<ICorked>? Spare;    // the empty list of the last batch
+
     private readonly List<ICorked>? _held;
 
     private Cork(List<ICorked>? held) => _held = held;
 
     /// <summary>Begins a batch on this thread. It ends when the result is disposed.</summary>
-    public static Cork Begin() => Held is null ? new Cork(Held = []) : default;
+    public static Cork Begin()
+    {
+        if (Held is not null)
+            return default;
+        (Held, Spare) = (Spare ?? [], null);
+        return new Cork(Held);
+    }
 
     /// <summary>Holds back <paramref name="output"/> until the end of the batch. False outside of a batch.</summary>
     public static bool Hold(ICorked output)
@@ -40,5 +49,7 @@ internal readonly struct Cork : IDisposable
         Held = null;
         foreach (var output in _held)
             output.Uncork();
+        _held.Clear();
+        Spare = _held;
     }
 }

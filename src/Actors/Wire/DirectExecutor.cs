@@ -33,6 +33,7 @@ internal sealed class DirectExecutor(string id) : ExecutorService(id)
             return;
         }
 
+        using var cork = Cork.Begin();
         waiting = Waiting = Spare ??= new Queue<IRunnable>();
         try
         {

@@ -77,7 +77,41 @@ public sealed class DirectExecutorTests
         Assert.True(ran);
     }
 
+    [Fact]
+    public void What_the_runs_of_a_turn_send_leaves_in_one_write_at_its_end()
+    {
+        var output = new Output();
+        Execute(() =>
+        {
+            Assert.True(Cork.Hold(output));
+            Execute(() => Assert.Equal((true, 0), (Cork.Hold(output), output.Writes)));
+        });
+        Assert.Equal(1, output.Writes);
+
+        Execute(() => { });
+        Assert.Equal((false, 1), (Cork.Hold(output), output.Writes));
+    }
+
+    [Fact]
+    public void What_a_run_has_sent_leaves_also_after_an_exception()
+    {
+        var output = new Output();
+        Assert.Throws<InvalidOperationException>(() => Execute(() =>
+        {
+            Cork.Hold(output);
+            throw new InvalidOperationException();
+        }));
+        Assert.Equal(1, output.Writes);
+    }
+
     private void Execute(Action run) => _executor.Execute(new Work(run));
+
+    private sealed class Output : ICorked
+    {
+        public int Writes { get; private set; }
+
+        public void Uncork() => Writes++;
+    }
 
     private sealed class Work(Action run) : IRunnable
     {

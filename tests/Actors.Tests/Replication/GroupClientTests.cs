@@ -161,6 +161,31 @@ public sealed class GroupClientTests
         Assert.Equal([1, 50, 50], sizes);
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(61, 5)]
+    public void Calls_gather_in_spite_of_slow_answers_until_no_fast_one_has_come_for_a_minute(int slowSeconds, int messages)
+    {
+        using var story = new Story(3).Begin();
+        var (at, sent) = (story.Backup, 0);
+        story.Ended(story.Increment(at, "n"));
+        for (var end = story.Simulation.Now + TestActors.Seconds(slowSeconds); story.Simulation.Now < end;)
+        {
+            story.Node(story.Primary).Disk.Stall(TestActors.Ms(35));
+            story.Ended(story.Increment(at, "n"));
+        }
+
+        story.Messages = message => sent += message is Requests ? 1 : 0;
+        story.Node(story.Primary).Disk.Stall(TestActors.Ms(35));
+        for (var i = 0; i < 5; i++)
+        {
+            story.Increment(at, "n");
+            story.Simulation.RunFor(TestActors.Ms(2));
+        }
+
+        Assert.Equal(messages, sent);
+    }
+
     private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)
     {
         GroupReply? answer = null;

@@ -70,6 +70,8 @@ internal sealed partial class GroupClient
         if (call.Sends == 1)
         {
             _roundTrip.Sample(now - call.SentAt);
+            if (call.Near.IsNone)       // a near replica says nothing about the way to the others
+                _shortest.Sample(now - call.SentAt, now);
             _silences = 0;
         }
 

@@ -18,7 +18,8 @@ namespace Actors.Replication.Client;
 /// </remarks>
 internal sealed partial class GroupClient : UntypedActor, IWithTimers
 {
-    /// <summary>While a message waits for its answer, new requests gather for the next message, up to <see cref="FullBatch"/>. When answers take longer than this, new requests do not wait for them.</summary>
+    /// <summary>While a message waits for its answer, new requests gather for the next message, up to <see cref="FullBatch"/>.</summary>
+    /// <remarks>When even the fastest answers take longer than this, the group is far away, and new requests do not wait.</remarks>
     private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(20);
 
     private const int MinFullBatch = 16;
@@ -33,6 +34,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private readonly IClock _clock;
     private readonly ClientSettings _settings;
     private readonly RttEstimator _roundTrip;
+    private readonly ShortestRoundTrip _shortest = new();
     private readonly string _address;
 
     private readonly LinkedList<Call> _queue = new();                               // commands that have no number yet
@@ -220,7 +222,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private int FullBatch => Math.Clamp(_busiest / 2, MinFullBatch, MaxFullBatch);
 
     /// <summary>True while new requests wait for the next answer.</summary>
-    private bool IsGathering => _unanswered.Count > 0 && _queue.Count + _toSend.Count < FullBatch && _roundTrip.Smoothed < ShortRoundTrip;
+    private bool IsGathering => _unanswered.Count > 0 && _queue.Count + _toSend.Count < FullBatch && _shortest.Value < ShortRoundTrip;
 
     private void PumpSoon()
     {

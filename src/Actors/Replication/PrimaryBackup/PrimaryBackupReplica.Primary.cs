@@ -142,7 +142,7 @@ internal sealed partial class PrimaryBackupReplica
         KeepTerms();
         if (GoIdleIfQuiet())
             return;
-        ShipToAll(greet: true);
+        SendHeartbeats();
         Invite(_views.Newest);
         AdvanceReads();
         MeasureLag(_followers.All);

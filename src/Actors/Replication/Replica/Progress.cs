@@ -44,6 +44,9 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>The time since which the member owes an acknowledgement for entries; <see cref="TimeSpan.MaxValue"/> when it owes none.</summary>
     public TimeSpan OwesSince { get; private set; } = TimeSpan.MaxValue;
 
+    /// <summary>When the member was last sent entries.</summary>
+    public TimeSpan SentAt { get; private set; } = TimeSpan.MinValue;
+
     /// <summary>How far the member is behind the others.</summary>
     public Lag Lag { get; } = lag;
 
@@ -75,6 +78,7 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     public void Sent(long upTo, int bytes, TimeSpan now)
     {
         Next = upTo + 1;
+        SentAt = now;
         _inFlight.Enqueue((upTo, bytes));
         BytesInFlight += bytes;
         if (OwesSince == TimeSpan.MaxValue)

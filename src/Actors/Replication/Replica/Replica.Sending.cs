@@ -108,6 +108,16 @@ internal abstract partial class Replica
             Ship(follower, greet);
     }
 
+    /// <summary>Greets each follower, unless it has just been sent entries. These say all that a heartbeat says.</summary>
+    protected void SendHeartbeats()
+    {
+        if (!MaySend)
+            return;
+        var lately = Now - (_settings.HeartbeatInterval / 4);       // so a silence is at most a quarter longer
+        foreach (var follower in _followers.All)
+            Ship(follower, greet: follower.SentAt < lately);
+    }
+
     /// <summary>The highest index that may be sent to another replica.</summary>
     protected virtual long Sendable => _log.Last.Index;
 

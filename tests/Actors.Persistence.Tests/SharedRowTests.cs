@@ -40,6 +40,18 @@ public sealed class SharedRowTests
     }
 
     [Fact]
+    public async Task A_full_command_with_many_tags_wakes_only_the_queries_that_it_concerns()
+    {
+        _group.RaiseLevel(JournalMachine.ThirdLevel);
+        await HeldGroup.TogetherAsync(
+            _group, Enumerable.Range(0, 500), (journal, i) => journal.WriteAsync($"{i}", 1, [(default, [$"buyer {i}", $"shop {i}"])]));
+
+        var topics = _group.Changes.Select(change => Topics.Decode(change.Payload)).ToList();
+        Assert.All(topics, Assert.NotEmpty);
+        Assert.Single(topics, each => each.Contains(Topics.OfTag("shop 300")));
+    }
+
+    [Fact]
     public async Task A_deletion_does_not_pass_a_waiting_write()
     {
         _group.RaiseLevel(JournalMachine.ThirdLevel);

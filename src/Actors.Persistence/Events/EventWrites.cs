@@ -16,6 +16,7 @@ internal sealed class EventWrites
     private readonly long _before;
     private readonly bool _hadBlocks;
     private long _place;
+    private int _accepted;
 
     private EventWrites(ApplyContext context)
     {
@@ -61,6 +62,7 @@ internal sealed class EventWrites
             return;
         }
 
+        _accepted++;
         _topics.Add(Topics.AllEvents);
         _topics.Add(Topics.OfId(id));
         if (known is null)
@@ -141,12 +143,12 @@ internal sealed class EventWrites
 
     private void End()
     {
-        if (_topics.Count == 0)
-            return;     // all writes were refused
+        if (_accepted == 0)
+            return;
         SaveBlock();
         if (SharesRows && !_hadBlocks)
             _state.Put(JournalKeys.BlocksFrom, EventLists.RowOf(_before + 1));
         (JournalCounters.Of(_state) with { Events = _place }).Save(_state);
-        _context.Publish(JournalMachine.News, Topics.Encode(_topics));
+        _context.Publish(JournalMachine.News, Topics.Encode(_topics, _accepted));
     }
 }

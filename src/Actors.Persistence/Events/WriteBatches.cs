@@ -8,7 +8,6 @@ namespace Actors.Persistence;
 /// <remarks>A write waits only while others are in flight, and until as many wait as fly. So a single actor never waits.</remarks>
 internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> submit, TimeProvider time)
 {
-    /// <summary>With an id and a tag each, the change of a command can still name its <see cref="Topics"/>.</summary>
     private const int MaxWrites = 120;
     private const int MaxBytes = 48 << 10;
     private const int AnswerBytes = 1 + sizeof(long);

@@ -14,7 +14,7 @@ internal static class Topics
     public const int AllEvents = 0;
     public const int NewIds = 1;
 
-    private const int MaxPerChange = 256;
+    private const int MaxPerWrite = 256;
 
     public static int OfId(ReadOnlySpan<byte> id) => (int)XxHash32.HashToUInt32(id, seed: 1);
 
@@ -22,9 +22,9 @@ internal static class Topics
 
     public static int OfTag(string tag) => tag.Length == 0 ? AllEvents : (int)XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(tag), seed: 2);
 
-    public static byte[] Encode(IReadOnlyCollection<int> topics)
+    public static byte[] Encode(IReadOnlyCollection<int> topics, int writes = 1)
     {
-        if (topics.Count > MaxPerChange)
+        if (topics.Count > writes * MaxPerWrite)
             return [];
         var writer = new ByteWriter(topics.Count * sizeof(int));
         foreach (var topic in topics)

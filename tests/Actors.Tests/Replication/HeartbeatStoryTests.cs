@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ReplicationTests;
 
@@ -18,5 +19,24 @@ public sealed class HeartbeatStoryTests
 
         story.Simulation.RunFor(1.5 * story.Settings.HeartbeatInterval);
         Assert.InRange(heartbeats, 2, 4);
+    }
+
+    [Fact]
+    public void A_primary_that_sends_entries_all_the_time_still_hears_backups_whose_disks_pause()
+    {
+        using var story = new Story(3).Begin();
+        var (primary, epoch, pause) = (story.Primary, story.Epoch, 1.5 * story.Settings.ElectionTimeout);
+        foreach (var backup in story.Backups)
+            story.Node(backup).Disk.Stall(pause);
+
+        // Full batches do not wait for an acknowledgement.
+        for (var end = story.Simulation.Now + pause; story.Simulation.Now < end; story.Simulation.RunFor(TestActors.Ms(10)))
+        {
+            for (var i = 0; i < 16; i++)
+                story.Put(primary, "k", new string('x', GroupSettings.MaxBatchBytes / 16));
+        }
+
+        Assert.Equal(Outcome.Ok, story.Ended(story.Increment(primary, "n")).Outcome);
+        Assert.Equal((primary, epoch), (story.Primary, story.Epoch));
     }
 }

@@ -108,14 +108,15 @@ internal abstract partial class Replica
             Ship(follower, greet);
     }
 
-    /// <summary>Greets each follower, unless it has just been sent entries. These say all that a heartbeat says.</summary>
+    /// <summary>Greets each follower, unless it has just been sent entries and has just been heard.</summary>
+    /// <remarks>Entries say all that a heartbeat says, but their answer waits for the follower's disk.</remarks>
     protected void SendHeartbeats()
     {
         if (!MaySend)
             return;
         var lately = Now - (_settings.HeartbeatInterval / 4);       // so a silence is at most a quarter longer
         foreach (var follower in _followers.All)
-            Ship(follower, greet: follower.SentAt < lately);
+            Ship(follower, greet: follower.SentAt < lately || follower.HeardAt < lately);
     }
 
     /// <summary>The highest index that may be sent to another replica.</summary>

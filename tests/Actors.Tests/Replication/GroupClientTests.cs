@@ -162,9 +162,10 @@ public sealed class GroupClientTests
     }
 
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(61, 5)]
-    public void Calls_gather_in_spite_of_slow_answers_until_no_fast_one_has_come_for_a_minute(int slowSeconds, int messages)
+    [InlineData(1, false, 1)]
+    [InlineData(61, false, 5)]
+    [InlineData(61, true, 5)]
+    public void Writes_gather_in_spite_of_slow_answers_until_none_was_fast_for_a_minute(int slowSeconds, bool hasFastReads, int messages)
     {
         using var story = new Story(3).Begin();
         var (at, sent) = (story.Backup, 0);
@@ -173,6 +174,8 @@ public sealed class GroupClientTests
         {
             story.Node(story.Primary).Disk.Stall(TestActors.Ms(35));
             story.Ended(story.Increment(at, "n"));
+            if (hasFastReads)
+                story.Ended(story.Get(at, "n"));
         }
 
         story.Messages = message => sent += message is Requests ? 1 : 0;
@@ -184,6 +187,34 @@ public sealed class GroupClientTests
         }
 
         Assert.Equal(messages, sent);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(40, 5)]
+    public void Stale_reads_gather_only_when_their_replica_is_near(int roundTripMs, int messages)
+    {
+        var answers = new Queue<Action>();
+        using var sim = new Simulation(1, new SimulationOptions { Config = ActorsConfig.Default });
+        sim.AddNode(Node.Value, context =>
+        {
+            var first = new Reply(RequestKind.StaleRead, 1, default, 0, new Applied(Outcome.Ok, default, 2, ""));
+            context.Act("replica-g", (_, message) => answers.Enqueue(() => Reply(context, (Requests)message, first, run: 1)));
+            context.ActorOf(GroupClient.Props(Group, [Node], default, context.Peers, context.Clock, new ClientSettings()), "client");
+        });
+        sim.RunFor(TestActors.Ms(1));
+        ReadAndWait(roundTripMs);
+        answers.Dequeue()();
+
+        for (var i = 0; i < 5; i++)
+            ReadAndWait(2);
+        Assert.Equal(messages, answers.Count);
+
+        void ReadAndWait(int ms)
+        {
+            sim.Node(Node).Actor("client").Tell(new Query(default, ReadMode.Stale, null, _ => { }), ActorRefs.NoSender);
+            sim.RunFor(TestActors.Ms(ms));
+        }
     }
 
     private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)

@@ -70,8 +70,8 @@ internal sealed partial class GroupClient
         if (call.Sends == 1)
         {
             _roundTrip.Sample(now - call.SentAt);
-            if (call.Near.IsNone)       // a near replica says nothing about the way to the others
-                _shortest.Sample(now - call.SentAt, now);
+            if (reply.Result.Outcome is Outcome.Ok)       // a refusal may come without a commit
+                ShortestOf(call).Sample(now - call.SentAt, now);
             _silences = 0;
         }
 

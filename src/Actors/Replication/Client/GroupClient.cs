@@ -19,7 +19,7 @@ namespace Actors.Replication.Client;
 internal sealed partial class GroupClient : UntypedActor, IWithTimers
 {
     /// <summary>While a message waits for its answer, new requests gather for the next message, up to <see cref="FullBatch"/>.</summary>
-    /// <remarks>When even the fastest answers take longer than this, the group is far away, and new requests do not wait.</remarks>
+    /// <remarks>When even the fastest answers to its kind take longer than this, a call goes far, and nothing waits for it.</remarks>
     private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(20);
 
     private const int MinFullBatch = 16;
@@ -34,8 +34,10 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private readonly IClock _clock;
     private readonly ClientSettings _settings;
     private readonly RttEstimator _roundTrip;
-    private readonly ShortestRoundTrip _shortest = new();
     private readonly string _address;
+
+    /// <summary>For each kind of request. A read may be answered nearby while each write needs another region.</summary>
+    private readonly ShortestRoundTrip[] _shortest = [.. Enum.GetValues<RequestKind>().Select(_ => new ShortestRoundTrip())];
 
     private readonly LinkedList<Call> _queue = new();                               // commands that have no number yet
     private readonly NumberedCommands _commands = new();
@@ -64,6 +66,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private long _nextSequence = 1;
     private long _nextRead = 1;
     private long _number;                       // of the last message
+    private long _lastFar;                      // the last message with a call that goes far; see ShortRoundTrip
     private int _busiest;                       // the most calls that were lately under way at once
     private bool _pumping;
     private bool _isLossy;                      // according to the group's last answer
@@ -222,7 +225,11 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private int FullBatch => Math.Clamp(_busiest / 2, MinFullBatch, MaxFullBatch);
 
     /// <summary>True while new requests wait for the next answer.</summary>
-    private bool IsGathering => _unanswered.Count > 0 && _queue.Count + _toSend.Count < FullBatch && _shortest.Value < ShortRoundTrip;
+    private bool IsGathering => _unanswered.Count > 0 && _queue.Count + _toSend.Count < FullBatch && !_unanswered.ContainsKey(_lastFar);
+
+    /// <summary>A registration is committed like a command, so it shows the distance before the first one.</summary>
+    private ShortestRoundTrip ShortestOf(Call call) =>
+        _shortest[call.IsOrdered || call.Kind is RequestKind.Register ? 0 : call.Kind - RequestKind.Command];
 
     private void PumpSoon()
     {
@@ -301,6 +308,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
                     traces.Add(new Traced(i, call.Trace));
                 Answered(call);     // no answer to an earlier copy is expected any more
                 call.Sent(_number, now, now + timeout);
+                if (ShortestOf(call).Value >= ShortRoundTrip)
+                    _lastFar = _number;
             }
 
             _unanswered[_number] = items.Length;

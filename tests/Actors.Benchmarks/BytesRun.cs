@@ -24,7 +24,6 @@ internal static class BytesRun
     /// <summary>The hidden command that runs one cluster.</summary>
     public const string Command = "count-bytes";
 
-    private const int WarmupSeconds = 5;
     private static readonly string[] Systems = ["actors", "chain"];
 
     public sealed record Options(int Replicas, int Outstanding, int Seconds, int ValueBytes);
@@ -60,7 +59,7 @@ internal static class BytesRun
         using var system = SystemCatalog.Create<ActorsCluster>(order.System, Site.In(order.Network, order.Replicas, order.DataFolder));
         await system.StartAsync(cancellation);
         var target = (await system.TargetsAsync(Operation.Write, cancellation))[0];
-        var drive = new DriveOrder(target, Operation.Write, order.Outstanding, WarmupSeconds, 1, order.ValueBytes, []);
+        var drive = new DriveOrder(target, Operation.Write, order.Outstanding, WarmupSeconds: null, 1, order.ValueBytes, []);
         await Driver.RunAsync(drive, cancellation);
         var servers = (await system.WholeAsync(cancellation)).Order;
         var before = Sent();

@@ -8,7 +8,6 @@ namespace Actors.Benchmarks;
 internal static class ChangeRun
 {
     private const int ValueBytes = 100;
-    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(700);
 
     /// <summary>The empty change is not sent. It shows the slowest write without a change.</summary>
@@ -22,7 +21,7 @@ internal static class ChangeRun
         await system.StartAsync(cancellation);
         await system.FillAsync(megabytes, cancellation);
         await using var client = await LoadClients.ConnectAsync((await system.TargetsAsync(Operation.Write, cancellation))[0], ValueBytes);
-        await WriteDuringAsync(Task.Delay(Warmup, cancellation));
+        await Warmup.RunAsync(null, async step => (await WriteDuringAsync(Task.Delay(1000 * step, cancellation))).PerSecond);
         var windows = Changes.ToDictionary(change => change, _ => new List<Sample>());
         foreach (var change in Enumerable.Repeat(Changes, times).SelectMany(round => round))
             windows[change].Add(await WriteDuringAsync(ChangeAsync(change)));

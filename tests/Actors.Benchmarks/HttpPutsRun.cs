@@ -12,7 +12,7 @@ internal static class HttpPutsRun
     private static readonly byte[] Value = LoadClients.Value(ValueBytes);
     private static readonly string[] Keys = [.. Enumerable.Range(0, LoadClients.Keys).Select(LoadClients.Key)];
 
-    public sealed record Options(int Puts, int Requests, int Rounds, int Seconds, int WarmupSeconds);
+    public sealed record Options(int Puts, int Requests, int Rounds, int Seconds, int? WarmupSeconds);
 
     /// <param name="Puts">The puts in each request.</param>
     private sealed record Sample(string Client, int Puts, DriveResult Result);

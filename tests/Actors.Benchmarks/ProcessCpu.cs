@@ -29,6 +29,14 @@ internal static class ProcessCpu
     /// <exception cref="BenchmarkException">There is no such process.</exception>
     public static long ResidentBytes(int pid) => long.Parse(Read(pid, "statm").Split(' ')[1], CultureInfo.InvariantCulture) * Environment.SystemPageSize;
 
+    /// <summary>The share of the machine's memory that programs can still get; /proc/meminfo, third line by first.</summary>
+    public static double FreeShareOfMemory()
+    {
+        var sizes = File.ReadLines("/proc/meminfo").Take(3)
+            .Select(line => double.Parse(line.Split(' ')[^2], CultureInfo.InvariantCulture)).ToList();
+        return sizes[2] / sizes[0];
+    }
+
     /// <summary>The process and all that it started, directly or not.</summary>
     public static IReadOnlyList<int> TreeOf(int pid) => [pid, .. Process.GetProcesses().Where(child => ParentOf(child) == pid).SelectMany(child => TreeOf(child.Id))];
 

@@ -28,6 +28,7 @@ internal static class Program
         {
             ThroughputCommand("writes", "Throughput, latency and server CPU of acknowledged writes", Operation.Write, args),
             ThroughputCommand("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),
+            NewKeysCommand(args),
             HttpCommand(args),
             YcsbCommand(args),
             FailoverCommand(args),
@@ -88,7 +89,7 @@ internal static class Program
         var against = Names("--against", "The other systems to compare with. Each ratio is our value divided by theirs", "etcd,redis");
         var outstanding = Numbers("--outstanding", "Requests in flight", "1,64,256");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 5);
-        var warmup = Number("--warmup", "Seconds of load before each measurement that are not counted. In this time the runtime compiles our servers", 10);
+        var warmup = WarmupOption();
         var rounds = Number("--rounds", "How many times each measurement is repeated", 5);
         var valueBytes = Number("--value-bytes", "Length of the written value in bytes", 100);
         var hotKey = new Option<bool>("--hot-key") { Description = "All requests are for one key, which a second client writes all the time" };
@@ -96,8 +97,23 @@ internal static class Program
             ThroughputRun.RunAsync(
                 new ThroughputRun.Options(
                     operation, parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(rounds),
-                    parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(valueBytes), parsed.GetValue(hotKey)),
+                    parsed.GetRequiredValue(seconds), parsed.GetValue(warmup), parsed.GetRequiredValue(valueBytes), parsed.GetValue(hotKey)),
                 report, cancellation));
+    }
+
+    private static Command NewKeysCommand(string[] args)
+    {
+        var against = Names("--against", "The systems to measure after the tool", "application,etcd,redis");
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 120);
+        var keys = Number("--keys", "The system application goes on until it has this many keys", 10_000_000);
+        var outstanding = Number("--outstanding", "Writes in flight", 256);
+        var warmup = WarmupOption();
+        var command = new Command("new-keys", "Minutes of writes to new random keys") { against, seconds, keys, outstanding, warmup };
+        return Run(command, args, (parsed, report, cancellation) => NewKeysRun.RunAsync(
+            new NewKeysRun.Options(
+                parsed.GetRequiredValue(against), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(keys),
+                parsed.GetRequiredValue(outstanding), parsed.GetValue(warmup)),
+            report, cancellation));
     }
 
     private static Command HttpCommand(string[] args)
@@ -106,12 +122,12 @@ internal static class Program
         var requests = Number("--requests", "How many such requests are in flight. The other clients have as many puts in flight", 4);
         var rounds = Number("--rounds", "How many times each measurement is repeated", 3);
         var seconds = Number("--seconds", "Length of each measurement in seconds", 5);
-        var warmup = Number("--warmup", "Seconds of load from each client that are not counted", 12);
+        var warmup = WarmupOption();
         var command = new Command("http", "Puts over HTTP, beside the native client") { puts, requests, rounds, seconds, warmup };
         return Run(command, args, (parsed, report, cancellation) => HttpPutsRun.RunAsync(
             new HttpPutsRun.Options(
                 parsed.GetRequiredValue(puts), parsed.GetRequiredValue(requests), parsed.GetRequiredValue(rounds),
-                parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
+                parsed.GetRequiredValue(seconds), parsed.GetValue(warmup)),
             report, cancellation));
     }
 
@@ -122,13 +138,13 @@ internal static class Program
         var valueBytes = Number("--value-bytes", "Length of each value in bytes", 1000);
         var outstanding = Number("--outstanding", "Requests in flight", 256);
         var seconds = Number("--seconds", "Length of each measurement in seconds", 120);
-        var warmup = Number("--warmup", "Seconds of load before each measurement that are not counted", 12);
+        var warmup = WarmupOption();
         const string Description = "YCSB's workloads A (50 % reads) and B (95 % reads) on many keys";
         var command = new Command("ycsb", Description) { against, keys, valueBytes, outstanding, seconds, warmup };
         return Run(command, args, (parsed, report, cancellation) => YcsbRun.RunAsync(
             new YcsbRun.Options(
                 parsed.GetRequiredValue(against), parsed.GetRequiredValue(keys), parsed.GetRequiredValue(valueBytes),
-                parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
+                parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup)),
             report, cancellation));
     }
 
@@ -175,13 +191,13 @@ internal static class Program
         var system = new Option<string>("--system") { Description = "The system to measure", DefaultValueFactory = _ => Ours };
         var minutes = Number("--minutes", "Length of the run in minutes", 10);
         var outstanding = Number("--outstanding", "Writes in flight", 64);
-        var warmup = Number("--warmup", "Seconds of load before the first minute that are not counted", 15);
+        var warmup = WarmupOption();
         const string Description = "Elections, memory, throughput and the longest write during minutes of writes";
         var command = new Command("soak", Description) { system, minutes, outstanding, warmup };
         return Run(command, args, (parsed, report, cancellation) => SoakRun.RunAsync(
             new SoakRun.Options(
                 parsed.GetRequiredValue(system), parsed.GetRequiredValue(minutes), parsed.GetRequiredValue(outstanding),
-                parsed.GetRequiredValue(warmup)),
+                parsed.GetValue(warmup)),
             report, cancellation));
     }
 
@@ -345,13 +361,13 @@ internal static class Program
         };
         var outstanding = Numbers("--outstanding", "Number of messages that are in flight", "1,256");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
-        var warmup = Number("--warmup", "Seconds before each measurement that are not counted", 3);
+        var warmup = WarmupOption();
         var kills = Number("--kills", "How many times a sender is killed", 1);
         var rate = Number("--kill-rate", "Upper limit of messages per second for each of the two senders, one of which is killed", 60_000);
         return Run(new Command("broadcast", "Broadcast among three processes, compared with Akka's DistributedPubSub, and the messages that are lost when a sender is killed") { against, outstanding, seconds, warmup, kills, rate }, args,
             (parsed, report, cancellation) => BroadcastRun.RunAsync(
                 new BroadcastRun.Options(
-                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup),
+                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup),
                     parsed.GetRequiredValue(kills), parsed.GetRequiredValue(rate)),
                 report, cancellation));
     }
@@ -363,11 +379,11 @@ internal static class Program
             text => Enum.TryParse<EdgePart>(text, ignoreCase: true, out var part) ? part : (EdgePart?)null);
         var rounds = Number("--rounds", "How often everything is measured", 5);
         var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
-        var warmup = Number("--warmup", "Seconds before each measurement that are not counted", 2);
+        var warmup = WarmupOption();
         return Run(new Command("edge", "Hits, misses and memory of HTTP caches, each on one core") { against, parts, rounds, seconds, warmup }, args, (parsed, report, cancellation) =>
             EdgeRun.RunAsync(
                 new EdgeRun.Options(
-                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup)),
+                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup)),
                 report, cancellation));
     }
 
@@ -377,7 +393,7 @@ internal static class Program
             text => Enum.TryParse<Cost>(text, ignoreCase: true, out var cost) && Enum.IsDefined(cost) ? cost : (Cost?)null);
         var rounds = Number("--rounds", "How often hits and misses are measured", 5);
         var seconds = Number("--seconds", "Length of each measurement in seconds", 2);
-        var warmup = Number("--warmup", "Seconds of load on a new server that are not counted", 12);
+        var warmup = WarmupOption();
         var objects = Number("--objects", "The number of objects for the rows invalidation and memory", 1_000_000, least: 10_000);
         var files = new Option<string>("--nginx-files")
         {
@@ -389,7 +405,7 @@ internal static class Program
         return Run(command, args, (parsed, report, cancellation) => CostsRun.RunAsync(
             new CostsRun.Options(
                 parsed.GetRequiredValue(rows), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds),
-                parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(objects), parsed.GetRequiredValue(files)),
+                parsed.GetValue(warmup), parsed.GetRequiredValue(objects), parsed.GetRequiredValue(files)),
             report, cancellation));
     }
 
@@ -464,6 +480,18 @@ internal static class Program
         });
         return option;
     }
+
+    private static Option<int?> WarmupOption() => new("--warmup")
+    {
+        Description = "Seconds of load before a measurement that are not counted. "
+            + $"Without it: until the rate is level, {Warmup.LeastSeconds} to {Warmup.MostSeconds} s",
+        CustomParser = result =>
+        {
+            if (!int.TryParse(result.Tokens[0].Value, out var seconds) || seconds < 1)
+                result.AddError("--warmup must be at least 1");
+            return seconds;
+        },
+    };
 
     private static Option<IReadOnlyList<int>> Numbers(string name, string description, string value) =>
         List(name, description, value, text => int.TryParse(text, out var number) && number > 0 ? number : (int?)null);

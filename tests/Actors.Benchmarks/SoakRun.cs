@@ -9,7 +9,7 @@ internal static class SoakRun
     private const int MinuteSeconds = 60;
     private const int ValueBytes = 100;
 
-    public sealed record Options(string System, int Minutes, int Outstanding, int WarmupSeconds);
+    public sealed record Options(string System, int Minutes, int Outstanding, int? WarmupSeconds);
 
     /// <param name="Number">The number of the minute, from 1.</param>
     /// <param name="Result">The result of its writes.</param>

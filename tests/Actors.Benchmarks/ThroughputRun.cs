@@ -7,12 +7,12 @@ namespace Actors.Benchmarks;
 internal static class ThroughputRun
 {
     public sealed record Options(
-        Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds, int WarmupSeconds, int ValueBytes, bool HasHotKey);
+        Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds, int? WarmupSeconds, int ValueBytes, bool HasHotKey);
 
-    private sealed record Sample(int Round, string Target, string Meaning, int Outstanding, DriveResult Result);
+    private sealed record Sample(int Round, string Target, int Synced, string Meaning, int Outstanding, DriveResult Result);
 
     /// <summary>The rounds of one target with one number of requests in flight.</summary>
-    private sealed record Row(string Target, int Outstanding, IReadOnlyList<DriveResult> Rounds)
+    private sealed record Row(string Target, int Synced, int Outstanding, IReadOnlyList<DriveResult> Rounds)
     {
         public double PerSecond => Median(r => r.PerSecond);
 
@@ -46,7 +46,7 @@ internal static class ThroughputRun
         }
 
         Print([.. samples.GroupBy(s => (s.Outstanding, s.Target)).OrderBy(g => g.Key.Outstanding)
-            .Select(g => new Row(g.Key.Target, g.Key.Outstanding, [.. g.Select(s => s.Result)]))], options);
+            .Select(g => new Row(g.Key.Target, g.First().Synced, g.Key.Outstanding, [.. g.Select(s => s.Result)]))], options);
         Console.WriteLine();
         foreach (var (target, meaning) in samples.Select(s => (s.Target, s.Meaning)).Distinct())
             Console.WriteLine($"{target}: {meaning}");
@@ -66,7 +66,7 @@ internal static class ThroughputRun
                 var result = await ChildProgram.RunAsync<DriveOrder, DriveResult>(Machine.Loopback, Driver.Command, order with { HasHotKey = options.HasHotKey }, cancellation);
                 result.RequireNoErrors(target.Name);
                 Report.Progress($"round {round}/{options.Rounds} {target.Name} {outstanding} outstanding: {result.PerSecond:n0}/s");
-                samples.Add(new Sample(round, target.Name, target.Meaning, outstanding, result));
+                samples.Add(new Sample(round, target.Name, target.Synced, target.Meaning, outstanding, result));
             }
         }
     }
@@ -76,10 +76,12 @@ internal static class ThroughputRun
         var operation = options.Operation == Operation.Write ? "write" : "read";
         Report.Table(
             $"{options.Operation}s of {options.ValueBytes} bytes: medians of {options.Rounds} rounds of {options.Seconds} s",
-            ["outstanding", "system", $"{operation}s/s", "min to max", "p50 ms", "p99 ms", $"server CPU µs/{operation}", "of the busiest", $"client CPU µs/{operation}"],
+            ["outstanding", "system", "copies synced",
+                $"{operation}s/s", "min to max", "p50 ms", "p99 ms", $"server CPU µs/{operation}", "of the busiest", $"client CPU µs/{operation}"],
             rows.Select(r => new[]
             {
-                $"{r.Outstanding}", r.Target, $"{r.PerSecond:n0}", $"{r.Rounds.Min(x => x.PerSecond):n0} to {r.Rounds.Max(x => x.PerSecond):n0}",
+                $"{r.Outstanding}", r.Target, $"{r.Synced}",
+                $"{r.PerSecond:n0}", $"{r.Rounds.Min(x => x.PerSecond):n0} to {r.Rounds.Max(x => x.PerSecond):n0}",
                 $"{r.P50Ms:f2}", $"{r.P99Ms:f2}", $"{r.ServerMicros:f1}", $"{r.BusiestMicros:f2}", $"{r.ClientMicros:f1}",
             }));
 
@@ -93,10 +95,11 @@ internal static class ThroughputRun
         {
             Report.Table(
                 "Ratios of these medians",
-                ["outstanding", "pair", $"{operation}s/s", "p50", "p99", "server CPU"],
+                ["outstanding", "pair", "copies synced", $"{operation}s/s", "p50", "p99", "server CPU"],
                 pairs.Select(p => new[]
                 {
-                    $"{p.row.Outstanding}", $"{ours} ÷ {p.peer.Target}", $"{p.row.PerSecond / p.peer.PerSecond:f2}", $"{p.row.P50Ms / p.peer.P50Ms:f2}",
+                    $"{p.row.Outstanding}", $"{ours} ÷ {p.peer.Target}", $"{p.row.Synced} and {p.peer.Synced}",
+                    $"{p.row.PerSecond / p.peer.PerSecond:f2}", $"{p.row.P50Ms / p.peer.P50Ms:f2}",
                     $"{p.row.P99Ms / p.peer.P99Ms:f2}", $"{p.row.ServerMicros / p.peer.ServerMicros:f2}",
                 }));
         }

@@ -9,9 +9,9 @@ internal static class YcsbRun
 {
     private static readonly (string Name, double Reads)[] Workloads = [("A", 0.5), ("B", 0.95)];
 
-    public sealed record Options(IReadOnlyList<string> Systems, int Keys, int ValueBytes, int Outstanding, int Seconds, int WarmupSeconds);
+    public sealed record Options(IReadOnlyList<string> Systems, int Keys, int ValueBytes, int Outstanding, int Seconds, int? WarmupSeconds);
 
-    private sealed record Sample(string System, string Meaning, double FilledPerSecond, IReadOnlyList<DriveResult> Results);
+    private sealed record Sample(string System, int Synced, string Meaning, double FilledPerSecond, IReadOnlyList<DriveResult> Results);
 
     public static async Task RunAsync(Options options, Report report, CancellationToken cancellation)
     {
@@ -27,17 +27,19 @@ internal static class YcsbRun
 
         Report.Table(
             $"YCSB on {options.Keys:n0} keys with {options.ValueBytes} bytes: {options.Seconds} s, {options.Outstanding} outstanding",
-            ["workload", "system", "requests/s", $"{samples[0].System} ÷ it", "p50 ms", "p99 ms", "server CPU µs", "other programs %"],
-            Workloads.SelectMany((workload, i) => samples.Select(s => Row(workload.Name, s.System, s.Results[i], samples[0].Results[i]))));
+            ["workload", "system", "copies synced", "requests/s", $"{samples[0].System} ÷ it", "p50 ms", "p99 ms",
+                "server CPU µs", "other programs %"],
+            Workloads.SelectMany((workload, i) => samples.Select(s => Row(workload.Name, s, s.Results[i], samples[0].Results[i]))));
         Console.WriteLine();
         foreach (var sample in samples)
             Console.WriteLine($"{sample.System}: filled with {sample.FilledPerSecond:n0} new keys/s; {sample.Meaning}");
         report.Close(samples);
     }
 
-    private static string[] Row(string workload, string system, DriveResult result, DriveResult ours) =>
+    private static string[] Row(string workload, Sample sample, DriveResult result, DriveResult ours) =>
     [
-        workload, system, $"{result.PerSecond:n0}", $"{ours.PerSecond / result.PerSecond:f2}", $"{result.P50Ms:f2}", $"{result.P99Ms:f2}",
+        workload, sample.System, $"{sample.Synced}",
+        $"{result.PerSecond:n0}", $"{ours.PerSecond / result.PerSecond:f2}", $"{result.P50Ms:f2}", $"{result.P99Ms:f2}",
         $"{result.ServerMicrosPerOperation:f1}", $"{result.OtherPercentOfMachine:f0}",
     ];
 
@@ -59,7 +61,7 @@ internal static class YcsbRun
             results.Add(result);
         }
 
-        return new Sample(target.Name, meaning, filled, results);
+        return new Sample(target.Name, target.Synced, meaning, filled, results);
 
         Task RequestAsync(double reads) =>
             Random.Shared.NextDouble() < reads ? records.ReadAsync(client, records.Next()) : records.WriteAsync(client, records.Next());

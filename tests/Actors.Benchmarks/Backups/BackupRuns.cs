@@ -36,7 +36,7 @@ internal static class BackupRuns
         await using var client = cluster.Connect();
         await FillAsync(client, megabytes, cancellation);
         await cluster.AwaitQuietAsync(cancellation);
-        await WriteAsync(client, Task.Delay(Phase, cancellation));
+        await Warmup.RunAsync(null, async step => (await WriteAsync(client, Task.Delay(1000 * step, cancellation))).PerSecond);
         var before = await WriteAsync(client, Task.Delay(Phase, cancellation));
         var during = await WriteAsync(client, cluster.RunAsync("backup", "--all", "--to", target));
         var after = await WriteAsync(client, Task.Delay(Phase, cancellation));

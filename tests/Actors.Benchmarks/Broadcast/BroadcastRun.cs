@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
 using Actors.Broadcast;
 
@@ -15,7 +16,7 @@ internal static class BroadcastRun
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(4);       // longer than the time until a lost member is noticed
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
-    public sealed record Options(IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Seconds, int Warmup, int Kills, int KillRate);
+    public sealed record Options(IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Seconds, int? Warmup, int Kills, int KillRate);
 
     private sealed record Throughput(string System, int Outstanding, double PerSecond, double P50Ms, double P99Ms);
 
@@ -44,7 +45,8 @@ internal static class BroadcastRun
             {
                 foreach (var outstanding in options.Outstanding)
                 {
-                    await members.AskAsync(0, $"load {options.Warmup} {outstanding}");
+                    await Warmup.RunAsync(options.Warmup, async step =>
+                        double.Parse(await members.AskAsync(0, $"load {step} {outstanding}"), CultureInfo.InvariantCulture));
                     await members.ResultAsync(1);
                     var perSecond = await members.AskAsync(0, $"load {options.Seconds} {outstanding}");
                     var latencies = (await members.ResultAsync(1)).LatenciesMs;

@@ -27,7 +27,7 @@ internal sealed class CostsRun(CostsRun.Options options, Report report, OriginSe
     private int _folders;
 
     /// <param name="NginxFiles">The folder below which nginx keeps its copies.</param>
-    public sealed record Options(IReadOnlyList<Cost> Rows, int Rounds, int Seconds, int Warmup, int Objects, string NginxFiles);
+    public sealed record Options(IReadOnlyList<Cost> Rows, int Rounds, int Seconds, int? Warmup, int Objects, string NginxFiles);
 
     private sealed record Row(string What, string Result, string Detail);
 
@@ -93,9 +93,12 @@ internal sealed class CostsRun(CostsRun.Options options, Report report, OriginSe
             foreach (var server in servers)
             {
                 var (kind, number) = isHit ? ("random", HotObjects) : ("next", (long)round << 32);
-                var result = _wrk.Run(server.Url, "/1000/", kind, number, round, round == 0 ? options.Warmup : options.Seconds);
+                var result = round == 0
+                    ? new WrkResult(await _wrk.WarmUpAsync(server.Url, "/1000/", kind, number, round, options.Warmup), 0, 0)
+                    : _wrk.Run(server.Url, "/1000/", kind, number, round, options.Seconds);
                 await server.RestAsync(cancellation);
-                Report.Progress($"round {round}, {server.Name}: {result.PerSecond:n0}/s, p99 {result.P99Ms:f2} ms");
+                if (round > 0)
+                    Report.Progress($"round {round}, {server.Name}: {result.PerSecond:n0}/s, p99 {result.P99Ms:f2} ms");
                 results[server].Add(result);
             }
         }

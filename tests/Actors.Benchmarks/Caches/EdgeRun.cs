@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Caches;
@@ -25,7 +26,7 @@ internal static class EdgeRun
     private const int Few = 100_000;
     private const int Many = 1_000_000;
 
-    public sealed record Options(IReadOnlyList<string> Systems, IReadOnlyList<EdgePart> Parts, int Rounds, int Seconds, int Warmup);
+    public sealed record Options(IReadOnlyList<string> Systems, IReadOnlyList<EdgePart> Parts, int Rounds, int Seconds, int? Warmup);
 
     /// <param name="Detail">The 99th percentile in ms, the hits in per cent, or the bytes for each object.</param>
     private sealed record Row(string Measurement, string System, double PerSecond, double Detail);
@@ -68,7 +69,8 @@ internal static class EdgeRun
                     foreach (var server in servers)
                     {
                         var first = kind == "random" ? Some : (2L * round) << 32;
-                        wrk.Run(server.Url, prefix, kind, first, round, options.Warmup);
+                        var warmup = round == 0 ? options.Warmup : options.Warmup ?? Warmup.StepSeconds;
+                        await wrk.WarmUpAsync(server.Url, prefix, kind, first, round, warmup);
                         var result = wrk.Run(server.Url, prefix, kind, kind == "random" ? Some : first + (1L << 32), round, options.Seconds);
                         rows.Add(new Row(name, server.Name, result.PerSecond, result.P99Ms));
                         Report.Progress($"round {round + 1}, {name}, {server.Name}: {result.PerSecond:n0}/s, p99 {result.P99Ms:f2} ms");
@@ -103,7 +105,7 @@ internal static class EdgeRun
             using var server = await StartAsync(name, report, origin, Memory, cancellation);
             // As many requests for each cache, so that it is full before the hits are counted.
             for (long requests = 0; requests < 3 * Count;)
-                requests += wrk.Run(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 1 + (int)(requests % 1000), options.Warmup).Requests;
+                requests += await wrk.WarmUpAsync(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 1 + (int)requests, options.Warmup);
             var before = await origin.RequestsAsync(cancellation);
             var result = wrk.Run(server.Url, $"/{MixBytes}/", "zipf", Count, seed: 0, 2 * options.Seconds);
             var misses = await origin.RequestsAsync(cancellation) - before - 1;
@@ -131,7 +133,7 @@ internal static class EdgeRun
                 while (objects < count)
                     objects += wrk.Run(server.Url, "/100/", "next", objects, 0, 2).Requests;
                 var bytes = (server.ResidentBytes - before.Bytes) / (double)(objects - before.Objects);
-                wrk.Run(server.Url, "/100/", "random", count, 0, options.Warmup);
+                await wrk.WarmUpAsync(server.Url, "/100/", "random", count, seed: options.Rounds + 1, options.Warmup);
                 var rate = Statistics.Median(Enumerable.Range(1, options.Rounds).Select(seed => wrk.Run(server.Url, "/100/", "random", count, seed, options.Seconds).PerSecond));
                 rows.Add(new Row(string.Create(CultureInfo.InvariantCulture, $"{count:n0} objects"), name, rate, bytes));
                 Report.Progress($"{rows[^1].Measurement}, {name}: {rate:n0} hits/s, {bytes:n0} bytes for each object");

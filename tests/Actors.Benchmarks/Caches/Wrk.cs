@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Caches;
@@ -55,6 +56,19 @@ internal sealed partial class Wrk
         var (number99, unit) = (Double(P99().Match(output).Groups[1].Value), P99().Match(output).Groups[2].Value);
         return new WrkResult(
             (long)Double(Total().Match(output).Groups[1].Value), Double(Rate().Match(output).Groups[1].Value), number99 * unit switch { "us" => 0.001, "ms" => 1, _ => 1000 });
+    }
+
+    /// <summary>As <see cref="Run"/>, for a <see cref="Warmup"/>. Returns the number of requests.</summary>
+    public async Task<long> WarmUpAsync(string url, string prefix, string kind, long number, int seed, int? seconds)
+    {
+        long requests = 0;
+        await Warmup.RunAsync(seconds, step =>
+        {
+            var result = Run(url, prefix, kind, kind == "next" ? number + requests : number, seed++, step);
+            requests += result.Requests;
+            return Task.FromResult(result.PerSecond);
+        });
+        return requests;
     }
 
     private static double Double(string text) => double.Parse(text, CultureInfo.InvariantCulture);

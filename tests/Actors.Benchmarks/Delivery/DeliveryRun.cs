@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Delivery;
@@ -34,8 +35,8 @@ internal static class DeliveryRun
                 receiver.Start();
                 await Wait.ForAsync("the receiver does not start", [receiver], () => Task.FromResult(receiver.Tail.Contains(DeliveryReceiver.ReadyLine, StringComparison.Ordinal) ? receiver : null), cancellation);
                 using var sender = DeliverySender.Start(system, int.Parse(port, CultureInfo.InvariantCulture), seed: round);
-                for (var i = 0; i < 3; i++)
-                    await sender.SendAsync(5_000, o.MessageBytes, WarmupLimit, cancellation);       // gives both processes time to be compiled
+                await new Driver(() => sender.SendAsync(5_000, o.MessageBytes, WarmupLimit, cancellation), [], cancellation)
+                    .WarmUpAsync(outstanding: 1, seconds: null);
                 sender.LossPercent = lossPercent;
                 foreach (var burst in bursts)
                     Add(await sender.SendAsync(burst, o.MessageBytes, Limit, cancellation), "burst", burst);

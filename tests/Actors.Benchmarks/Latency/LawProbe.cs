@@ -30,7 +30,6 @@ internal static class LawProbe
 
     private const int ValueBytes = 100;
     private const int WarmupOutstanding = 64;
-    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(12);     // servers and client are compiled in this time; with one request at a time, that would take minutes
 
     public static async Task<LawResult> RunAsync(LawOrder order, CancellationToken cancellation)
     {
@@ -49,7 +48,7 @@ internal static class LawProbe
             [LeaseRead + OverHttp] = key => GetAsync(http, key, "", cancellation),
         };
         var result = new Dictionary<string, IReadOnlyList<double>>();
-        await WarmUpAsync([.. kinds.Values]);
+        await WarmUpAsync([.. kinds.Values], cancellation);
         foreach (var (kind, run) in kinds)
         {
             result.Add(kind, await TimeAsync(run, order.Operations));
@@ -74,15 +73,11 @@ internal static class LawProbe
 
     private static string PathOf(int key) => $"/v1/groups/default/keys/{LoadClients.Key(key)}";
 
-    private static async Task WarmUpAsync(IReadOnlyList<Func<int, Task>> kinds)
+    private static async Task WarmUpAsync(IReadOnlyList<Func<int, Task>> kinds, CancellationToken cancellation)
     {
         await Parallel.ForAsync(0, LoadClients.Keys, new ParallelOptions { MaxDegreeOfParallelism = WarmupOutstanding }, async (key, _) => await kinds[0](key));     // the keys must exist before they are read
-        var clock = Stopwatch.StartNew();
-        await Task.WhenAll(Enumerable.Range(0, WarmupOutstanding).Select(async i =>
-        {
-            for (var run = i; clock.Elapsed < Warmup; run++)
-                await kinds[run % kinds.Count](run % LoadClients.Keys);
-        }));
+        await new Driver(() => kinds[Random.Shared.Next(kinds.Count)](Random.Shared.Next(LoadClients.Keys)), [], cancellation)
+            .WarmUpAsync(WarmupOutstanding, seconds: null);
     }
 
     private static async Task<double[]> TimeAsync(Func<int, Task> run, int times)

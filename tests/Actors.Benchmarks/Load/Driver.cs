@@ -8,12 +8,13 @@ namespace Actors.Benchmarks.Load;
 /// <param name="Target">The system to load.</param>
 /// <param name="Operation">The kind of request.</param>
 /// <param name="Outstanding">How many requests are in flight. At least 1.</param>
-/// <param name="WarmupSeconds">The time before the measurement. At least 64 requests are in flight then, so that both sides get compiled and connected.</param>
+/// <param name="WarmupSeconds">The time of the warm-up, with at least 64 requests in flight. Null: until the rate is level.</param>
 /// <param name="Seconds">The time of the measurement.</param>
 /// <param name="ValueBytes">The length of the value.</param>
 /// <param name="ServerPids">The CPU time of these processes is counted.</param>
 internal sealed record DriveOrder(
-    LoadTarget Target, Operation Operation, int Outstanding, int WarmupSeconds, int Seconds, int ValueBytes, IReadOnlyList<int> ServerPids)
+    LoadTarget Target, Operation Operation, int Outstanding, int? WarmupSeconds, int Seconds, int ValueBytes,
+    IReadOnlyList<int> ServerPids)
 {
     /// <summary>True when all requests are for one key, which a second client writes all the time.</summary>
     public bool HasHotKey { get; init; }
@@ -86,14 +87,19 @@ internal sealed class Driver(Func<Task> request, IReadOnlyList<int> serverPids, 
         return await driver.MeasureAsync(order.Outstanding, order.Seconds);
     }
 
-    public Task WarmUpAsync(int outstanding, int seconds) => LoopsAsync(outstanding, seconds, new Tally());
+    public Task WarmUpAsync(int outstanding, int? seconds) =>
+        Warmup.RunAsync(seconds, async step => (await MeasureAsync(outstanding, step)).PerSecond);
 
-    public async Task<DriveResult> MeasureAsync(int outstanding, int plannedSeconds)
+    public Task<DriveResult> MeasureAsync(int outstanding, int seconds) =>
+        MeasureAsync(outstanding, elapsed => elapsed.TotalSeconds >= seconds);
+
+    /// <param name="isOver">Is asked before each request, with the time since the first.</param>
+    public async Task<DriveResult> MeasureAsync(int outstanding, Func<TimeSpan, bool> isOver)
     {
         var tally = new Tally();
         var clock = Stopwatch.StartNew();
         var before = CpuTimes();
-        await LoopsAsync(outstanding, plannedSeconds, tally);
+        await LoopsAsync(outstanding, isOver, tally);
         var seconds = clock.Elapsed.TotalSeconds;
         var after = CpuTimes();
         var each = after.Servers.Zip(before.Servers, (end, start) => end - start).ToList();
@@ -101,15 +107,15 @@ internal sealed class Driver(Func<Task> request, IReadOnlyList<int> serverPids, 
         return tally.Result(seconds, servers, self, Math.Max(0, after.Machine - before.Machine - servers - self)) with { BusiestCpuSeconds = each.DefaultIfEmpty().Max() };
     }
 
-    private Task LoopsAsync(int outstanding, int seconds, Tally tally)
+    private Task LoopsAsync(int outstanding, Func<TimeSpan, bool> isOver, Tally tally)
     {
-        var end = Stopwatch.GetTimestamp() + seconds * Stopwatch.Frequency;
-        return Task.WhenAll(Enumerable.Range(0, outstanding).Select(_ => Task.Run(() => LoopAsync(end, tally))));
+        var first = Stopwatch.GetTimestamp();
+        return Task.WhenAll(Enumerable.Range(0, outstanding).Select(_ => Task.Run(() => LoopAsync(first, isOver, tally))));
     }
 
-    private async Task LoopAsync(long end, Tally tally)
+    private async Task LoopAsync(long first, Func<TimeSpan, bool> isOver, Tally tally)
     {
-        for (var start = Stopwatch.GetTimestamp(); start < end; start = Stopwatch.GetTimestamp())
+        for (var start = Stopwatch.GetTimestamp(); !isOver(Stopwatch.GetElapsedTime(first, start)); start = Stopwatch.GetTimestamp())
         {
             cancellation.ThrowIfCancellationRequested();
             try
@@ -148,6 +154,6 @@ internal sealed class Driver(Func<Task> request, IReadOnlyList<int> serverPids, 
         public DriveResult Result(double seconds, double serverCpu, double clientCpu, double otherCpu) => new(
             _micros.TotalCount, _errors, _firstError ?? "", seconds, PercentileMs(50), PercentileMs(99), PercentileMs(100), serverCpu, clientCpu, otherCpu);
 
-        private double PercentileMs(double percent) => _micros.GetValueAtPercentile(percent) / 1e3;
+        private double PercentileMs(double percent) => _micros.TotalCount == 0 ? 0 : _micros.GetValueAtPercentile(percent) / 1e3;
     }
 }

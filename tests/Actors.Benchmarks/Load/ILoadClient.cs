@@ -16,8 +16,9 @@ internal enum Operation
 /// <param name="Name">The name in the report.</param>
 /// <param name="Client">The kind of client. See <see cref="LoadClients.ConnectAsync"/>.</param>
 /// <param name="Endpoints">The endpoints, in the client's own notation.</param>
+/// <param name="Synced">How many copies of a write are surely synced when it is answered.</param>
 /// <param name="Meaning">What a completed request means. Printed below the table.</param>
-internal sealed record LoadTarget(string Name, string Client, IReadOnlyList<string> Endpoints, string Meaning);
+internal sealed record LoadTarget(string Name, string Client, IReadOnlyList<string> Endpoints, int Synced, string Meaning);
 
 /// <summary>A client of one system that keeps any number of requests in flight.</summary>
 internal interface ILoadClient : IAsyncDisposable
@@ -65,6 +66,9 @@ internal static class LoadClients
         EtcdLoadClient.Kind => new EtcdLoadClient(target.Endpoints, valueBytes),
         RedisLoadClient.Kind => await RedisLoadClient.ConnectAsync(target.Endpoints[0], valueBytes),
         RedisWaitLoadClient.Kind => new RedisWaitLoadClient(await RedisLoadClient.ConnectAsync(target.Endpoints[0], valueBytes)),
+        RedisWaitLoadClient.SyncedKind =>
+            new RedisWaitLoadClient(await RedisLoadClient.ConnectAsync(target.Endpoints[0], valueBytes), waitsForSync: true),
+        DotNextLoadClient.Kind => new DotNextLoadClient(target.Endpoints[0], valueBytes),
         _ => throw new ArgumentException($"no client of kind '{target.Client}'", nameof(target)),
     };
 }

@@ -43,23 +43,35 @@ internal sealed class RedisLoadClient : IRecordClient
 /// WAIT blocks its connection, so with one WAIT for each write, only one write could be in flight. Here, all writes that arrive during one WAIT share the next
 /// one. That is faster than a connection for each outstanding request.
 /// </remarks>
-internal sealed class RedisWaitLoadClient(RedisLoadClient redis) : ILoadClient
+/// <param name="waitsForSync">True for WAITAOF, which waits until both replicas have also synced the write.</param>
+internal sealed class RedisWaitLoadClient(RedisLoadClient redis, bool waitsForSync = false) : IRecordClient
 {
     public const string Kind = "redis-wait";
+    public const string SyncedKind = "redis-waitaof";
 
     private const int Replicas = 2;
     private readonly Lock _gate = new();
     private List<TaskCompletionSource> _sinceLastWait = [];
     private bool _waiting;
 
-    public async Task WriteAsync(int key)
+    public Task WriteAsync(int key) => ReplicateAsync(() => redis.WriteAsync(key));
+
+    public Task PutAsync(byte[] key, byte[] value) => ReplicateAsync(() => redis.PutAsync(key, value));
+
+    public Task ReadAsync(int key) => redis.ReadAsync(key);
+
+    public Task<long> ReadLengthAsync(byte[] key) => redis.ReadLengthAsync(key);
+
+    public ValueTask DisposeAsync() => redis.DisposeAsync();
+
+    private async Task ReplicateAsync(Func<Task> write)
     {
         var replicated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task set;
         bool first;
         lock (_gate)
         {
-            set = redis.WriteAsync(key);
+            set = write();
             _sinceLastWait.Add(replicated);
             first = !_waiting;
             _waiting = true;
@@ -70,10 +82,6 @@ internal sealed class RedisWaitLoadClient(RedisLoadClient redis) : ILoadClient
         await set;
         await replicated.Task;
     }
-
-    public Task ReadAsync(int key) => redis.ReadAsync(key);
-
-    public ValueTask DisposeAsync() => redis.DisposeAsync();
 
     private async Task WaitForReplicasAsync()
     {
@@ -87,13 +95,18 @@ internal sealed class RedisWaitLoadClient(RedisLoadClient redis) : ILoadClient
                 _waiting = group.Count > 0;
                 if (!_waiting)
                     return;
-                wait = redis.Database.ExecuteAsync("WAIT", Replicas, (int)LoadClients.Timeout.TotalMilliseconds);
+                var limit = (int)LoadClients.Timeout.TotalMilliseconds;
+                wait = redis.Database.ExecuteAsync("WAIT", Replicas, limit);
+
+                // Without the WAIT before it, WAITAOF takes until the replicas' next report, which comes once a second.
+                if (waitsForSync)
+                    wait = redis.Database.ExecuteAsync("WAITAOF", 1, Replicas, limit);
             }
 
             Exception? failure = null;
             try
             {
-                var replicas = (int)await wait;
+                var replicas = (int)(waitsForSync ? (await wait)[1] : await wait);
                 if (replicas < Replicas)
                     failure = new RedisException($"only {replicas} of {Replicas} replicas have the write");
             }

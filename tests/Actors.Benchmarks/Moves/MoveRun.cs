@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Moves;
@@ -38,7 +39,12 @@ internal static class MoveRun
         Random.Shared.NextBytes(value);
         await Parallel.ForAsync(0, options.Megabytes * 1_000_000 / ValueBytes, new ParallelOptions { MaxDegreeOfParallelism = FillOutstanding, CancellationToken = cancellation }, async (i, _) => await system.FillAsync($"value-{i}", value));
         var load = new Additions(system, options.Outstanding);
-        await Task.Delay(Before, cancellation);        // the runtime compiles our servers
+        await Warmup.RunAsync(null, async step =>
+        {
+            load.Begin();
+            await Task.Delay(1000 * step, cancellation);
+            return load.End().PerSecond;
+        });
         var (before, meanwhile, waits, seconds) = (new List<double>(), new List<double>(), new List<double>(), new List<double>());
         for (var time = 0; time < options.Times; time++)
         {

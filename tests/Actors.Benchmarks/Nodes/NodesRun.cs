@@ -50,7 +50,7 @@ internal static class NodesRun
     {
         await using var client = await system.StartAsync(cancellation);
         var added = TimeSpan.Zero;
-        await WriteAsync(client, outstanding, Task.Delay(TimeSpan.FromSeconds(8), cancellation));
+        await Warmup.RunAsync(null, async step => (await WriteAsync(client, outstanding, Task.Delay(1000 * step, cancellation))).Writes);
         var (writes, failed, longest) = await WriteAsync(client, outstanding, ChangeAsync());
         var restart = system.RestartAsync(4, cancellation);
         await WriteAsync(client, outstanding, restart);

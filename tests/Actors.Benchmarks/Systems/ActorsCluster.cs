@@ -89,6 +89,7 @@ internal sealed class ActorsCluster : IElectsLeader
     public LoadTarget TargetAt(IEnumerable<int> servers, Operation operation) => new(
         Name, _shards is null ? ActorsLoadClient.Kind : ActorsLoadClient.KeyspaceKind,
         _endpoints,     // all servers, because a client must know the address of every possible primary
+        Synced: _isMajority ? (Servers.Count / 2) + 1 : Servers.Count,
         (operation, _isChain, _reads) switch
         {
             (Operation.Write, _, _) when _isMajority => "a write is synced by a majority",

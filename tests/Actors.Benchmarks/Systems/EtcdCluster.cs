@@ -59,7 +59,7 @@ internal sealed class EtcdCluster : IElectsLeader
     }
 
     public LoadTarget TargetAt(IEnumerable<int> servers, Operation operation) => new(
-        "etcd", EtcdLoadClient.Kind, [.. servers.Select(s => _clientUrls[s])],
+        "etcd", EtcdLoadClient.Kind, [.. servers.Select(s => _clientUrls[s])], Synced: 2,
         operation == Operation.Write ? "a write is synced by a majority of the three" : "a linearizable Range");
 
     public Task<Leadership> WholeAsync(CancellationToken cancellation) => Wait.ForAsync("etcd: no leader that all follow", Servers, async () =>

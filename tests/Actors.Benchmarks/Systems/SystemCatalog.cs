@@ -6,6 +6,7 @@ internal static class SystemCatalog
     private static readonly Dictionary<string, Func<Site, ISystemUnderTest>> Factories = new()
     {
         ["actors"] = site => new ActorsCluster(site),
+        [EmbeddedSystem.ApplicationName] = EmbeddedSystem.Application,
         ["other-build"] = site => new ActorsCluster(site, program: NodeProgram.OtherBuild),
         ["keyspace"] = site => new ActorsCluster(site, shards: 0),
         ["keyspace-24"] = site => new ActorsCluster(site, shards: 24),
@@ -16,7 +17,11 @@ internal static class SystemCatalog
         ["chain-any"] = site => new ActorsCluster(site, isChain: true, reads: "any"),
         ["chain-lease"] = site => new ActorsCluster(site, isChain: true, reads: "lease"),
         ["etcd"] = site => new EtcdCluster(site),
-        ["redis"] = site => new RedisTrio(site),
+        ["redis"] = site => new RedisTrio(site, "redis", Tool.Redis),
+        ["valkey"] = site => new RedisTrio(site, "valkey", Tool.Valkey),
+        ["valkey-all"] = site => new RedisTrio(site, "valkey-all", Tool.Valkey, syncsAll: true),
+        ["garnet"] = EmbeddedSystem.Garnet,
+        ["dotnext"] = EmbeddedSystem.DotNext,
         ["redis-cluster"] = site => new RedisCluster(site, replicas: 2),
         ["akka"] = site => new BareAkkaCluster(site),
     };

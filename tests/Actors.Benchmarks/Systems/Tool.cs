@@ -3,13 +3,15 @@ using System.Text.RegularExpressions;
 
 namespace Actors.Benchmarks.Systems;
 
-/// <summary>A program that the benchmarks need, and the Debian package it comes from.</summary>
-internal sealed partial record Tool(string Executable, string Package)
+/// <summary>A program that the benchmarks need, and the package it comes from.</summary>
+internal sealed partial record Tool(string Executable, string Package, string Installer = "apt-get install")
 {
     public static readonly Tool Chromium = new("chromium", "chromium");
     public static readonly Tool Etcd = new("etcd", "etcd-server");
     public static readonly Tool Etcdctl = new("etcdctl", "etcd-client");
     public static readonly Tool Redis = new("redis-server", "redis-server");
+    public static readonly Tool Valkey =
+        new("valkey-server", "valkey-server", "add DIR/bin to the end of PATH after micromamba create -p DIR -c conda-forge");
     public static readonly Tool Nginx = new("nginx", "nginx");
     public static readonly Tool Varnish = new("varnishd", "varnish");
     public static readonly Tool TrafficServer = new("traffic_server", "trafficserver");
@@ -21,7 +23,7 @@ internal sealed partial record Tool(string Executable, string Package)
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
             .Select(folder => System.IO.Path.Combine(folder, Executable))
             .FirstOrDefault(File.Exists)
-        ?? throw new BenchmarkException($"{Executable} not found: apt-get install {Package}");
+        ?? throw new BenchmarkException($"{Executable} not found: {Installer} {Package}");
 
     /// <summary>The first version number that it prints, on whatever stream and with whatever exit code.</summary>
     public string Version(string option = "--version")

@@ -14,7 +14,7 @@ namespace Actors.Hosting;
 /// Addresses use the protocol and system name of this system, so the transport may change. Refs of other nodes are resolved once for each address. Actors of this node are
 /// looked up for each call: a local ref ends with the actor's incarnation, but a remote ref names only the path.
 /// </remarks>
-internal sealed class RemotePeers : IPeers, INodeNetwork
+internal sealed class RemotePeers : IPeers, IClosedPeers, INodeNetwork
 {
     private const int MaxClients = 1024;   // resolved return addresses that are kept; when there are more, the cache is cleared
 
@@ -66,6 +66,8 @@ internal sealed class RemotePeers : IPeers, INodeNetwork
 
     // The address includes the actor's uid. After a restart of this process, another actor has the same path, and must not get the answers to this one.
     public string AddressOf(IActorRef local) => local.Path.ToSerializationFormatWithAddress(_provider.DefaultAddress);
+
+    public bool HasClosed(NodeId node) => _replicas.TryGetValue(node, out var target) && _connections.HasClosed(target.Path.Address);
 
     /// <summary>Reports the nodes whose messages go by Akka.Remote, because they refuse direct connections: each with the reason, in one text.</summary>
     public void OnDetours(Action<string> report)

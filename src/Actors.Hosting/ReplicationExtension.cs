@@ -69,6 +69,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, Node.Jobs);
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
+        Precompiler.PrepareFailover();
         if (Settings.Tls is { } tls)
             system.ActorOf(CertificateWatch.Props(Settings.Node, tls, _labels), "replication-certificates");
         foreach (var target in Settings.BackupConnections)

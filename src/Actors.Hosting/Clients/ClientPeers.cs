@@ -10,7 +10,7 @@ using Akka.Actor;
 namespace Actors.Hosting.Clients;
 
 /// <summary>How a client node reaches the nodes: by one connection to each. It listens nowhere, and needs no Akka.Remote.</summary>
-internal sealed class ClientPeers : IPeers, INodeNetwork
+internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
 {
     /// <summary>After the end of a connection, messages to its address are lost for so long.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -43,6 +43,11 @@ internal sealed class ClientPeers : IPeers, INodeNetwork
     public string? Failure => _ending is { IsRecent: true } ending ? $"{ending.Address}: {ending.Why}" : null;
 
     public IActorRef Replica(NodeId node, GroupId group) => _nodes.TryGetValue(node, out var known) ? known.Door : ActorRefs.Nobody;
+
+    // Only a message opens the next connection, so clients must soon try the node again.
+    public bool HasClosed(NodeId node) => _ending is { IsFresh: true } ending
+        && NodeAddress.TryParse(AddressOf(node) ?? "", out var at) && at == ending.Address
+        && _connections.GetValueOrDefault((at, _id)) is not { HasAnswered: true };
 
     public IActorRef Participant(NodeId node, GroupId group) => ActorRefs.Nobody;
 
@@ -115,5 +120,7 @@ internal sealed class ClientPeers : IPeers, INodeNetwork
     private sealed record Ending(NodeAddress Address, string Why, long At)
     {
         public bool IsRecent => Environment.TickCount64 - At < 10_000;
+
+        public bool IsFresh => Environment.TickCount64 - At < 1_000;
     }
 }

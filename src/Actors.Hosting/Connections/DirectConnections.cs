@@ -77,6 +77,9 @@ internal sealed class DirectConnections : IExtension
     /// <summary>The route to the process at <paramref name="address"/>.</summary>
     public Route To(Address address) => _routes.GetOrAdd(address, to => new Route(to, Keeper));
 
+    /// <summary>See <see cref="Route.IsClosedByPeer"/>. False for a route that is not in use.</summary>
+    public bool HasClosed(Address address) => _routes.TryGetValue(address, out var route) && route.IsClosedByPeer;
+
     /// <summary>Notes that <paramref name="route"/> is in use, perhaps again.</summary>
     public void Remember(Route route) => _routes.TryAdd(route.Address, route);
 

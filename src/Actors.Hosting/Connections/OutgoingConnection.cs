@@ -33,6 +33,7 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
     private ByteWriter _writing = new();
     private bool _isWriting;
     private volatile bool _isClosed;
+    private volatile bool _isClosedByPeer;
     private int _pings;
     private int _answers;
     private TimeSpan _pingedAt;
@@ -42,6 +43,9 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
         (_stream, _maxMessageBytes, _log) = (stream, maxMessageBytes, log);
         _ = ReadAnswersAsync();
     }
+
+    /// <summary>True when the connection ended before this side closed it.</summary>
+    public bool IsClosedByPeer => _isClosedByPeer;
 
     /// <exception cref="Exception">The other process cannot be reached, or refuses the connection.</exception>
     public static async Task<OutgoingConnection> OpenAsync(string host, int port, ConnectionTls? tls, Greeting greeting, int maxMessageBytes, ILoggingAdapter log)
@@ -172,7 +176,7 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
         }
         catch (Exception e) when (IsEnd(e))
         {
-            Dispose();
+            OnEnd();
         }
     }
 
@@ -188,6 +192,13 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
         {
         }
 
+        OnEnd();
+    }
+
+    private void OnEnd()
+    {
+        if (!_isClosed)
+            _isClosedByPeer = true;
         Dispose();
     }
 

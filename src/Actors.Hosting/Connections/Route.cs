@@ -13,6 +13,7 @@ internal sealed class Route(Address address, IActorRef keeper)
     private readonly Lock _gate = new();
     private volatile OutgoingConnection? _connection;
     private IActorRef? _other;      // the keeper of the other process; null while that process may not know numbers
+    private volatile bool _wasClosedByPeer;
     private long _path;
     private long _lastPath;
     private bool _isTried;          // since the last pause, the keeper was asked for a connection
@@ -21,6 +22,9 @@ internal sealed class Route(Address address, IActorRef keeper)
 
     /// <summary>Distinguishes the numbers of this route from those of all others.</summary>
     public UInt128 Id { get; } = BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16));
+
+    /// <summary>True when the other side has closed the last connection, and no process has answered there since.</summary>
+    public bool IsClosedByPeer => _connection?.IsClosedByPeer ?? _wasClosedByPeer;
 
     /// <summary>Sends <paramref name="message"/> to the actor with the path <paramref name="actor"/> in the other process.</summary>
     /// <param name="actor">The path there.</param>
@@ -56,6 +60,7 @@ internal sealed class Route(Address address, IActorRef keeper)
             if (_other is null && other is not null)
                 _path = ++_lastPath;
             _other = other;
+            _wasClosedByPeer = false;
         }
     }
 
@@ -116,6 +121,7 @@ internal sealed class Route(Address address, IActorRef keeper)
     {
         if (closed is null || _connection != closed)
             return;
+        _wasClosedByPeer = closed.IsClosedByPeer;
         _connection = null;
         _path = ++_lastPath;
     }

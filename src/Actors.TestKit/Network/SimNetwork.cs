@@ -86,6 +86,9 @@ public sealed class SimNetwork
     /// <summary>Returns true for a message to a node that must be lost. Null for none.</summary>
     internal Func<NodeId, object, bool>? Drops { get; set; }
 
+    /// <summary>The nodes that seem to have closed their connections, rightly or not. By default none.</summary>
+    internal Func<NodeId, bool> HasClosed { get; set; } = _ => false;
+
     /// <summary>The present instant, in ticks.</summary>
     internal long Now => _simulation.World.LocalNow;
 

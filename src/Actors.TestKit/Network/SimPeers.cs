@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace Actors.TestKit;
 
 /// <summary>The refs with which one run of a node reaches other nodes.</summary>
-internal sealed class SimPeers(Simulation simulation, SimNode node) : IPeers
+internal sealed class SimPeers(Simulation simulation, SimNode node) : IPeers, IClosedPeers
 {
     private readonly Dictionary<string, IActorRef> _links = [];
     private readonly Dictionary<(NodeId, GroupId), IActorRef> _replicas = [];
@@ -18,6 +18,8 @@ internal sealed class SimPeers(Simulation simulation, SimNode node) : IPeers
     }
 
     public IActorRef Participant(NodeId node, GroupId group) => Client($"{node}/{BroadcastNode.Name}");
+
+    public bool HasClosed(NodeId peer) => peer != node.Id && simulation.Network.HasClosed(peer);
 
     public IActorRef Client(string address)
     {

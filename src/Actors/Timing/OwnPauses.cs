@@ -9,6 +9,8 @@ namespace Actors.Timing;
 internal sealed class OwnPauses(TimeSpan interval)
 {
     private const int Kept = 64;
+    private const int Frequent = 3;
+    private static readonly TimeSpan Lately = TimeSpan.FromSeconds(5);
 
     private readonly Queue<(TimeSpan End, TimeSpan Length)> _pauses = new();
     private TimeSpan? _tickAt;      // when the last tick came; null while there are no ticks
@@ -23,8 +25,17 @@ internal sealed class OwnPauses(TimeSpan interval)
         _tickAt = now;
     }
 
-    /// <summary>The first tick is due after an interval from now.</summary>
-    public void Begin(TimeSpan now) => _tickAt = now;
+    /// <summary>The first tick is due after an interval from now. If ticks were due before, a pause up to now still counts.</summary>
+    public void Begin(TimeSpan now) => Tick(now);
+
+    /// <summary>True when this process keeps waiting for the processor, because its machine is busy or its quota is used up.</summary>
+    public bool AreFrequent(TimeSpan now)
+    {
+        var count = 0;
+        foreach (var (end, _) in _pauses)
+            count += now - end < Lately ? 1 : 0;
+        return count >= Frequent;
+    }
 
     /// <summary>There are no more ticks.</summary>
     public void End() => _tickAt = null;

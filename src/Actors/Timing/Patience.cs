@@ -29,6 +29,9 @@ internal sealed class Patience(TimeSpan shortest)
             _longest = silence;
     }
 
+    /// <summary>This process lacks processor time. The others probably do too, and their first long silence comes unannounced.</summary>
+    public void Starved(TimeSpan now) => Heard(Most * shortest, now);
+
     public TimeSpan At(TimeSpan now)
     {
         Turn(now);

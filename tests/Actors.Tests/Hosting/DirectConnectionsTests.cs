@@ -46,6 +46,27 @@ public sealed class DirectConnectionsTests : RealTimeTest
     }
 
     [Fact]
+    public async Task A_node_counts_as_closed_only_when_its_side_has_ended_the_connection()
+    {
+        var other = StartOther();
+        var address = Loopback.AddressOf(other);
+        var peers = new RemotePeers((ExtendedActorSystem)Sys, new Dictionary<NodeId, NodeAddress>());
+        peers.Move(Other, address);
+        await ConnectAsync(peers.Replica(Other, Group));
+        Here.To(address).Close();
+        Assert.False(peers.HasClosed(Other));
+        await ConnectAsync(peers.Replica(Other, Group));
+
+        await other.Terminate();
+
+        await AwaitAssertAsync(() =>
+        {
+            Send(peers.Replica(Other, Group), 1);       // a route that is not in use is forgotten
+            Assert.True(peers.HasClosed(Other));
+        });
+    }
+
+    [Fact]
     public async Task Connections_are_made_after_an_extension_has_added_its_defaults()
     {
         var other = StartOther();

@@ -54,5 +54,18 @@ public sealed class OwnPausesTests
             Assert.InRange(pauses.SilenceSince(heardAt, now, Ms(600)), Max(TimeSpan.Zero, now - heardAt - Ms(600)), now - heardAt);
         });
 
+    [Fact]
+    public void Three_pauses_within_five_seconds_are_frequent_even_when_the_ticks_begin_anew()
+    {
+        var pauses = new OwnPauses(Interval);
+        pauses.Begin(Ms(0));
+        pauses.Tick(Ms(100));
+        pauses.Begin(Ms(200));
+        Assert.False(pauses.AreFrequent(Ms(200)));
+        pauses.Tick(Ms(300));
+        Assert.True(pauses.AreFrequent(Ms(300)));
+        Assert.False(pauses.AreFrequent(Ms(5_100)));
+    }
+
     private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 }

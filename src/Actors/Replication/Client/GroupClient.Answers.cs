@@ -163,7 +163,7 @@ internal sealed partial class GroupClient
         }
 
         var known = m.Primary != m.From && _nodes.Contains(m.Primary);
-        _target = known ? m.Primary : NextAfter(m.From);
+        _target = known ? m.Primary : NextOpenAfter(m.From);
         _heardUpTo = _number;
 
         // Requests go to a known primary at once. But when two replicas name each other, the client waits between redirects.
@@ -203,6 +203,7 @@ internal sealed partial class GroupClient
             LookElsewhere();        // when every call expires before it is sent again, this is the only way to leave a dead node
         foreach (var call in expired)
             Finish(call, Undecided(call, WhyLate(call)));
+        LeaveClosedTarget();
         if (_whyWaits.Length == 0)
             Resend();
         if (_commands.Count == 0 && _reads.Count == 0 && _queue.Count == 0 && _statusCalls.Count == 0)
@@ -216,6 +217,30 @@ internal sealed partial class GroupClient
             CompleteStatus(number, call);
         if (_queue.Count > 0)
             PumpSoon();
+    }
+
+    private bool HasClosed(NodeId node) => _peers is IClosedPeers peers && peers.HasClosed(node);
+
+    // This says nothing about the network, so the time-out does not grow. The short wait gives a target that is back time to answer.
+    private void LeaveClosedTarget()
+    {
+        if (!HasClosed(_target) || !Outstanding().Any(call => NodeFor(call) == _target && Now - call.SentAt >= _settings.MinRetransmit))
+            return;
+        var next = _home.IsNone ? NextOpenAfter(_target) : _home;
+        if (HasClosed(next))
+            return;
+        foreach (var call in Outstanding().Where(call => NodeFor(call) == _target))
+            call.RetryAt = Now;
+        (_target, _heardUpTo) = (next, _number);
+    }
+
+    /// <summary>As <see cref="NextAfter"/>, but passes by nodes that have closed their connections, unless all have.</summary>
+    private NodeId NextOpenAfter(NodeId node, bool isSilent = false)
+    {
+        var next = NextAfter(node, isSilent);
+        for (var passed = 0; passed < _nodes.Count && HasClosed(next); passed++)
+            next = NextAfter(next);
+        return next;
     }
 
     private string WhyLate(Call call) =>
@@ -259,7 +284,7 @@ internal sealed partial class GroupClient
         _outside.Clear();
         if (_home.IsNone && (++_silences % SilencesPerBackoff == 0 || _unanswered.Count > FewMessages))
             _roundTrip.Expired();
-        _target = _home.IsNone || _target == _home ? NextAfter(_target, isSilent: true) : _home;
+        _target = _home.IsNone || _target == _home ? NextOpenAfter(_target, isSilent: true) : _home;
         _heardUpTo = _number;
     }
 

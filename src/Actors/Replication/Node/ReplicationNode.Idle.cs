@@ -44,7 +44,7 @@ public sealed partial class ReplicationNode
     private void WakeBroken()
     {
         foreach (var (group, node, heardAt) in _beats.TakeBroken(Now, _ownPauses))
-            ReplicaOf(group).Tell(new WakeUp(node, heardAt));
+            ReplicaOf(group).Tell(new WakeUp(node, heardAt) { IsStarved = _ownPauses?.AreFrequent(Now) ?? false });
     }
 
     private sealed class BeatTick : INoSerializationVerificationNeeded

@@ -7,9 +7,13 @@ internal sealed class Candidacy
 {
     private readonly HashSet<(NodeId, Incarnation)> _votes = [];
     private readonly HashSet<(NodeId, Incarnation)> _reached = [];
+    private bool _gaveWay;      // in the question before this one
 
     /// <summary>True while the candidate only asks whether it would be elected.</summary>
     public bool IsPreVote { get; private set; }
+
+    /// <summary>True when this pre-vote starts no election, because a rival goes first.</summary>
+    public bool GivesWay { get; private set; }
 
     public TimeSpan Since { get; private set; }
 
@@ -18,15 +22,23 @@ internal sealed class Candidacy
 
     public void Begin(TimeSpan now, TimeSpan electAfter)
     {
-        (Since, ElectAfter) = (now, electAfter);
+        (Since, ElectAfter, GivesWay) = (now, electAfter, false);
         _reached.Clear();
     }
 
     /// <summary>Starts a new question. Earlier votes do not count.</summary>
     public void Ask(bool isPreVote)
     {
-        IsPreVote = isPreVote;
+        (IsPreVote, _gaveWay, GivesWay) = (isPreVote, GivesWay, false);
         _votes.Clear();
+    }
+
+    /// <summary>Lets a rival go first, but not in two questions in a row: the rival may be unable to win.</summary>
+    public bool TryGiveWay()
+    {
+        if (!IsPreVote || GivesWay || _gaveWay)
+            return false;
+        return GivesWay = true;
     }
 
     public void Add((NodeId, Incarnation) seat) => _votes.Add(seat);

@@ -100,7 +100,7 @@ internal sealed partial class PrimaryBackupReplica
     private TimeSpan AskAgainAfter()
     {
         // The same membership event usually reaches the other members a moment later. They will agree soon, so the candidate does not wait for a whole time-out.
-        if (_primary.IsSuspected && _candidacy.IsPreVote && Now - _candidacy.Since < _settings.ElectionTimeout)
+        if (_primary.IsSuspected && _candidacy.IsPreVote && Now - _candidacy.Since < ElectionTimeout)
             return _settings.HeartbeatInterval;
         // The first pre-vote only looks for a quorum, so that a node that is cut off learns of it early. Votes are asked for when the primary has been silent for long enough.
         var wait = _candidacy.ElectAfter - SilenceSince(_primary.AliveAt);
@@ -139,7 +139,7 @@ internal sealed partial class PrimaryBackupReplica
             return;
         if (_candidacy.IsPreVote)
         {
-            if (_primary.IsSuspected || SilenceSince(_primary.AliveAt) >= _candidacy.ElectAfter)
+            if (!_candidacy.GivesWay && (_primary.IsSuspected || SilenceSince(_primary.AliveAt) >= _candidacy.ElectAfter))
                 StartElection();
         }
         else if (!DiskStalls && _candidacy.Has(SeatOf(Id)))       // without its own durable vote, a restarted primary could win the same epoch again
@@ -166,6 +166,14 @@ internal sealed partial class PrimaryBackupReplica
         }
     }
 
+    // When messages take longer than the random delays, pre-votes cross, and both candidates would vote for themselves.
+    private void GiveWayTo(RequestVote rival)
+    {
+        var goesFirst = rival.Last > _log.Last || rival.From.Node.CompareTo(Id.Node) < 0;
+        if (goesFirst && _candidacy.TryGiveWay() && _primary.IsSuspected)
+            TickAfter(_settings.ElectionTimeout);
+    }
+
     private void OnRequestVote(RequestVote m)
     {
         if (_views.IsEmpty && !_settings.IsLossy)
@@ -187,6 +195,8 @@ internal sealed partial class PrimaryBackupReplica
             var satisfied = _role is ReplicaRole.Primary || (!_primary.Present.IsNone && !_primary.IsSuspected && SilenceSince(_primary.AliveAt) < ElectionTimeout);
             var granted = upToDate && !satisfied && MayVote && m.Epoch > Epoch;
             Send(m.From.Node, new Vote(_settings.Id, granted ? m.Epoch : Epoch, me, true, granted) { HeardOf = _heardOf });
+            if (granted && _role is ReplicaRole.Candidate)
+                GiveWayTo(m);
             return;
         }
 

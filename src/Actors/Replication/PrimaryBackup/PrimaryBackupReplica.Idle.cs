@@ -17,7 +17,11 @@ internal sealed record IdleUnder(long Run) : INoSerializationVerificationNeeded;
 internal sealed record EndsIdleness(GroupId Group) : INoSerializationVerificationNeeded;
 
 /// <summary>Node → replica: <paramref name="Node"/> is silent or was restarted. It was last heard at <paramref name="HeardAt"/>.</summary>
-internal sealed record WakeUp(NodeId Node, TimeSpan HeardAt) : INoSerializationVerificationNeeded;
+internal sealed record WakeUp(NodeId Node, TimeSpan HeardAt) : INoSerializationVerificationNeeded
+{
+    /// <summary>True when this process lacks processor time. An idle replica has no ticks that would show it.</summary>
+    public bool IsStarved { get; init; }
+}
 
 /// <summary>An idle group sends no messages. One heartbeat between two nodes replaces the heartbeats of all their idle groups.</summary>
 /// <remarks>
@@ -79,6 +83,8 @@ internal sealed partial class PrimaryBackupReplica
         if (!wasIdle)
             return;
         var silent = message as WakeUp;
+        if (silent is { IsStarved: true })
+            _patience.Starved(Now);
         if (_role is ReplicaRole.Primary)
         {
             foreach (var follower in _followers.All)

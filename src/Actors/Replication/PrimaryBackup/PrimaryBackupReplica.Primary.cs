@@ -131,7 +131,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private void OnHeartbeatTick()
     {
-        _pauses.Tick(Now);
+        NoteTick();
         if (DiskStalls)
         {
             _logger.Warning("[{0}] the disk of {1} has not finished a write for {2} ms; falling silent, so that another member takes over", _settings.Id, _environment.Node, _settings.KickAfter.TotalMilliseconds);

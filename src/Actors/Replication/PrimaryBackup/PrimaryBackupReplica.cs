@@ -100,7 +100,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
             case Stale or Awake or WakeUp: break;        // these have served their purpose already: the epoch was adopted, or the group was woken
             case IdleUnder m: _idleness.MayTell(m.Run); break;
             case NodeBeat: Context.Parent.Tell(message); break;
-            case HeartbeatTick: _pauses.Tick(Now); break;      // a primary has more to do
+            case HeartbeatTick: WatchPrimary(); break;
             case Probe m: OnProbe(m); break;
             case HandOverRequest m: RefuseOperator(m.ReplyTo, m.Number); break;
             case MembersRequest m: RefuseOperator(m.ReplyTo, m.Number); break;
@@ -142,12 +142,35 @@ internal sealed partial class PrimaryBackupReplica : Replica
         return true;
     }
 
+    private void NoteTick()
+    {
+        _pauses.Tick(Now);
+        if (_pauses.AreFrequent(Now))
+            _patience.Starved(Now);
+    }
+
+    /// <summary>A candidate follows nobody, but still waits for its last primary until it asks for votes.</summary>
+    private NodeId AwaitedPrimary => _role is ReplicaRole.Candidate && _candidacy.IsPreVote ? _primary.Last : _primary.Present;
+
+    // The two directions have a connection each. A primary that is still heard has only lost one of them.
+    private void WatchPrimary()
+    {
+        NoteTick();
+        if (!_primary.IsSuspected && !AwaitedPrimary.IsNone && Now - _primary.AliveAt > 2 * _settings.HeartbeatInterval
+            && _environment.Peers is IClosedPeers peers && peers.HasClosed(AwaitedPrimary))
+        {
+            OnPeerHint(new PeerHint(AwaitedPrimary, Suspected: true));
+        }
+    }
+
     private void OnPeerHint(PeerHint m)
     {
-        if (m.Node != _primary.Present)
+        if (m.Node != _primary.Present && m.Node != AwaitedPrimary)
             return;
+        var hurries = _role is ReplicaRole.Backup
+            || (_role is ReplicaRole.Candidate && _candidacy is { IsPreVote: true, GivesWay: false } && !_primary.IsSuspected);
         _primary.IsSuspected = m.Suspected;
-        if (m.Suspected && _role is ReplicaRole.Backup && IsVoter)
+        if (m.Suspected && hurries && IsVoter)
             Timers.StartSingleTimer(ElectionTick.Instance, ElectionTick.Instance, _settings.HeartbeatInterval * _random.NextDouble());
     }
 

@@ -86,7 +86,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected bool IsJoining => _role is ReplicaRole.Joining;
 
     /// <summary>True when a save has been on its way to the disk for as long as another member may owe an answer.</summary>
-    protected bool DiskStalls => _saves.OwedFor(Now) >= _settings.KickAfter;
+    protected bool DiskStalls => _saves.OwedFor(Now) is var owed && owed >= _settings.KickAfter
+        && SilenceSince(Now - owed) >= _settings.KickAfter;      // a pause of this process is not the fault of its disk
 
     protected bool PromiseIsDurable => _records.PromiseIsDurable(_saves.Durable);
 

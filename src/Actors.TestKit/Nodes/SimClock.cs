@@ -3,7 +3,7 @@ using Actors.Timing;
 namespace Actors.TestKit;
 
 /// <summary>The clocks of one simulated node: they drift, are set wrong, and can stand still.</summary>
-public sealed class SimClock : IClock
+public sealed class SimClock : IClock, IKnowsLoad
 {
     /// <summary>The wall clock at the start of every simulation.</summary>
     public static readonly DateTimeOffset Start = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -19,6 +19,11 @@ public sealed class SimClock : IClock
 
     /// <inheritdoc/>
     public TimeSpan Elapsed => new(_elapsedBase + (_stopped ? 0 : SinceBase));
+
+    /// <summary>Whether the node believes that it lacks processor time.</summary>
+    internal bool IsStarved { get; set; }
+
+    bool IKnowsLoad.IsStarved => IsStarved;
 
     /// <inheritdoc/>
     public DateTimeOffset UtcNow => Start + new TimeSpan(_wallBase + SinceBase) + WallOffset;

@@ -11,7 +11,7 @@ public interface IClock
 }
 
 /// <summary>The machine's own clocks. <see cref="Elapsed"/> includes suspensions where the system reports them.</summary>
-public sealed class SystemClock : IClock
+public sealed class SystemClock : IClock, IKnowsLoad
 {
     /// <summary>The one instance.</summary>
     public static readonly SystemClock Instance = new();
@@ -27,4 +27,6 @@ public sealed class SystemClock : IClock
 
     /// <inheritdoc/>
     public DateTimeOffset UtcNow => DateTimeOffset.UtcNow;
+
+    bool IKnowsLoad.IsStarved => ProcessorWaits.OfThisProcess.AreLong;
 }

@@ -21,6 +21,8 @@ internal sealed class Patience(TimeSpan shortest)
     private TimeSpan _longest;          // in this window
     private TimeSpan _longestBefore;    // in the one before
 
+    public TimeSpan Longest => Most * shortest;
+
     /// <summary>Somebody was heard after <paramref name="silence"/>. After a longer one than any time-out it was gone, not late.</summary>
     public void Heard(TimeSpan silence, TimeSpan now)
     {
@@ -30,7 +32,7 @@ internal sealed class Patience(TimeSpan shortest)
     }
 
     /// <summary>This process lacks processor time. The others probably do too, and their first long silence comes unannounced.</summary>
-    public void Starved(TimeSpan now) => Heard(Most * shortest, now);
+    public void Starved(TimeSpan now) => Heard(Longest, now);
 
     public TimeSpan At(TimeSpan now)
     {

@@ -30,7 +30,7 @@ public sealed class PrecompilerTests
     {
         public override string ToString()
         {
-            var items = new Queue<Item>();
+            var items = new Queue<Item>(1);
             items.Enqueue(new Item("1"));
             return items.Dequeue().Text;
         }

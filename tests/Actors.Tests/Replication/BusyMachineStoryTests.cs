@@ -27,6 +27,24 @@ public sealed class BusyMachineStoryTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_sudden_pause_of_the_primary_starts_an_election_only_on_a_quiet_machine(bool isBusy)
+    {
+        using var story = new Story(3).Begin();
+        story.Simulation.RunFor(Ms(30_000));
+        story.Ended(story.Put(story.Primary, "a", "1"));
+        var epoch = story.Epoch;
+        foreach (var node in story.Simulation.Nodes)
+            node.Clock.IsStarved = isBusy;
+
+        story.Node(story.Primary).Pause(Ms(1_000));
+        story.Simulation.RunFor(Ms(3_000));
+
+        Assert.Equal(isBusy, story.Epoch == epoch);
+    }
+
+    [Theory]
     [InlineData(true, 0, 400)]
     [InlineData(false, 1_000, 3_000)]
     public void Under_a_quota_only_a_closed_connection_shortens_the_wait_for_a_dead_primary(bool closes, int least, int most)

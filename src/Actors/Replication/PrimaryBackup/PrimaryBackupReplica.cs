@@ -244,8 +244,9 @@ internal sealed partial class PrimaryBackupReplica : Replica
         Timers.Cancel(HeartbeatTick.Instance);
     }
 
-    /// <summary>The time-out in force: the configured one, or a longer one while messages come late.</summary>
-    private TimeSpan ElectionTimeout => _patience.At(Now);
+    /// <summary>The time-out in force: the configured one, or a longer one on a busy machine.</summary>
+    private TimeSpan ElectionTimeout =>
+        _environment.Clock is Timing.IKnowsLoad { IsStarved: true } ? _patience.Longest : _patience.At(Now);
 
     private TimeSpan RandomElectionTimeout() => ElectionTimeout * (1 + _random.NextDouble());
 

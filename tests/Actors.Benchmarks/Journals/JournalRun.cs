@@ -35,9 +35,14 @@ internal static class JournalRun
                 [row.Key, row.Key is "actors" or "backup" ? "3" : "1", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
         Report.Table(
             "1,000 actors",
-            ["journal", "events/s with tags and deletions", "recovery of a mixed event"],
+            ["journal", "CPU for an event", "events/s with tags and deletions", "recovery of a mixed event"],
             results.Select(IReadOnlyList<string> (row) =>
-                [row.Key, $"{row.Value.TidyEventsPerSecond:n0}", $"{row.Value.MixedRecoveryMicroseconds:f1} µs"]));
+                            [
+                row.Key,
+                $"{row.Value.CpuMicroseconds:f0} µs",
+                $"{row.Value.TidyEventsPerSecond:n0}",
+                $"{row.Value.MixedRecoveryMicroseconds:f1} µs",
+            ]));
         report.Close(results);
     }
 

@@ -217,7 +217,46 @@ public sealed class GroupClientTests
         }
     }
 
-    private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)
+        [Theory]
+    [InlineData("g", new[] { 1, 16, 16 })]
+    [InlineData("g.s1", new[] { 1 })]
+    public void The_client_of_a_shard_gathers_more_calls_and_sends_all_that_follow_an_answer(string name, int[] before)
+    {
+        var (group, answers, answered) = (new GroupId(name), new Queue<(int Calls, Action Send)>(), 0);
+        using var sim = new Simulation(1, new SimulationOptions { Config = ActorsConfig.Default });
+        sim.AddNode(Node.Value, context =>
+        {
+            context.Act($"replica-{name}", (_, message) =>
+            {
+                var (m, ok) = ((Requests)message, new Applied(Outcome.Ok, default, 2, ""));
+                var replies = new Replies(group, Node, m.Number, [.. m.Items.Select(r => new Reply(r.Kind, r.Sequence, default, 0, ok))]);
+                answers.Enqueue((m.Items.Count, () => context.Peers.Client(m.ReplyTo).Tell(replies, ActorRefs.NoSender)));
+            });
+            context.ActorOf(GroupClient.Props(group, [Node], default, context.Peers, context.Clock, new ClientSettings()), "client");
+        });
+        sim.RunFor(TestActors.Ms(1));
+        for (var i = 0; i < 40; i++)
+        {
+            Read(times: 3);
+            sim.RunFor(TimeSpan.FromMicroseconds(100));
+        }
+
+        Assert.Equal(before, answers.Select(answer => answer.Calls));
+        for (; answers.TryDequeue(out var answer); sim.RunFor(TestActors.Ms(1)))
+            answer.Send();
+        Assert.Equal(120, answered);
+
+        void Read(int times) => sim.Node(Node).Actor("client").Tell(
+            new Query(default, ReadMode.Linearizable, null, _ =>
+            {
+                answered++;
+                if (times > 1)
+                    Read(times - 1);
+            }),
+            ActorRefs.NoSender);
+    }
+
+private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)
     {
         GroupReply? answer = null;
         using var sim = new Simulation(1, new SimulationOptions { Config = ActorsConfig.Default });

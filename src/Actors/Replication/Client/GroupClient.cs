@@ -22,9 +22,6 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     /// <remarks>When even the fastest answers to its kind take longer than this, a call goes far, and nothing waits for it.</remarks>
     private static readonly TimeSpan ShortRoundTrip = TimeSpan.FromMilliseconds(20);
 
-    private const int MinFullBatch = 16;
-    private const int MaxFullBatch = 256;
-
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
 
     private readonly GroupId _group;
@@ -99,7 +96,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             case Query m: OnQuery(m); break;
             case EndSession m: OnEndSession(m); break;
             case Pump: OnPump(); break;
-            case Replies m: OnReplies(m); break;
+                        case CallersRan: OnCallersRan(); break;
+case Replies m: OnReplies(m); break;
             case Redirect m: OnRedirect(m); break;
             case ClientTick: OnTick(); break;
             case CollectStatus m: OnCollectStatus(m); break;
@@ -219,13 +217,6 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private TimeSpan Deadline(TimeSpan? timeout) => Now + (timeout ?? _settings.RequestTimeout);
 
     // ---- Sending ----
-
-    /// <summary>With this many requests, a message is sent without waiting for answers.</summary>
-    /// <remarks>So the calls travel in two halves. The processors work on one half while the disks sync the other half.</remarks>
-    private int FullBatch => Math.Clamp(_busiest / 2, MinFullBatch, MaxFullBatch);
-
-    /// <summary>True while new requests wait for the next answer.</summary>
-    private bool IsGathering => _unanswered.Count > 0 && _queue.Count + _toSend.Count < FullBatch && !_unanswered.ContainsKey(_lastFar);
 
     /// <summary>A registration is committed like a command, so it shows the distance before the first one.</summary>
     private ShortestRoundTrip ShortestOf(Call call) =>

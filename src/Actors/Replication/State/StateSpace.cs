@@ -23,7 +23,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
     private Dictionary<byte[], byte[]?> _changes = new(BytesComparer.Instance);
     private Dictionary<byte[], byte[]?>? _flushing;
-    private bool _inCommand;
+        private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
+private bool _inCommand;
 
     /// <summary>The changed keys that no flush has taken yet.</summary>
     public int Changes => _changes.Count;
@@ -167,7 +168,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         InvariantViolation.Require(_flushing is null, "a second state flush began before the first had ended");
         var writes = new WriteSet(_changes.Count);
-        foreach (var (key, value) in _changes)
+                foreach (var (key, value) in _changes.OrderBy(change => change.Key, BytesComparer.Instance))     // RocksDB inserts these faster
+
         {
             if (value is null)
                 writes.Delete(Table.State, keys.Of(key));
@@ -175,7 +177,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
                 writes.Put(Table.State, keys.Of(key), value);
         }
 
-        (_flushing, _changes, ChangedBytes) = (_changes, new(BytesComparer.Instance), 0);
+        (_flushing, _lastBatch, _changes, ChangedBytes) = (_changes, _changes, new(BytesComparer.Instance), 0);
         return writes;
     }
 
@@ -186,7 +188,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         if (_changes.TryGetValue(key, out value))
             return true;
-        return _flushing is not null && _flushing.TryGetValue(key, out value);
+        return _lastBatch is not null && _lastBatch.TryGetValue(key, out value);
     }
 }
 

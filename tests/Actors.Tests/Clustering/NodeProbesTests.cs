@@ -66,6 +66,10 @@ public sealed class NodeProbesTests : IDisposable
             _cluster.Wait(0.02);
         }
 
+        // The probe ignores a group without a leader, and the chain has none while it is sealed to take n3 in.
+        _cluster.Simulation.RunUntil(
+            () => _cluster.Running.All(member => member.Local.Replicas[new GroupId("chain")].Role is not ReplicaRole.Sealed),
+            TimeSpan.FromMilliseconds(100));
         Assert.Empty(WhyNeeded("n1"));
     }
 

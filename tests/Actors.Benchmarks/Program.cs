@@ -97,7 +97,8 @@ internal static class Program
             ThroughputRun.RunAsync(
                 new ThroughputRun.Options(
                     operation, parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(rounds),
-                    parsed.GetRequiredValue(seconds), parsed.GetValue(warmup), parsed.GetRequiredValue(valueBytes), parsed.GetValue(hotKey)),
+                    parsed.GetRequiredValue(seconds), parsed.GetValue(warmup), parsed.GetRequiredValue(valueBytes),
+                    parsed.GetValue(hotKey)),
                 report, cancellation));
     }
 
@@ -367,7 +368,8 @@ internal static class Program
         return Run(new Command("broadcast", "Broadcast among three processes, compared with Akka's DistributedPubSub, and the messages that are lost when a sender is killed") { against, outstanding, seconds, warmup, kills, rate }, args,
             (parsed, report, cancellation) => BroadcastRun.RunAsync(
                 new BroadcastRun.Options(
-                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup),
+                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding),
+                    parsed.GetRequiredValue(seconds), parsed.GetValue(warmup),
                     parsed.GetRequiredValue(kills), parsed.GetRequiredValue(rate)),
                 report, cancellation));
     }
@@ -383,7 +385,8 @@ internal static class Program
         return Run(new Command("edge", "Hits, misses and memory of HTTP caches, each on one core") { against, parts, rounds, seconds, warmup }, args, (parsed, report, cancellation) =>
             EdgeRun.RunAsync(
                 new EdgeRun.Options(
-                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup)),
+                    parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds),
+                    parsed.GetRequiredValue(seconds), parsed.GetValue(warmup)),
                 report, cancellation));
     }
 

@@ -7,7 +7,8 @@ namespace Actors.Benchmarks;
 internal static class ThroughputRun
 {
     public sealed record Options(
-        Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds, int? WarmupSeconds, int ValueBytes, bool HasHotKey);
+        Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds,
+        int? WarmupSeconds, int ValueBytes, bool HasHotKey);
 
     private sealed record Sample(int Round, string Target, int Synced, string Meaning, int Outstanding, DriveResult Result);
 
@@ -77,7 +78,8 @@ internal static class ThroughputRun
         Report.Table(
             $"{options.Operation}s of {options.ValueBytes} bytes: medians of {options.Rounds} rounds of {options.Seconds} s",
             ["outstanding", "system", "copies synced",
-                $"{operation}s/s", "min to max", "p50 ms", "p99 ms", $"server CPU µs/{operation}", "of the busiest", $"client CPU µs/{operation}"],
+                $"{operation}s/s", "min to max", "p50 ms", "p99 ms", $"server CPU µs/{operation}", "of the busiest",
+                $"client CPU µs/{operation}"],
             rows.Select(r => new[]
             {
                 $"{r.Outstanding}", r.Target, $"{r.Synced}",

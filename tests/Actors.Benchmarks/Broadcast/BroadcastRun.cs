@@ -16,7 +16,8 @@ internal static class BroadcastRun
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(4);       // longer than the time until a lost member is noticed
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
-    public sealed record Options(IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Seconds, int? Warmup, int Kills, int KillRate);
+    public sealed record Options(
+        IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Seconds, int? Warmup, int Kills, int KillRate);
 
     private sealed record Throughput(string System, int Outstanding, double PerSecond, double P50Ms, double P99Ms);
 

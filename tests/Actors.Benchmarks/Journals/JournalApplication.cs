@@ -30,9 +30,9 @@ internal sealed record JournalResult(IReadOnlyList<double> EventsPerSecond, doub
 
     /// <summary>The time for recovering one event that was written among those of 1,000 actors.</summary>
     public double MixedRecoveryMicroseconds { get; init; }
+
     /// <summary>The processor time of the whole machine for one event of 1,000 actors.</summary>
     public double CpuMicroseconds { get; init; }
-
 }
 
 /// <summary>An application with persistent actors, which measures its journal.</summary>
@@ -52,11 +52,11 @@ internal static class JournalApplication
         {
             await RateAsync(system, "warm", 100, order.Warmup, isTidy: true);
             foreach (var writers in Writers)
-                            {
+            {
                 var (start, cpu) = (Stopwatch.GetTimestamp(), ProcessCpu.MachineSeconds());
-rates.Add(await RateAsync(system, $"of-{writers}", writers, order.Seconds));                busyCores = (ProcessCpu.MachineSeconds() - cpu) / Stopwatch.GetElapsedTime(start).TotalSeconds;
+                rates.Add(await RateAsync(system, $"of-{writers}", writers, order.Seconds));
+                busyCores = (ProcessCpu.MachineSeconds() - cpu) / Stopwatch.GetElapsedTime(start).TotalSeconds;
             }
-
 
             tidy = await RateAsync(system, "tidy", Writers[^1], order.Seconds, isTidy: true);
             await Start(system, "old").Ask<long>(new Fill(History), Limit);
@@ -82,8 +82,8 @@ rates.Add(await RateAsync(system, $"of-{writers}", writers, order.Seconds));    
         return new JournalResult(rates, Statistics.Median(recoveries), clock.Elapsed.TotalSeconds)
         {
             TidyEventsPerSecond = tidy,
-            MixedRecoveryMicroseconds = mixed,            CpuMicroseconds = 1e6 * busyCores / rates[^1],
-
+            MixedRecoveryMicroseconds = mixed,
+            CpuMicroseconds = 1e6 * busyCores / rates[^1],
         };
     }
 

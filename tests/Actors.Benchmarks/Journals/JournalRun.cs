@@ -37,7 +37,7 @@ internal static class JournalRun
             "1,000 actors",
             ["journal", "CPU for an event", "events/s with tags and deletions", "recovery of a mixed event"],
             results.Select(IReadOnlyList<string> (row) =>
-                            [
+            [
                 row.Key,
                 $"{row.Value.CpuMicroseconds:f0} µs",
                 $"{row.Value.TidyEventsPerSecond:n0}",

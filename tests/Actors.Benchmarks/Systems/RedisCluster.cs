@@ -74,7 +74,9 @@ internal sealed class RedisCluster : ILoadable
     public string Manage(string command, params string[] options) => Cli.Run(["--cluster", command, $"127.0.0.1:{Ports[0]}", .. options]);
 
     public Task<IReadOnlyList<LoadTarget>> TargetsAsync(Operation operation, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<LoadTarget>>(
-        [new LoadTarget(Name, RedisLoadClient.Kind, [Endpoints], Synced: 1, operation == Operation.Write ? "a write is synced by its master alone" : "GET at the master; not linearizable once a replica has taken over")]);
+        [new LoadTarget(Name, RedisLoadClient.Kind, [Endpoints], Synced: 1, operation == Operation.Write
+            ? "a write is synced by its master alone"
+            : "GET at the master; not linearizable once a replica has taken over")]);
 
     public void Dispose()
     {

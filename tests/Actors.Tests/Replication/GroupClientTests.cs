@@ -217,7 +217,7 @@ public sealed class GroupClientTests
         }
     }
 
-        [Theory]
+    [Theory]
     [InlineData("g", new[] { 1, 16, 16 })]
     [InlineData("g.s1", new[] { 1 })]
     public void The_client_of_a_shard_gathers_more_calls_and_sends_all_that_follow_an_answer(string name, int[] before)
@@ -256,7 +256,7 @@ public sealed class GroupClientTests
             ActorRefs.NoSender);
     }
 
-private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)
+    private static GroupReply Run(Action<SimNodeContext, Requests> replica, Func<Action<GroupReply>, object> ask)
     {
         GroupReply? answer = null;
         using var sim = new Simulation(1, new SimulationOptions { Config = ActorsConfig.Default });

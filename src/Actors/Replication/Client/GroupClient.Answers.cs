@@ -33,9 +33,9 @@ internal sealed partial class GroupClient
             if (reply.Kind is not (RequestKind.StaleRead or RequestKind.Read))
                 _heardUpTo = _number;     // in a chain, the tail answers requests that were sent to the head
             OnReply(call, reply, m.Number, now);
-        }        AwaitCallers(m.Items.Count);
+        }
 
-
+        AwaitCallers(m.Items.Count);
         if (_queue.Count > 0 || _toSend.Count > 0)
             PumpSoon();
     }
@@ -199,8 +199,8 @@ internal sealed partial class GroupClient
 
     private void OnTick()
     {
-                OnCallersRan();
-var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now).ToList();
+        OnCallersRan();
+        var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now).ToList();
         if (expired.Exists(HasFoundSilence))
             LookElsewhere();        // when every call expires before it is sent again, this is the only way to leave a dead node
         foreach (var call in expired)

@@ -96,8 +96,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             case Query m: OnQuery(m); break;
             case EndSession m: OnEndSession(m); break;
             case Pump: OnPump(); break;
-                        case CallersRan: OnCallersRan(); break;
-case Replies m: OnReplies(m); break;
+            case CallersRan: OnCallersRan(); break;
+            case Replies m: OnReplies(m); break;
             case Redirect m: OnRedirect(m); break;
             case ClientTick: OnTick(); break;
             case CollectStatus m: OnCollectStatus(m); break;

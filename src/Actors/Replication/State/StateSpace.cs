@@ -23,8 +23,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
     private Dictionary<byte[], byte[]?> _changes = new(BytesComparer.Instance);
     private Dictionary<byte[], byte[]?>? _flushing;
-        private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
-private bool _inCommand;
+    private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
+    private bool _inCommand;
 
     /// <summary>The changed keys that no flush has taken yet.</summary>
     public int Changes => _changes.Count;
@@ -168,8 +168,8 @@ private bool _inCommand;
     {
         InvariantViolation.Require(_flushing is null, "a second state flush began before the first had ended");
         var writes = new WriteSet(_changes.Count);
-                foreach (var (key, value) in _changes.OrderBy(change => change.Key, BytesComparer.Instance))     // RocksDB inserts these faster
-
+        // RocksDB inserts ordered keys faster.
+        foreach (var (key, value) in _changes.OrderBy(change => change.Key, BytesComparer.Instance))
         {
             if (value is null)
                 writes.Delete(Table.State, keys.Of(key));

@@ -70,6 +70,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
         Precompiler.PrepareFailover();
+        ProcessorWaits.Watch();
         if (Settings.Tls is { } tls)
             system.ActorOf(CertificateWatch.Props(Settings.Node, tls, _labels), "replication-certificates");
         foreach (var target in Settings.BackupConnections)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;

@@ -3,7 +3,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Wire;
-using static Actors.Sharding.ShardNames;
+using static Actors.Membership.ShardNames;
 
 namespace Actors.Sharding;
 

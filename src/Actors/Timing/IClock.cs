@@ -10,11 +10,19 @@ public interface IClock
     DateTimeOffset UtcNow { get; }
 }
 
+/// <summary>A clock that knows whether its process has lately lacked processor time.</summary>
+internal interface IKnowsLoad
+{
+    bool IsStarved { get; }
+}
+
 /// <summary>The machine's own clocks. <see cref="Elapsed"/> includes suspensions where the system reports them.</summary>
 public sealed class SystemClock : IClock, IKnowsLoad
 {
     /// <summary>The one instance.</summary>
     public static readonly SystemClock Instance = new();
+
+    private volatile bool _isStarved;
 
     private static readonly TimeSpan Start = BootClock.Now;
 
@@ -28,5 +36,7 @@ public sealed class SystemClock : IClock, IKnowsLoad
     /// <inheritdoc/>
     public DateTimeOffset UtcNow => DateTimeOffset.UtcNow;
 
-    bool IKnowsLoad.IsStarved => ProcessorWaits.OfThisProcess.AreLong;
+    bool IKnowsLoad.IsStarved => _isStarved;
+
+    internal void NoteLoad(bool isStarved) => _isStarved = isStarved;
 }

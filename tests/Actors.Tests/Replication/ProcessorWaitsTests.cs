@@ -1,4 +1,4 @@
-using Actors.Timing;
+using Actors.Hosting;
 
 namespace Actors.Tests.ReplicationTests;
 

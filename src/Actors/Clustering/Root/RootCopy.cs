@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Actors.Membership;
-using Actors.Sharding;
 
 namespace Actors.Clustering;
 

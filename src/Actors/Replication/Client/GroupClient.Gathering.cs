@@ -1,4 +1,4 @@
-using Actors.Sharding;
+using Actors.Membership;
 using Akka.Actor;
 
 namespace Actors.Replication.Client;

@@ -1,12 +1,7 @@
 using System.Globalization;
+using Actors.Timing;
 
-namespace Actors.Timing;
-
-/// <summary>A clock that knows whether its process has lately lacked processor time.</summary>
-internal interface IKnowsLoad
-{
-    bool IsStarved { get; }
-}
+namespace Actors.Hosting;
 
 /// <summary>Reads how long the threads of a process wait for a processor. Only Linux tells that.</summary>
 /// <remarks>
@@ -20,12 +15,19 @@ internal sealed class ProcessorWaits(string threads)
     private const long WaitPerTurn = 2_000_000;     // ns; to wake a thread on a quiet machine may also take longer than its work
     private const int RememberedSamples = 5;
 
-    private Dictionary<string, (long Ran, long Waited, long Turns)> _before = [];
-    private volatile int _longFor;      // samples
+    private static bool HasStarted;
 
-    public static ProcessorWaits OfThisProcess { get; } = Start();
+    private Dictionary<string, (long Ran, long Waited, long Turns)> _before = [];
+    private int _longFor;      // samples
 
     public bool AreLong => _longFor > 0;
+
+    /// <summary>Keeps the system's clock informed about this process from now on.</summary>
+    public static void Watch()
+    {
+        if (!Interlocked.Exchange(ref HasStarted, true) && File.Exists("/proc/self/schedstat"))
+            _ = Task.Run(new ProcessorWaits("/proc/self/task").SampleEachSecondAsync);
+    }
 
     public void Sample()
     {
@@ -54,17 +56,12 @@ internal sealed class ProcessorWaits(string threads)
 
     private static long Number(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    private static ProcessorWaits Start()
-    {
-        var waits = new ProcessorWaits("/proc/self/task");
-        if (File.Exists("/proc/self/schedstat"))
-            _ = Task.Run(waits.SampleEachSecondAsync);
-        return waits;
-    }
-
     private async Task SampleEachSecondAsync()
     {
         for (; ; await Task.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false))
+        {
             Sample();
+            SystemClock.Instance.NoteLoad(AreLong);
+        }
     }
 }

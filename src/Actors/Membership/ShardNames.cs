@@ -1,7 +1,6 @@
 using System.Globalization;
-using Actors.Membership;
 
-namespace Actors.Sharding;
+namespace Actors.Membership;
 
 /// <summary>The groups of a keyspace are <c>orders.s1</c> and so on. Its second generation begins with <c>orders.s10001</c>.</summary>
 internal static class ShardNames

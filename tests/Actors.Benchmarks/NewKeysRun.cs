@@ -13,7 +13,7 @@ internal static class NewKeysRun
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly int TicksOfStall = (int)(TimeSpan.FromMinutes(1) / Tick);
 
-    /// <param name="Keys">The application goes on until it has this many.</param>
+    /// <param name="Keys">The application gets writes until it has this many keys.</param>
     public sealed record Options(IReadOnlyList<string> Systems, int Seconds, int Keys, int Outstanding, int? WarmupSeconds);
 
     private sealed record Point(double Seconds, int Keys);

@@ -106,7 +106,7 @@ internal static class Program
     {
         var against = Names("--against", "The systems to measure after the tool", "application,etcd,redis");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 120);
-        var keys = Number("--keys", "The system application goes on until it has this many keys", 10_000_000);
+        var keys = Number("--keys", "The system 'application' gets writes until it has this many keys", 10_000_000);
         var outstanding = Number("--outstanding", "Writes in flight", 256);
         var warmup = WarmupOption();
         var command = new Command("new-keys", "Minutes of writes to new random keys") { against, seconds, keys, outstanding, warmup };

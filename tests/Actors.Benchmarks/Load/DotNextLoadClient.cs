@@ -47,7 +47,7 @@ internal sealed class DotNextLoadClient : IRecordClient
 
     private Task<long> SendAsync(byte[] key, byte[] value)
     {
-        var answer = new TaskCompletionSource<long>();      // callers go on at once, so their next requests join the next round
+        var answer = new TaskCompletionSource<long>();      // callers continue at once, so their next requests join the next round
         ObjectDisposedException.ThrowIf(!_waiting.Writer.TryWrite(new Request(key, value, answer)), this);
         return answer.Task;
     }

@@ -78,7 +78,7 @@ public sealed class DirectExecutorTests
     }
 
     [Fact]
-    public void What_the_runs_of_a_turn_send_leaves_in_one_write_at_its_end()
+    public void The_messages_of_a_turn_are_sent_in_one_write_at_its_end()
     {
         var output = new Output();
         Execute(() =>
@@ -93,7 +93,7 @@ public sealed class DirectExecutorTests
     }
 
     [Fact]
-    public void What_a_run_has_sent_leaves_also_after_an_exception()
+    public void The_messages_of_a_run_are_sent_even_if_it_throws()
     {
         var output = new Output();
         Assert.Throws<InvalidOperationException>(() => Execute(() =>

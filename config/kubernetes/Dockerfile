@@ -5,7 +5,7 @@ ARG RUNTIME
 
 FROM ${SDK} AS build
 COPY . /source
-RUN dotnet publish /source/src/Actors.Node -o /node && dotnet publish /source/tests/Actors.Carts -o /carts
+RUN dotnet publish /source/src/Actors.Node -o /node && dotnet publish /source/docs/samples/Actors.Carts -o /carts
 
 FROM ${RUNTIME} AS carts
 COPY --from=build /carts /app

@@ -1,4 +1,4 @@
-# An application of client nodes, in an Akka cluster of their own. The image has the sample tests/Actors.Carts.
+# An application of client nodes, in an Akka cluster of their own. The image has the sample docs/samples/Actors.Carts.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: carts }

@@ -89,7 +89,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     /// <summary>Builds a copy of a sample outside the checkout. Returns its program.</summary>
     private async Task<string> BuildFromPackagesAsync(string name)
     {
-        var sample = Path.Combine(SourceTree.Root, "tests", name);
+        var sample = Path.Combine(SourceTree.Root, "docs", "samples", name);
         var copy = Directory.CreateDirectory(_scratch.File($"tests/{name}")).FullName;
         foreach (var file in Directory.EnumerateFiles(sample, "*.cs"))
             File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from manifests import REPOSITORY, run
 
-IMAGES = {"actors-node": "src/Actors.Node", "actors-carts": "tests/Actors.Carts"}
+IMAGES = {"actors-node": "src/Actors.Node", "actors-carts": "docs/samples/Actors.Carts"}
 UNVERIFIED = ssl._create_unverified_context()       # like the probes of a kubelet
 
 

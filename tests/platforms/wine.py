@@ -107,7 +107,7 @@ class OnWindows(unittest.TestCase):
                 until(f"the edge at {port}", lambda: "</html>" in request("/", port=port, Host="demo.edge.localhost"))
 
     def test_the_carts_come_back(self):
-        self.assertIn("cart 7 holds: apples pears", WINDOWS.run(assembly("tests/Actors.Carts", "R:")))
+        self.assertIn("cart 7 holds: apples pears", WINDOWS.run(assembly("docs/samples/Actors.Carts", "R:")))
 
     def test_the_tests_of_the_store_pass(self):
         # One test reads the sources, at the path that they had on Linux.

@@ -25,7 +25,7 @@ internal static class Program
 
     private static async Task<int> Main(string[] args)
     {
-        var root = new RootCommand("Measures replicated systems side by side on this machine. docs/benchmarks.md explains the measurements.")
+        var root = new RootCommand("Measures replicated systems side by side on this machine. Its README.md explains the measurements.")
         {
             ThroughputCommand("writes", "Throughput, latency and server CPU of acknowledged writes", Operation.Write, args),
             ThroughputCommand("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),

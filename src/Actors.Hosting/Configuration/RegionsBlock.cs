@@ -3,7 +3,7 @@ namespace Actors.Hosting.Configuration;
 /// <summary>The HOCON block <c>actors.regions</c>: regions with their nodes, or with zones and their nodes.</summary>
 internal static class RegionsBlock
 {
-    /// <summary>Reads the places of all nodes, and the roles that this node gets from its place and its tags.</summary>
+    /// <summary>Reads the zones of all nodes, and the roles that this node gets from its zone and its tags.</summary>
     public static void ReadTo(ReplicationOptions options, SettingsBlock actors)
     {
         var (regions, tags) = (actors.Block("regions"), actors.Block("tags"));
@@ -40,7 +40,7 @@ internal static class RegionsBlock
             foreach (var node in block.List(key))
             {
                 if (!options.Zones.TryAdd(node, zone))
-                    throw block.Fault(key, $"names {node}, which is in {options.Zones[node]} already: a node is in one place");
+                    throw block.Fault(key, $"names {node}, which is in {options.Zones[node]} already: a node is in one zone");
             }
         }
     }
@@ -49,9 +49,9 @@ internal static class RegionsBlock
     {
         var zone = actors.Text("zone", "");
         if (!options.IsOpen)
-            throw actors.Fault("zone", "needs actors.seeds: with actors.nodes, name the places of all nodes in actors.regions");
+            throw actors.Fault("zone", "needs actors.seeds: with actors.nodes, name the zones of all nodes in actors.regions");
         if (zone.Length > 128 || zone.Split('/') is not ([[_, ..]] or [[_, ..], [_, ..]]))
-            throw actors.Fault("zone", $"= {zone} is not a place: write REGION or REGION/ZONE, such as eu/a");
+            throw actors.Fault("zone", $"= {zone} is not a zone: write REGION or REGION/ZONE, such as eu/a");
         if (!options.Zones.TryAdd(options.Node, zone) && options.Zones[options.Node] != zone)
             throw actors.Fault(
                 "zone", $"= {zone}, but actors.regions has {options.Node} in {options.Zones[options.Node]}: write one of them");

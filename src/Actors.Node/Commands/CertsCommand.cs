@@ -16,7 +16,7 @@ internal static class CertsCommand
         var days = NumberOption.Create("--days", "How long the certificates are valid, in days", otherwise: 365, min: 1, max: 3650, helpName: "DAYS");
         var authority = new Option<bool>("--authority")
         {
-            Description = "Creates an authority in place of the list, so that a later node needs no change on the others",
+            Description = "Creates a certificate authority instead of the list, so that a later node needs no change on the others",
         };
         var make = new Command("new", "Creates a certificate for each node, the list of them, and a token for HTTP. Adds to a set")
         {

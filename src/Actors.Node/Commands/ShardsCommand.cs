@@ -34,8 +34,8 @@ internal static class ShardsCommand
 
             return ExitCode.Ok;
         }, hasGroup: false);
-        command.Add(Reshape(terminal, "split", "Hands the upper half of a shard's places to another shard"));
-        command.Add(Reshape(terminal, "merge", "Hands all places of a shard to the shard before it"));
+        command.Add(Reshape(terminal, "split", "Moves the upper half of a shard's range to another shard"));
+        command.Add(Reshape(terminal, "merge", "Moves the whole range of a shard to the shard before it"));
         command.Add(Move(terminal));
         return command;
     }

@@ -16,7 +16,7 @@ public sealed class SeedSettingsTests
     [InlineData("initial-nodes = [n1]\nseeds = [localhost]", "actors.seeds = localhost is not an address")]
     [InlineData("initial-nodes = [n1]\nseeds = [\"shop.test:1\"]", "beyond loopback")]
     [InlineData(Seeds + "cluster-id = shop", "actors.cluster-id = shop is not an id")]
-    [InlineData(Seeds + "zone = \"eu/\"", "actors.zone = eu/ is not a place")]
+    [InlineData(Seeds + "zone = \"eu/\"", "actors.zone = eu/ is not a zone")]
     [InlineData(Seeds + "groups.g.copies = 33", "copies must be from 1 to 32")]
     [InlineData(Seeds + "groups.g { copies = 2, members = [n1, n2] }", "does not go with members")]
     [InlineData(Seeds + "groups.g.min-in-view = 4", "the number of copies (3)")]

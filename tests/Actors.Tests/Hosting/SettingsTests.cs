@@ -110,7 +110,7 @@ public class SettingsTests
     [InlineData("cluster = demo", "cluster = demo, keyspaces.default { }", "actors.groups.default: the name belongs to keyspace 'default': choose another name")]
     [InlineData("cluster = demo", "cluster = demo, regions { eu = [n1], us = [n2] }\n  tags.ssd = [n2]\n  keyspaces.orders { home = eu, on = [ssd] }", "actors: keyspace 'orders': no node may hold shards: change home or on")]
     [InlineData("cluster = demo", "cluster = demo, keyspaces.orders { min-in-view = 4 }", "actors: keyspace 'orders': min-in-view must be from 1 to copies (3), is 4")]
-    [InlineData("cluster = demo", "cluster = demo, regions { eu = [n1], us { a = [n1] } }", "actors.regions.us.a names n1, which is in eu already: a node is in one place")]
+    [InlineData("cluster = demo", "cluster = demo, regions { eu = [n1], us { a = [n1] } }", "actors.regions.us.a names n1, which is in eu already: a node is in one zone")]
     [InlineData("cluster = demo", "cluster = demo, regions { eu = [n9] }", "actors.regions: node = 'n9' is not one of actors.nodes; did you mean n1?")]
     [InlineData("cluster = demo", "cluster = demo, keyspaces.orders { home = eu }", "actors.keyspaces.orders.home = eu has no nodes in actors.regions; write such as actors.regions.eu = [n1, n2, n3]")]
     [InlineData("cluster = demo", "cluster = demo, regions { eu = [n1] }\n  keyspaces.orders { home = eu, copies = 2 }", "actors: keyspace 'orders': copies must be from 1 to the number of nodes that may hold shards (1), is 2")]

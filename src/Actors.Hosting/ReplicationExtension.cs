@@ -37,9 +37,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         var setup = system.Settings.Setup.Get<ReplicationSetup>();
         if (!setup.HasValue)
             throw new ConfigurationException($"actor system '{system.Name}' has no replication: call WithReplication(...) in AddAkka(...)");
-        setup.Value.Port?.Dispose();
-        var store = setup.Value.Store;
-        StoreCloser.Start(system, store);
+        var (store, incarnation) = setup.Value.Claim(system);
         IsNew = !store.Scan(Table.Meta, [], null).Any();
 
         Settings = setup.Value.Settings;
@@ -54,13 +52,14 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         _labels = Labels(Settings);
         Peers.OnDetours(text => _labels["detours"] = text);
 
-        Node = new ClusterNode(PartsOf(system, store), Settings.Groups);
+        Node = new ClusterNode(PartsOf(system, store, incarnation), Settings.Groups);
         Probes = new NodeProbes(Node);
         if (Node.Root is not null)
             new ClusterMeter(Node).Start();
         Node.Jobs.Repeat("describe the store", LogSizeInterval, _ =>
         {
-            Describe(store, _labels);
+            if (store is RocksDbStore files)
+                Describe(files, _labels);
             return Task.CompletedTask;
         });
         foreach (var keyspace in Settings.Keyspaces)
@@ -150,7 +149,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             system.Log.Warning("actors.http = {0} opens no port by itself: call WithReplicationApi() of Actors.Hosting.Http", http);
     }
 
-    private NodeParts PartsOf(ExtendedActorSystem system, RocksDbStore store) => new()
+    private NodeParts PartsOf(ExtendedActorSystem system, IStore store, Incarnation incarnation) => new()
     {
         Node = Settings.Node,
         Nodes = [.. Settings.Nodes.Keys],
@@ -159,7 +158,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         {
             Network = Peers,
             Seeds = new SeedLookup(system, Settings).FindAsync,
-            RootBegins = store.RootBegins,
+            RootBegins = () => (store as RocksDbStore)?.RootBegins(),
             Refused = why =>
             {
                 system.Log.Error("{0}", why);
@@ -167,7 +166,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             },
         },
         Disk = new NodeDisk(
-            Settings.Cluster, Settings.Faults?.Around(store) ?? store, store.Incarnation, NodeStart.Next(store, SystemClock.Instance))
+            Settings.Cluster, Settings.Faults?.Around(store) ?? store, incarnation, NodeStart.Next(store, SystemClock.Instance))
         {
             Memory = Settings.Memory,
         },
@@ -178,7 +177,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Client = Settings.Client,
         Backups = Settings.Backups,
         ReplaceAfter = Settings.ReplaceAfter,
-        Environment = replicas => replicas with { LevelBegins = store.LevelBegins, Reclaimer = store.Reclaimer, Labels = _labels },
+        Environment = replicas => store is RocksDbStore files
+            ? replicas with { LevelBegins = files.LevelBegins, Reclaimer = files.Reclaimer, Labels = _labels }
+            : replicas with { Labels = _labels },
     };
 
     private async Task<Done> HandOver(ActorSystem system)

@@ -78,7 +78,11 @@ public static class ReplicationHosting
         return builder.AddHocon(SharedTransport.Around(builder.Configuration.GetOrElse(Config.Empty)), HoconAddMode.Prepend);
     }
 
-    private static AkkaConfigurationBuilder WithReplication(this AkkaConfigurationBuilder builder, NodeSettings settings)
+    private static AkkaConfigurationBuilder WithReplication(this AkkaConfigurationBuilder builder, NodeSettings settings) =>
+        builder.WithNode(settings, ReplicationSetup.Take);
+
+    internal static AkkaConfigurationBuilder WithNode(
+        this AkkaConfigurationBuilder builder, NodeSettings settings, Func<NodeSettings, Config, ReplicationSetup> take)
     {
         var config = builder.Configuration.GetOrElse(Config.Empty);
         Listening.RequireHostName(config, settings.MayBeReached);
@@ -87,7 +91,7 @@ public static class ReplicationHosting
             NodeRole.Add(builder, ClusterAddresses.RoleOf(settings.Node));
         if (settings is { Joining.IsOpen: true, IsWholeNode: false })
             NodeRole.AddTo(builder);
-        var setup = ReplicationSetup.Take(settings, config);
+        var setup = take(settings, config);
         if (setup.Port is not null)
         {
             if (HeldPort.IsShared)
@@ -129,6 +133,8 @@ public static class ReplicationHosting
     /// <remarks>It is a separate call because Akka.Hosting runs its builder when no more services can be registered.</remarks>
     public static IServiceCollection AddReplication(this IServiceCollection services)
     {
+        services.TryAddSingleton<SetupCloser>();
+        services.AddHostedService(provider => provider.GetRequiredService<SetupCloser>());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetReplication());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetBroadcast());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());

@@ -85,8 +85,18 @@ internal static class NodeHost
         // Create them now, so that they record before the replicas start and report their first values.
         _ = app.Services.GetService<OpenTelemetry.Trace.TracerProvider>();
         HttpApi.Prepare(app.Services);
-        app.UseHttpApi();
-        app.Services.GetRequiredService<RecordingExchange>().Start();
+        try
+        {
+            _ = app.Services.GetRequiredService<SetupCloser>();     // the actor system starts before the host does
+            app.UseHttpApi();
+            app.Services.GetRequiredService<RecordingExchange>().Start();
+        }
+        catch
+        {
+            ((IDisposable)app).Dispose();
+            throw;
+        }
+
         app.Lifetime.ApplicationStopping.Register(() => app.Logger.LogInformation("{Node} stops", settings.Node));    // this line in the log distinguishes an orderly stop from a kill
         return app;
     }

@@ -57,7 +57,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
     [InlineData("docs/key-value.md")]
     [InlineData("docs/keyspaces.md")]
-    [InlineData("docs/persistence.md")]
+    [InlineData("docs/persistence.md", "Actors.TestKit Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
     [InlineData("docs/reliable-links.md", "Actors.Delivery")]
     [InlineData("docs/simulator.md", "Actors.TestKit")]

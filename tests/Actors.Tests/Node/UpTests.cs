@@ -204,12 +204,11 @@ public sealed class UpTests : IDisposable
             await RunAsync("up", "--config", file, "--port", $"{port}", "--http-port", $"{port + 10}"));
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("akka.loglevel = LOUD", "Akka refuses one of its settings: Unknown LogLevel: \"LOUD\"")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 10b", "Akka refuses one of its settings: maximum-frame-size must be at least")]
     public async Task A_setting_that_Akka_refuses_gives_exit_code_2_and_one_line(string setting, string error)
     {
-        Needs.Unix("to delete a data folder that stays open until the process ends");
         var plan = ClusterPlan.Create(Example(), 1, Ports.Free(), Ports.Free(), _folder);
         plan.WriteConfigs();
         var file = FileOf($"include \"{plan.Nodes[0].ConfigFile.Escaped()}\"\n{setting}");
@@ -217,6 +216,7 @@ public sealed class UpTests : IDisposable
         Assert.Equal(2, exitCode);
         Assert.StartsWith(error, message);
         Assert.Equal(1, message.Count(c => c == '\n'));
+        Assert.Equal((2, message), await RunAsync("node", "--config", file));       // the port and the data folder are free again
     }
 
     [Fact]

@@ -1,0 +1,127 @@
+using Actors.Carts;
+using Actors.Hosting;
+using Actors.Hosting.Http;
+using Actors.Membership;
+using Actors.Replication.KeyValue;
+using Actors.Storage;
+using Actors.Tests;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using static Actors.Persistence.Tests.JournalFixtureTests;
+using AkkaCluster = Akka.Cluster.Cluster;
+
+namespace Actors.Persistence.Tests;
+
+public sealed class DevelopmentNodeTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-development-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Groups_keyspaces_sharding_projections_and_the_page_work_and_keep_their_data_over_a_restart()
+    {
+        foreach (var (run, items) in new[] { (1, "tea"), (2, "tea tea") })
+        {
+            var port = Ports.Free();
+            var shards = new ShardOptions { RememberEntities = true };
+            using var host = HostOf(akka => AddShop(
+                akka.WithDevelopmentNode(AddMaps).WithReplicatedPersistence().WithReplicationApi(port), shards));
+            await host.StartAsync();
+            var system = host.Services.GetRequiredService<ActorSystem>();
+            Assert.Equal(items, await AddAsync(ActorRegistry.For(system).Get<Cart>(), "tea"));
+            await AwaitCountAsync(host.Services, run);
+            var replication = system.GetReplication();
+            foreach (var map in new[] { replication.Group(new GroupId("stock")), replication.Keyspace("orders").Keys })
+                Assert.Equal(run, (await new KeyValueClient(map).IncrementAsync("runs"u8.ToArray(), timeout: Patience)).Number);
+            using var http = new HttpClient();
+            Assert.Contains("<html", await http.GetStringAsync($"http://127.0.0.1:{port}/"));
+            Assert.Contains("stock", await http.GetStringAsync($"http://127.0.0.1:{port}/v1/status"));
+            Assert.Null((await ReplicationHealth.Ready(system)).Description);
+            Assert.Empty(Warnings.Of(system));
+            await host.StopAsync();
+        }
+
+        void AddMaps(ReplicationOptions options)
+        {
+            InFolder(options);
+            options.AddGroup("stock", () => new KeyValueMachine());
+            options.AddKeyspace("orders", () => new KeyValueMachine());
+        }
+    }
+
+    [Theory]
+    [InlineData("Production")]
+    [InlineData("Staging")]
+    public Task Another_environment_is_refused_before_a_file_is_written(string environment) =>
+        RefusedAsync($"is refused in the environment '{environment}'", akka => akka.WithDevelopmentNode(InFolder), environment);
+
+    [Fact]
+    public Task Options_that_name_nodes_are_refused() =>
+        RefusedAsync("remove Nodes, Seeds and InitialNodes", akka => akka.WithDevelopmentNode(options => options.InitialNodes = ["n1"]));
+
+    [Fact]
+    public async Task Another_seed_node_is_refused()
+    {
+        using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering());
+        await other.StartAsync();
+        var seed = $"{ClusterOf(other).SelfAddress}";
+        await RefusedAsync($"names {seed}", akka => akka.WithDevelopmentNode(InFolder).WithClustering(new() { SeedNodes = [seed] }));
+        await other.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_second_member_stops_the_application(bool hasBootstrap)
+    {
+        using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering());
+        var bootstrap = hasBootstrap ? "akka.management.cluster.bootstrap.new-cluster-enabled = on" : "unused = on";
+        using var host = HostOf(akka => akka.WithDevelopmentNode(InFolder).AddHocon(bootstrap, HoconAddMode.Append));
+        await Task.WhenAll(other.StartAsync(), host.StartAsync());
+        var (first, second) = hasBootstrap ? (ClusterOf(other), ClusterOf(host)) : (ClusterOf(host), ClusterOf(other));
+        await first.JoinAsync(first.SelfAddress).WaitAsync(Patience);
+        second.Join(first.SelfAddress);
+
+        await host.WaitForShutdownAsync().WaitAsync(Patience);
+        Assert.NotEqual(0, Environment.ExitCode);
+        Environment.ExitCode = 0;
+        ((ExtendedActorSystem)other.Services.GetRequiredService<ActorSystem>()).Abort();
+    }
+
+    [Fact]
+    public async Task A_host_that_Akka_refuses_to_start_releases_its_data_folder()
+    {
+        var options = new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] };
+        using (var host = HostOf(akka => akka.WithReplication(options).AddHocon("akka.loglevel = LOUD", HoconAddMode.Prepend)))
+        {
+            Assert.Contains("LOUD", $"{await Record.ExceptionAsync(() => host.StartAsync())}");
+            Assert.Throws<DataFolderException>(() => NodeStore.Open(options.Validated()));
+        }
+
+        NodeStore.Open(options.Validated()).Store.Dispose();
+    }
+
+    private static AkkaCluster ClusterOf(IHost host) => AkkaCluster.Get(host.Services.GetRequiredService<ActorSystem>());
+
+    private static IHost HostOf(Action<AkkaConfigurationBuilder> configure, string environment = "Development")
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
+        builder.Services.AddAkka("Shop", akka => configure(akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend))).AddReplication();
+        return builder.Build();
+    }
+
+    private void InFolder(ReplicationOptions options) => options.DataDirectory = _folder;
+
+    private async Task RefusedAsync(string why, Action<AkkaConfigurationBuilder> configure, string environment = "Development")
+    {
+        using var host = HostOf(configure, environment);
+        Assert.Contains(why, (await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync())).Message);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder));
+    }
+}

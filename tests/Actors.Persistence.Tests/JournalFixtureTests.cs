@@ -1,0 +1,112 @@
+using Actors.Carts;
+using Actors.Hosting;
+using Actors.Hosting.Connections;
+using Actors.Persistence.Projections;
+using Actors.TestKit;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Persistence.Hosting;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The fixture, and the plugins' options on it.</summary>
+public sealed class JournalFixtureTests
+{
+    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task An_actor_recovers_after_its_own_restart_and_after_that_of_the_system()
+    {
+        await using var fixture = await JournalFixture.StartAsync();
+        var props = Props.Create(() => new Cart("7"));
+        var first = fixture.ActorOf(props);
+        Assert.Equal("tea", await AddAsync(first, "tea"));
+        Assert.Equal("tea milk", await AddAsync(await fixture.RestartActorAsync(first), "milk"));
+        await Assert.ThrowsAsync<ArgumentException>(() => fixture.RestartActorAsync(first));
+
+        var before = fixture.System;
+        await fixture.RestartSystemAsync();
+        Assert.True(before.WhenTerminated.IsCompleted);
+        Assert.Equal([new Cart.Added("tea"), new Cart.Added("milk")], await fixture.EventsAsync("cart-7"));
+        Assert.Equal("tea milk rum", await AddAsync(fixture.ActorOf(props), "rum"));
+
+        await using var other = await JournalFixture.StartAsync();
+        Assert.Empty(await other.EventsAsync("cart-7"));
+        Assert.Equal(Akka.Cluster.Cluster.Get(fixture.System).SelfAddress, Akka.Cluster.Cluster.Get(other.System).SelfAddress);
+        Assert.Null(DirectConnections.Of(other.System).Listener);
+        Assert.False(Directory.Exists("data/dev"));
+    }
+
+    [Fact]
+    public async Task Options_add_an_event_adapter_and_give_sharding_a_journal_of_its_own()
+    {
+        var journal = new ReplicatedJournalOptions(false, "shards") { Group = "own", Groups = 2, Timeout = TimeSpan.FromSeconds(90) };
+        var snapshots = new ReplicatedSnapshotOptions(false, "shards");
+        var shards = new ShardOptions { RememberEntities = true, JournalOptions = journal, SnapshotOptions = snapshots };
+        await using var fixture = await JournalFixture.StartAsync(akka => AddShop(akka.WithJournalAndSnapshot(journal, snapshots), shards));
+
+        Assert.Equal("tea", await AddAsync(ActorRegistry.For(fixture.System).Get<Cart>(), "tea"));
+        await AwaitCountAsync(fixture.Services, 1);
+        var ids = await PersistenceQuery.Get(fixture.System).ReadJournalFor<ReplicatedReadJournal>(journal.QueryPluginId)
+            .CurrentPersistenceIds().RunWith(Sink.Seq<string>(), fixture.System.Materializer());
+        Assert.NotEmpty(ids);
+        Assert.All(ids, id => Assert.Contains("sharding", id));
+        Assert.Contains("own-2", fixture.System.GetReplication().Groups.Select(group => group.Value));
+        var config = fixture.System.Settings.Config;
+        Assert.Equal(JournalPlugins.Replicated.SnapshotStore, config.GetString("akka.persistence.snapshot-store.plugin"));
+        Assert.Equal(100, config.GetTimeSpan($"{journal.PluginId}.circuit-breaker.call-timeout").TotalSeconds);
+        Assert.Equal(int.MaxValue, config.GetInt($"{journal.PluginId}.circuit-breaker.max-failures"));
+        Assert.Equal(30, config.GetTimeSpan($"{JournalPlugins.Replicated.Journal}.timeout").TotalSeconds);
+    }
+
+    [Fact]
+    public async Task A_wrong_option_fails_the_start_with_its_name()
+    {
+        var snapshots = new ReplicatedSnapshotOptions { Timeout = TimeSpan.Zero };
+        var error = await Assert.ThrowsAsync<ConfigurationException>(() => JournalFixture.StartAsync(akka => akka.WithSnapshot(snapshots)));
+        Assert.Equal("akka.persistence.snapshot-store.replicated.timeout must be above 0", error.Message);
+    }
+
+    internal static void AddShop(AkkaConfigurationBuilder akka, ShardOptions shards) => akka
+        .WithJournal(new ReplicatedJournalOptions(), journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(Cart.Added)]))
+        .WithProjection<ItemCount>("items", Persistence.Projections.Source.Tag("item"))
+        .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), shards);
+
+    internal static async Task<string> AddAsync(IActorRef cart, string item) =>
+        string.Join(' ', (await cart.Ask<Cart.Contents>(new Cart.Add("7", item), Patience)).Items);
+
+    internal static async Task AwaitCountAsync(IServiceProvider services, int count)
+    {
+        var items = new TypedGroup<string, int>(services.GetRequiredService<IRequiredGroup<ItemCount>>().Group);
+        using var limit = new CancellationTokenSource(Patience);
+        while (await items.QueryAsync("get") != count)
+            await Task.Delay(50, limit.Token);
+    }
+
+    public sealed class Tagger : IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => new Tagged(evt, ["item"]);
+    }
+
+    public sealed class ItemCount : StateMachine<string, int>, IProjection<string>
+    {
+        public string? CommandOf(EventEnvelope envelope) => "add";
+
+        protected override int Apply(string command)
+        {
+            var counts = Dictionary<string, int>("counts");
+            var count = counts.GetValueOrDefault("all");
+            return command == "add" ? counts["all"] = count + 1 : count;
+        }
+    }
+}

@@ -9,6 +9,10 @@ namespace Actors.HttpCache;
 /// <summary>Sends a response to one client: whole, as ranges, as 304, or its headers alone.</summary>
 internal static class Responder
 {
+    /// <summary>With these, a cache in front could keep an error in place of the object, or a client could try to decode it.</summary>
+    private static readonly string[] OfObject =
+        ["CDN-Cache-Control", "Surrogate-Control", "Expires", "Content-Encoding", "Content-MD5", "Content-Digest"];
+
     /// <param name="send">Sends bytes of the body that are not all in <paramref name="stored"/>. Without it, they are.</param>
     public static async Task SendAsync(
         HttpContext context, StoredResponse stored, CacheStatus status, DateTimeOffset now, Func<ByteRange, Task>? send = null)
@@ -48,6 +52,9 @@ internal static class Responder
                     break;
                 case []:
                     response.StatusCode = StatusCodes.Status416RangeNotSatisfiable;
+                    foreach (var name in OfObject)
+                        response.Headers.Remove(name);
+                    response.Headers.CacheControl = "no-store";
                     response.Headers.ContentRange = $"bytes */{size}";
                     response.ContentLength = 0;
                     break;

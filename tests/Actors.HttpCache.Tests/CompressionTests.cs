@@ -77,6 +77,62 @@ public sealed class CompressionTests
         Assert.Equal(length, (await site.GetAsync("/", ("Accept-Encoding", "br"))).Text.Length);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_confirmation_with_a_shorter_Vary_gives_no_client_the_coding_of_another(bool edgeCompresses)
+    {
+        await using var site = await Site.StartAsync(
+            context =>
+            {
+                var (asked, response) = (context.Request.Headers, context.Response);
+                (response.Headers.Vary, response.Headers.LastModified) = ("Origin", $"{DateTimeOffset.UnixEpoch:r}");
+                if (asked.IfModifiedSince.Count > 0)
+                    return Results.StatusCode(304).ExecuteAsync(context);
+                if (!edgeCompresses)
+                    response.Headers.Append("Vary", "Accept-Encoding");
+                if (!edgeCompresses && asked.AcceptEncoding == "gzip")
+                    response.Headers.ContentEncoding = "gzip";
+                response.ContentType = "text/plain";
+                return Site.Text(Text, "max-age=10")(context);
+            },
+            options => options.Compress = edgeCompresses);
+        await site.GetAsync("/", ("Accept-Encoding", "gzip"));
+        await site.AdvanceAsync(20);
+        Assert.Contains("304", (await site.GetAsync("/", ("Accept-Encoding", "gzip"))).Cache);
+
+        using var plain = await site.ResponseAsync("/", ("Accept-Encoding", "identity"));
+
+        Assert.Empty(plain.Content.Headers.ContentEncoding);
+    }
+
+    [Theory]
+    [InlineData("v1", "v2")]
+    [InlineData("10", "11")]
+    [InlineData("1", "2")]
+    public async Task An_ETag_without_quotes_is_confirmed_and_hides_no_new_version(string tag, string next)
+    {
+        await using var site = await Site.StartAsync(
+            context =>
+            {
+                (context.Response.Headers.ETag, context.Response.ContentType) = (tag, "text/plain");
+                return context.Request.Headers.IfNoneMatch == tag
+                    ? Results.StatusCode(304).ExecuteAsync(context)
+                    : Site.Text(Text, "max-age=10")(context);
+            },
+            options => options.Compress = true);
+        using var first = await site.ResponseAsync("/", ("Accept-Encoding", "br"));
+        (string, string)[] again = [("Accept-Encoding", "br"), ("If-None-Match", $"{first.Headers.NonValidated["ETag"]}")];
+        await site.AdvanceAsync(20);
+        var same = await site.GetAsync("/", again);
+
+        tag = next;
+        await site.AdvanceAsync(20);
+
+        Assert.Equal((304, 200), ((int)same.Status, (int)(await site.GetAsync("/", again)).Status));
+        Assert.Contains("304", same.Cache);
+    }
+
     private static async Task AssertTextAsync(Site site, string accepts, string coding)
     {
         using var response = await site.ResponseAsync("/", ("Accept-Encoding", accepts));

@@ -21,6 +21,26 @@ public sealed class RangeTests
     public RangeTests() => new Random(1).NextBytes(_object);
 
     [Fact]
+    public async Task A_range_beyond_the_end_gets_neither_the_lifetime_nor_the_coding_of_the_object()
+    {
+        await using var site = await Site.StartAsync(context =>
+        {
+            var headers = context.Response.Headers;
+            (headers.ContentEncoding, headers.ContentLength, headers.AccessControlAllowOrigin) = ("gzip", 10, "*");
+            headers["CDN-Cache-Control"] = "max-age=60";
+            return Site.Text("0123456789", "public, max-age=60")(context);
+        });
+        await site.GetAsync("/");
+
+        using var response = await site.ResponseAsync("/", ("Range", "bytes=10-"));
+
+        Assert.Equal((416, "no-store"), ((int)response.StatusCode, $"{response.Headers.CacheControl}"));
+        Assert.Empty(response.Content.Headers.ContentEncoding);
+        Assert.False(response.Headers.Contains("CDN-Cache-Control"));
+        Assert.True(response.Headers.Contains("Access-Control-Allow-Origin"));
+    }
+
+    [Fact]
     public async Task Several_ranges_arrive_as_one_multipart_response()
     {
         await using var site = await Site.StartAsync(context =>

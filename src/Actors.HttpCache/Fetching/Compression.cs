@@ -34,8 +34,8 @@ internal static class Compression
             return null;
         response.ContentEncoding = coding;
         response.ContentLength = null;
-        if (response.ETag.ToString() is { Length: > 1 } tag)
-            response.ETag = $"{(tag[0] == '"' ? "W/" : "")}{tag[..^1]}{Mark}{coding}\"";
+        if (response.ETag.ToString() is [var first, ..] tag)
+            response.ETag = (first == '"' ? "W/" : "") + tag.Insert(EndOf(tag), Mark + coding);
         return coding;
     }
 
@@ -43,9 +43,14 @@ internal static class Compression
         coding == "br" ? new BrotliStream(target, CompressionLevel.Optimal) : new GZipStream(target, CompressionLevel.Optimal);
 
     /// <summary>The tag that the origin gave to the response from which this one was made.</summary>
-    public static string OriginalTag(string tag) => IsMade(tag) ? tag[..tag.LastIndexOf(Mark, StringComparison.Ordinal)] + '"' : tag;
+    public static string OriginalTag(string tag) =>
+        IsMade(tag) ? tag[..tag.LastIndexOf(Mark, StringComparison.Ordinal)] + tag[EndOf(tag)..] : tag;
 
-    public static bool IsMade(string? tag) => tag is not null && Codings.Any(coding => tag.EndsWith($"{Mark}{coding}\"", StringComparison.Ordinal));
+    public static bool IsMade(string? tag) =>
+        tag is not null && Codings.Any(coding => tag.AsSpan(..EndOf(tag)).EndsWith(Mark + coding, StringComparison.Ordinal));
+
+    /// <summary>Many origins leave out the quotes.</summary>
+    private static int EndOf(string tag) => tag.EndsWith('"') ? tag.Length - 1 : tag.Length;
 
     private static bool IsText(string? type) => type is not null && (type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) || Texts.Contains(type.Split(';')[0].Trim().ToLowerInvariant()));
 

@@ -70,8 +70,16 @@ internal sealed record StoredResponse(int Status, HeaderDictionary Headers, Body
         var isMade = Compression.IsMade(Header("ETag"));
         foreach (var (name, value) in newer)
         {
-            if (name.ToLowerInvariant() is not ("content-length" or "content-encoding" or "content-range") && !(isMade && name.ToLowerInvariant() is "etag" or "vary"))
-                headers[name] = value;
+            headers[name] = name.ToLowerInvariant() switch
+            {
+                "content-length" or "content-encoding" or "content-range" => headers[name],
+                "etag" when isMade => headers[name],
+
+                // The layer that has chosen the stored bytes, such as a compressor, often adds nothing to a 304.
+                "vary" => string.Join(
+                    ", ", HeaderList.Split(headers[name]).Union(HeaderList.Split(value), StringComparer.OrdinalIgnoreCase)),
+                _ => value,
+            };
         }
 
         return new StoredResponse(Status, headers, Body, VaryKey.Of(headers, request), Freshness.Of(Status, headers, requested, now));

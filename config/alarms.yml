@@ -91,6 +91,13 @@ groups:
         expr: actors_backlog_items{list=~"paused|parked"} > 0
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.group }} has {{ $value }} {{ $labels.list }} items; see 'actors backlog'" }
+      - alert: ActorsProjectionStalls # also for a handler that hangs, which is shown as running; not for a rebuild that gets further
+        expr: >
+          max by (job, projection) (actors_projection_failing) > 0
+          or max by (job, projection) (actors_projection_lag_seconds > 60 and delta(actors_projection_lag_seconds[2m]) > 60)
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Projection {{ $labels.projection }} fails, is paused or falls behind; see 'actors projections'" }
       - alert: ActorsSlowCommits      # set it to what your callers bear
         expr: histogram_quantile(0.99, sum by (job, group, node, le) (rate(actors_commit_duration_seconds_bucket[5m]))) > 0.1
         labels: { severity: warning }

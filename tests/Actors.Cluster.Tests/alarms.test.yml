@@ -148,3 +148,15 @@ tests:
           - *overdue
           - { labels: '{alertname="ActorsBackupFails"}', value: 1 }
           - { labels: '{alertname="ActorsRestoreAwaited"}', value: 1 }
+
+  - name: A projection that hangs or fails is seen, but not one that catches up
+    interval: 30s
+    input_series:
+      - { series: 'actors_projection_lag_seconds{projection="rebuilt"}', values: '90000-600x100' }
+      - { series: 'actors_projection_lag_seconds{projection="hangs"}', values: '0x20 30+30x20 0x60' }
+      - { series: 'actors_projection_failing{projection="fails"}', values: '0x60 1x40' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 14m }
+      - { expr: *firing, eval_time: 19m, exp_samples: [&stalls { labels: '{alertname="ActorsProjectionStalls"}', value: 1 }] }
+      - { expr: *firing, eval_time: 30m }
+      - { expr: *firing, eval_time: 40m, exp_samples: [*stalls] }

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using Actors.Hosting.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
@@ -29,6 +30,9 @@ internal sealed class DatabaseTarget(
           PRIMARY KEY (projection, slice))
         """;
 
+    // For each slice. A time-out counts as passing, but a batch of the same size may cause it again.
+    private readonly int?[] _mostEvents = new int?[ProjectionControl.MaxSlices];
+
     public async Task<string> OpenAsync(SliceFence fence, CancellationToken stop)
     {
         try
@@ -54,21 +58,30 @@ internal sealed class DatabaseTarget(
 
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
     {
+        var (most, hasBegun) = (_mostEvents[fence.Slice], false);
+        events = events.Count > most ? [.. events.Take(most.Value)] : events;
         try
         {
             await TransactAsync(async transaction =>
             {
+                hasBegun = true;
                 if (events.SelectMany(pending => pending.Envelopes).ToList() is [_, ..] envelopes)
                     await handle(envelopes, transaction, stop).ConfigureAwait(false);
 
                 // This comes last, so that it fails if the handler has hidden an error. PostgreSQL's COMMIT would roll back silently.
                 await AdvanceAsync(transaction, fence, events[^1].OffsetText, stop).ConfigureAwait(false);
             }, stop).ConfigureAwait(false);
+            if (events.Count == most)
+                _mostEvents[fence.Slice] = most + 1 + (most / 16);
             return events.Count;
         }
-        catch (Exception e) when (!IsPassing(e))
+        catch (Exception e) when (hasBegun)
         {
-            throw new EventFailedException(e);
+            if (!IsPassing(e))
+                throw new EventFailedException(e);
+            if (events.Count > 1)
+                _mostEvents[fence.Slice] = events.Count / 2;
+            throw;
         }
     }
 

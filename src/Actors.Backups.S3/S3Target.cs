@@ -76,8 +76,17 @@ public sealed class S3Target(string url, string? endpoint = null) : IBackupTarge
     }
 
     /// <inheritdoc/>
-    public Task DeleteAsync(string path, CancellationToken cancellation) =>
-        RunAsync(path, (client, key) => client.DeleteObjectAsync(_address.Bucket, key, cancellation), cancellation);
+    public Task DeleteAsync(string path, CancellationToken cancellation) => RunAsync(path, async (client, key) =>
+    {
+        try
+        {
+            return await client.DeleteObjectAsync(_address.Bucket, key, cancellation).ConfigureAwait(false);
+        }
+        catch (AmazonS3Exception e) when (e.ErrorCode is "NoSuchKey")
+        {
+            return null;        // some servers say so when the SDK has repeated the request
+        }
+    }, cancellation);
 
     /// <summary>Closes the connections.</summary>
     public void Dispose()

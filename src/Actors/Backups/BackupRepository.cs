@@ -140,7 +140,9 @@ public sealed class BackupRepository
             }
             catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
             {
-                summaries.Add(summary with { Damage = e.Message });
+                // The schedule may have removed it during the check.
+                if (backups.Count == 1 || (await IdsAsync(cluster, cancellation).ConfigureAwait(false)).Contains(id))
+                    summaries.Add(summary with { Damage = e.Message });
             }
         }
 

@@ -90,6 +90,10 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
     public static string IdOf(DateTimeOffset time, int random) =>
         string.Create(CultureInfo.InvariantCulture, $"{time.UtcDateTime:yyyyMMdd-HHmmss-fff}{random & 0xffff:x4}");
 
+    /// <summary>True when the id alone shows that its backup was older than <paramref name="age"/> at that time.</summary>
+    public static bool IsOlder(string id, TimeSpan age, DateTimeOffset at) =>
+        age < at - DateTimeOffset.MinValue && string.CompareOrdinal(id, IdOf(at - age, 0)) < 0;
+
     public static string PathOf(string cluster, string id) => $"{cluster}/backups/{id}.json";
 
     public static string DraftPathOf(string cluster, string id) => $"{cluster}/backups/{id}{DraftExtension}";

@@ -16,6 +16,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
     private static readonly TimeSpan LongestBurst = TimeSpan.FromMilliseconds(100);
 
     private readonly List<string> _warnings = [];
+    private Task _draftDeletion = Task.CompletedTask;
     private TimeSpan _dueAt;
 
     private CancellationToken Stop => jobs.Stopping;
@@ -23,9 +24,20 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
     public async Task<BackupSummary> RunAsync(BackupOptions options, IProgress<BackupProgress>? progress)
     {
         var cluster = ClusterIdentity.TextOf(self.Root!.Local.Identity!.Id);
-        await repository.IdsAsync(cluster, Stop).ConfigureAwait(false);     // no client waits for a target that does not answer
-        var manifest = await CutAndSaveAsync(cluster, options, progress).ConfigureAwait(false);
-        await PublishAsync(manifest).ConfigureAwait(false);
+        var earlier = await repository.IdsAsync(cluster, Stop).ConfigureAwait(false);   // no client waits for a target that does not answer
+        Manifest manifest;
+        try
+        {
+            manifest = await CutAndSaveAsync(cluster, options, progress).ConfigureAwait(false);
+            await PublishAsync(manifest).ConfigureAwait(false);
+        }
+        catch (OperationFailedException) when (
+            options.Keep is { } keep && earlier.Any(id => Manifest.IsOlder(id, keep, held.Record.LastGoodTime)))
+        {
+            await MakeRoomAsync(cluster, keep).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
         if (manifest.LeftOut.Count > 0)
             _warnings.Add($"the backup lacks {string.Join(", ", manifest.LeftOut)}");
         try
@@ -107,7 +119,18 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         await target.WriteAsync(manifest.Path, file, self.Jobs.Stopping).ConfigureAwait(false);
         await held.ChangeAsync(record => manifest.IsWhole ? record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time } : record)
             .ConfigureAwait(false);
-        await target.DeleteAsync(manifest.DraftPath, Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _draftDeletion = target.DeleteAsync(manifest.DraftPath, Stop);
+        await _draftDeletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // A full target takes no backup, so a shorter keep must count without one. Ages count from the last good backup, which stays.
+    private async Task MakeRoomAsync(string cluster, TimeSpan keep)
+    {
+        if (await repository.ReadAsync(cluster, held.Record.LastGoodId, Stop).ConfigureAwait(false) is { } last
+            && !last.Chunks.Except(await repository.Target.ListAsync(last.ChunkFolder, Stop).ConfigureAwait(false)).Any())
+        {
+            await RemoveOldAsync(last, keep).ConfigureAwait(false);
+        }
     }
 
     private async Task RemoveOldAsync(Manifest last, TimeSpan keep)
@@ -117,6 +140,10 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         await DeleteAsync(expired).ConfigureAwait(false);
         if (unused.Count == 0)
             return;
+
+        // A removal that fails makes the next backup a full one. So it begins only when the target has deleted some file.
+        if (expired.Count == 0)
+            await _draftDeletion.ConfigureAwait(false);
         await held.ChangeAsync(record => record with { IsRemoving = true }).ConfigureAwait(false);
         await DeleteAsync(unused).ConfigureAwait(false);
         await held.ChangeAsync(record => record with { IsRemoving = false }).ConfigureAwait(false);

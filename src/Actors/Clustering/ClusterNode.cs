@@ -231,6 +231,7 @@ internal sealed class ClusterNode
         Nodes = _parts.Nodes,
         Incarnation = disk.Incarnation,
         Store = disk.Store,
+        DiskWatch = Root?.DiskWatch,
         Start = disk.Start,
         Memory = disk.Memory,
         Peers = _parts.Peers,

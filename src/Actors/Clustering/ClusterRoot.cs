@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
+using Actors.Storage;
 
 namespace Actors.Clustering;
 
@@ -27,6 +28,7 @@ internal sealed class ClusterRoot : IShardNodes
             IsEdge = settings.IsEdge,
             Restores = parts.Backups.RestoreFrom is not null,
         };
+        DiskWatch = new DiskWatch(parts.Clock);
         Local = new LocalRoot(settings, card, store);
         Greeter = new Greeter(self, parts, Local, store);
         Decommissions = new Decommissions(self, this);
@@ -34,6 +36,8 @@ internal sealed class ClusterRoot : IShardNodes
     }
 
     public ClusterSettings Settings { get; }
+
+    public DiskWatch DiskWatch { get; }
 
     public LocalRoot Local { get; }
 

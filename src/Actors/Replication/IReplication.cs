@@ -52,7 +52,7 @@ public enum ReplicaRole : byte
 /// <param name="Primary">The primary that it follows, or none.</param>
 /// <param name="Members">The members of its newest view, in order.</param>
 /// <param name="Learners">The learners of its newest view, in order.</param>
-/// <param name="Fault">The reason why it is out of service; empty otherwise.</param>
+/// <param name="Fault">The reason why it is out of service, or that its disk hangs; empty otherwise.</param>
 /// <param name="Labels">Texts that the node reports, such as <c>pid</c> and <c>http</c>; see <see cref="ReplicationEnvironment.Labels"/>.</param>
 public sealed record ReplicaStatus(
     GroupId Group,

@@ -40,6 +40,12 @@ public sealed record ReplicationEnvironment
     /// <summary>This node's store.</summary>
     public required Storage.IStore Store { get; init; }
 
+    /// <summary>Null where no other node would take this one's copies.</summary>
+    internal Storage.DiskWatch? DiskWatch { get; init; }
+
+    /// <summary>For <see cref="ReplicaStatus.Fault"/>; usually empty.</summary>
+    internal string DiskFault => DiskWatch is { IsStuck: true } ? Storage.DiskWatch.Stuck : "";
+
     /// <summary>The references to the other nodes.</summary>
     public required IPeers Peers { get; init; }
 

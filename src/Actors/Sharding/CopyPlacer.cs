@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
+using Actors.Storage;
 
 namespace Actors.Sharding;
 
@@ -94,11 +95,12 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
         }
     }
 
-    /// <summary>Asks the replicas of a group. A node with an earlier state machine than the group's does not count as an answer.</summary>
+    /// <summary>Asks the replicas of a group. A node does not count with a stuck disk, or with too early a state machine.</summary>
     public async Task<ShardLook> LookAtAsync(GroupId id, bool asksAll)
     {
         var replicas = await group(id).StatusAsync(Patience, asksAll).ConfigureAwait(false);
         var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(replica => replica.Epoch);
+        replicas = [.. replicas.Where(replica => !replica.Fault.EndsWith(DiskWatch.Stuck, StringComparison.Ordinal))];
         var able = replicas.Where(
             each => each is not { Role: ReplicaRole.Outside, Purge: not null } || !(each.MachineLevel < primary?.MachineLevel));
         IReadOnlyList<NodeId> members = primary?.Members ?? [];

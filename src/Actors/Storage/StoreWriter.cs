@@ -36,19 +36,22 @@ internal sealed class StoreWriter : UntypedActor
 
     private readonly IStore _store;
     private readonly IClock _clock;
+    private readonly DiskWatch? _watch;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly WriteSet _batch = new();           // the writes of all waiting requests, in order
     private readonly List<StoreWrite> _waiting = [];    // requests that are not written yet
     private bool _flushQueued;                          // true while a Flush is in the mailbox
     private StoreFailed? _failure;
 
-    public StoreWriter(IStore store, IClock clock)
+    public StoreWriter(IStore store, IClock clock, DiskWatch? watch)
     {
         _store = store;
         _clock = clock;
+        _watch = watch;
     }
 
-    public static Props Props(IStore store, IClock clock) => Akka.Actor.Props.Create(() => new StoreWriter(store, clock));
+    public static Props Props(IStore store, IClock clock, DiskWatch? watch = null) =>
+        Akka.Actor.Props.Create(() => new StoreWriter(store, clock, watch));
 
     protected override void OnReceive(object message)
     {
@@ -87,7 +90,9 @@ internal sealed class StoreWriter : UntypedActor
         var start = _clock.Elapsed;
         try
         {
+            _watch?.WriteBegins(start);
             _store.Write(_batch, sync);
+            _watch?.WriteSucceeds();
             if (sync)
                 SyncDuration.Record((_clock.Elapsed - start).TotalSeconds);
             BatchWrites.Record(_waiting.Count);

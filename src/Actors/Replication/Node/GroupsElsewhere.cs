@@ -61,7 +61,7 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<G
         => environment.Peers.Replica(m.Node, m.Group).Tell(new Probed(m.Group, environment.Cluster, environment.Node, environment.Incarnation, m.Round, default), ActorRefs.NoSender);
 
     private ReplicaStatus Status(GroupId group) =>
-        new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], "", environment.Labels)
+        new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], environment.DiskFault, environment.Labels)
         {
             MachineLevel = machineLevel(group),
             Purge = new PurgeStatus(0, "", HasData: environment.Store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null, 0),

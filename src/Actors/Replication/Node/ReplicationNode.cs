@@ -81,7 +81,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        _writer = Context.ActorOf(StoreWriter.Props(_environment.Store, _environment.Clock).WithDispatcher(ActorsConfig.StoreDispatcher), "store");
+        var writer = StoreWriter.Props(_environment.Store, _environment.Clock, _environment.DiskWatch);
+        _writer = Context.ActorOf(writer.WithDispatcher(ActorsConfig.StoreDispatcher), "store");
         foreach (var id in _groups.Keys.ToList())
             Begin(id);
         LookForDoubts();

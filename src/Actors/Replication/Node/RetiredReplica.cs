@@ -24,6 +24,8 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
         {
             case StatusRequest m:
                 var status = new ReplicaStatus(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], fault, environment.Labels);
+                if (environment.DiskFault is [_, ..] ofDisk)
+                    status = status with { Fault = $"{fault}; {ofDisk}" };
                 environment.Peers.Client(m.ReplyTo).Tell(new StatusReply(group, m.Number, status));
                 break;
             case Subscribe m:

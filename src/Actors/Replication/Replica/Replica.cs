@@ -351,7 +351,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Leader,
         [.. View?.Members.Select(m => m.Node) ?? []],
         [.. View?.Learners.Select(m => m.Node) ?? []],
-        "",
+        _environment.DiskFault,
         _environment.Labels)
     {
         Condition = Condition,

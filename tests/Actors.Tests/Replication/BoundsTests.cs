@@ -67,6 +67,18 @@ public sealed class BoundsTests
     }
 
     [Fact]
+    public async Task A_position_that_finds_no_room_drops_no_waiting_change()
+    {
+        var buffer = new WatchBuffer(maxBytes: 100);
+        Assert.True(buffer.TryWrite(new GroupEvent(1, "key"u8.ToArray(), new byte[1_000])));
+        Assert.False(buffer.TryWrite(new GroupEvent(2, default, default) { IsPosition = true }));
+        buffer.Complete();
+
+        await using var changes = buffer.ReadAllAsync(default).GetAsyncEnumerator();
+        Assert.True(await changes.MoveNextAsync() && changes.Current.Index == 1);
+    }
+
+    [Fact]
     public void After_a_transfer_the_log_is_kept_until_it_has_twice_its_bytes_however_few_entries_that_are()
     {
         var progress = new Progress(Member("n2"), 1, new Lag(SettingsTests.Valid(), default), default);

@@ -22,6 +22,8 @@ internal sealed class WatchBuffer(long maxBytes, bool continuesAtOnce = false) :
     {
         if (_isDropped || Interlocked.Read(ref _bytes) > maxBytes)
         {
+            if (item.IsPosition)
+                return false;       // its refusal does not end the watch, so the changes must stay
             _isDropped = true;
             while (_changes.Reader.TryRead(out _))
             {

@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using static Actors.Tests.SimulationTests.TestActors;
@@ -80,6 +81,16 @@ public sealed class PurgeStoryTests
         story.Simulation.RunFor(Seconds(1));
         var reply = Ask(story, story.Primary);
         Assert.Equal((Outcome.Failed, "the state machine failed: MalformedException"), (reply.Outcome, reply.Error));
+    }
+
+    [Fact]
+    public void A_purge_keeps_the_replies_to_the_chunks_of_an_interrupted_restore()
+    {
+        for (var next = 0L; next < 300; next++)
+        {
+            var reply = new Applied(Outcome.Ok, BitConverter.GetBytes(next), 1, "");
+            Assert.Equal(next, Operation.ReadNumber(((IQuotesData)new KeyValueMachine()).WithoutData(reply).Payload));
+        }
     }
 
     private static Story Begun(Func<GroupSettings, GroupSettings>? change = null)

@@ -55,10 +55,11 @@ public sealed partial class KeyValueMachine : IStateMachine, IQuotesData
         : [KeyValueCodec.ReadCommand(command).Key.ToArray()];
 
     // A failed compare-and-set returns the present value, and the text of a refusal names the key.
+    // Sessions also keep the replies of a restore, which may begin with the same byte but are shorter.
     Applied IQuotesData.WithoutData(Applied reply) => reply switch
     {
         { Outcome: Outcome.Failed } => reply with { Error = "the command was refused, and a purge has removed the reason" },
-        { Outcome: Outcome.Ok, Payload.Span: [(byte)WriteStatus.ConditionFailedWithValue, .. var rest] } =>
+        { Outcome: Outcome.Ok, Payload.Span: [(byte)WriteStatus.ConditionFailedWithValue, .. { Length: >= sizeof(long) } rest] } =>
             reply with { Payload = (byte[])[(byte)WriteStatus.ConditionFailed, .. rest[..sizeof(long)]] },
         _ => reply,
     };

@@ -46,7 +46,7 @@ internal static class ClientHealth
         : TroubleOf(group, await client.Node.ClientOf(client.View.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false))));
 
     private static string TroubleOf(GroupId group, IEnumerable<ReplicaStatus> answers) =>
-        answers.FirstOrDefault(LossPlan.Leads) is not { Condition: var condition } ? $"{group}: no leader answers"
+        answers.FirstOrDefault(ReplicaStatus.Leads) is not { Condition: var condition } ? $"{group}: no leader answers"
         : condition is RestoreRecord.Awaited || condition.StartsWith(Restore.Partial, StringComparison.Ordinal) ? $"{group}: {condition}"
         : "";
 }

@@ -55,7 +55,7 @@ internal sealed class ClusterHealth(SimCluster cluster)
 
     private static string? WeaknessOf(GroupId group, IReadOnlyList<ReplicaStatus> replicas)
     {
-        var leader = replicas.Where(each => each.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(each => each.Epoch);
+        var leader = ReplicaStatus.LeaderIn(replicas);
         var serving = replicas.Where(each => each.Epoch == leader?.Epoch && each.CommitIndex >= leader.CommitIndex
             && (each == leader || each.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail));
         return leader is not null && leader.CommitIndex == leader.LastIndex

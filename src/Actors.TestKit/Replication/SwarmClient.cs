@@ -85,7 +85,7 @@ internal sealed class SwarmClient(Simulation simulation, SimGroup group, string 
         var statuses = Statuses(group.Nodes[0]);
         foreach (var retired in statuses.Where(s => s.Role is ReplicaRole.OutOfService))
             simulation.Fail("No Replica Leaves Service", $"{retired.Node}: {retired.Fault}");
-        return statuses.Count == group.Nodes.Count && statuses.Count(s => s.Role is ReplicaRole.Primary or ReplicaRole.Head) == 1
+        return statuses.Count == group.Nodes.Count && statuses.Count(ReplicaStatus.Leads) == 1
             && statuses.All(s => s.Members.Count == group.Nodes.Count)
             && statuses.All(s => s.CommitIndex == statuses[0].CommitIndex && s.Epoch == statuses[0].Epoch);
     }

@@ -21,7 +21,7 @@ internal sealed record Departure(string? Obstacle, ReplicaStatus? Leader = null,
         var hadNode = record.Nodes.Contains(node) || record.Left.Contains(node) || replicas.Any(replica => replica.Nodes.Contains(node));
         if (!hadNode || replicas.Count == 0)
             return new Departure(record.Nodes.Contains(node) ? "no running node has it in its settings" : null, null, replicas.Count == 0);
-        if (replicas.Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(each => each.Epoch) is not { } leader)
+        if (ReplicaStatus.LeaderIn(replicas) is not { } leader)
             return new Departure("it has no leader: see 'actors status'");
         if (leader.Nodes.Contains(node))
             return new Departure(

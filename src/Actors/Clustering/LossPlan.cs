@@ -53,7 +53,7 @@ public sealed class LossPlan
     /// <param name="from">The operator's own choice.</param>
     internal static LossPlan Choose(GroupId group, ViewAuthority authority, IReadOnlyList<ReplicaStatus> answers, NodeId? from)
     {
-        var newest = answers.OrderByDescending(replica => replica.Epoch).ThenByDescending(Leads).FirstOrDefault();
+        var newest = answers.OrderByDescending(replica => replica.Epoch).ThenByDescending(ReplicaStatus.Leads).FirstOrDefault();
         var isDirected = (newest?.Mode?.Authority ?? authority) is ViewAuthority.Directory;
         List<NodeId> view = [.. newest?.Members ?? [], .. newest?.Learners ?? []];
 
@@ -79,10 +79,8 @@ public sealed class LossPlan
             answers.Where(replica => replica.Role == role && replica != chosen).Select(replica => $"{replica.Node} ({word})");
     }
 
-    internal static bool Leads(ReplicaStatus replica) => replica.Role is ReplicaRole.Primary or ReplicaRole.Head;
-
     private static bool Serves(ReplicaStatus replica) =>
-        Leads(replica) || replica.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail;
+        ReplicaStatus.Leads(replica) || replica.Role is ReplicaRole.Backup or ReplicaRole.Middle or ReplicaRole.Tail;
 
     private static string End(ReplicaStatus replica) => $"{replica.LastEpoch.Value}/{replica.LastIndex}";
 
@@ -91,7 +89,7 @@ public sealed class LossPlan
         var hint = !isDirected ? ""
             : ", because the group continues when its directory does; if most nodes of the directory are lost for good: "
             + $"actors accept-loss --group {GroupSettings.Directory}";
-        if (replicas.Find(Leads) is { } leader)
+        if (replicas.Find(ReplicaStatus.Leads) is { } leader)
             throw Refused($"group '{group}' has a {GroupMode.Word(leader.Role)}, {leader.Node}: there is no loss to accept{hint}");
         if (replicas.Find(replica => replica.Role is ReplicaRole.Middle or ReplicaRole.Tail) is { } link)
             throw Refused($"{link.Node} is still {GroupMode.Word(link.Role)} of group '{group}': there is no loss to accept{hint}");

@@ -111,6 +111,11 @@ public sealed record ReplicaStatus(
 
     /// <summary>The time from the question to this answer, at the node that asked.</summary>
     internal TimeSpan RoundTrip { get; init; }
+
+    internal static bool Leads(ReplicaStatus replica) => replica.Role is ReplicaRole.Primary or ReplicaRole.Head;
+
+    /// <summary>The primary or head with the highest epoch; null when no replica says that it leads.</summary>
+    internal static ReplicaStatus? LeaderIn(IEnumerable<ReplicaStatus> replicas) => replicas.Where(Leads).MaxBy(each => each.Epoch);
 }
 
 /// <summary>The work of one run of a replica so far: answered reads, bytes of applied entries, and its syncs with their whole time.</summary>

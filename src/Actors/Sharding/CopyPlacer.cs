@@ -99,7 +99,7 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
     public async Task<ShardLook> LookAtAsync(GroupId id, bool asksAll)
     {
         var replicas = await group(id).StatusAsync(Patience, asksAll).ConfigureAwait(false);
-        var primary = replicas.Where(replica => replica.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(replica => replica.Epoch);
+        var primary = ReplicaStatus.LeaderIn(replicas);
         replicas = [.. replicas.Where(replica => !replica.Fault.EndsWith(DiskWatch.Stuck, StringComparison.Ordinal))];
         var able = replicas.Where(
             each => each is not { Role: ReplicaRole.Outside, Purge: not null } || !(each.MachineLevel < primary?.MachineLevel));

@@ -43,7 +43,8 @@ public abstract class DiaryStory : BackupStory
     private protected List<string> Items(string name, BacklogList list) =>
         [.. Cluster.Await(Admin.ListBacklogAsync(name, list)).Select(item => item.Text)];
 
-    private protected ReplicaStatus Leader(string group) => Cluster.Await(Admin.StatusAsync(new GroupId(group))).Single(LossPlan.Leads);
+    private protected ReplicaStatus Leader(string group) =>
+        Cluster.Await(Admin.StatusAsync(new GroupId(group))).Single(ReplicaStatus.Leads);
 
     private protected void StopFar()
     {

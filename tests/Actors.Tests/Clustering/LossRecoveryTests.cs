@@ -75,7 +75,7 @@ public sealed class LossRecoveryTests
         Refuses(cluster, "there is no loss to accept", admin.AcceptLossAsync(plan));
         cluster.Settle();
         cluster.ShouldRead("new");
-        Assert.Single(cluster.Await(admin.StatusAsync(Stock)).Single(LossPlan.Leads).Losses);
+        Assert.Single(cluster.Await(admin.StatusAsync(Stock)).Single(ReplicaStatus.Leads).Losses);
     }
 
     [Fact]

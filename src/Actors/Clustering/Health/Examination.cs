@@ -21,7 +21,7 @@ internal sealed class Examination(ClusterNode self)
         var answers = (await Task.WhenAll(asked.Select(AskAsync)).ConfigureAwait(false)).SelectMany(each => each).ToList();
         var byGroup = answers.ToLookup(replica => replica.Group);
 
-        var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(LossPlan.Leads);
+        var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(ReplicaStatus.Leads);
         var diagnoses = groups.Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
             .Select(group => new GroupDiagnosis(group, self.Root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
         List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>()];

@@ -18,7 +18,7 @@ internal sealed class GroupDiagnosis
     public GroupDiagnosis(GroupSettings settings, LocalRoot? root, IReadOnlyList<ReplicaStatus> answers, bool isDirectoryStuck)
     {
         _newest = answers.Where(replica => replica is { Members.Count: > 0, Role: not ReplicaRole.Outside })
-            .MaxBy(replica => (LossPlan.Leads(replica), replica.LastEpoch, replica.LastIndex, replica.Epoch));
+            .MaxBy(replica => (ReplicaStatus.Leads(replica), replica.LastEpoch, replica.LastIndex, replica.Epoch));
         (_settings, _answers) = (_newest?.Mode?.ApplyTo(settings) ?? settings, answers);
         (_root, _record) = (root, root?.Copy.Group(settings.Id));
         _missing = [.. Members.Except(answers.Where(Votes).Select(replica => replica.Node)).Order()];
@@ -39,7 +39,7 @@ internal sealed class GroupDiagnosis
 
     private bool IsDirected => _settings.Authority is ViewAuthority.Directory;
 
-    private bool HasLeader => _answers.Any(LossPlan.Leads);
+    private bool HasLeader => _answers.Any(ReplicaStatus.Leads);
 
     private IReadOnlyList<NodeId> Members => _newest?.Members ?? [];
 

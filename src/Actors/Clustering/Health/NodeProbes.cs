@@ -44,7 +44,7 @@ internal sealed class NodeProbes(ClusterNode self)
         _hasServed |= reasons.Count == 0;
         return reasons;
 
-        bool IsLed(GroupId group) => groups[group].Any(LossPlan.Leads);
+        bool IsLed(GroupId group) => groups[group].Any(ReplicaStatus.Leads);
     }
 
     /// <summary>A group that has lost its quorum does not count, because waiting would not help it.</summary>
@@ -67,7 +67,7 @@ internal sealed class NodeProbes(ClusterNode self)
 
     private string? WhyNotServed(GroupId group, List<ReplicaStatus> answers, bool isDirectoryLed)
     {
-        if (answers.Where(LossPlan.Leads).MaxBy(replica => replica.Epoch) is not { } leader)
+        if (ReplicaStatus.LeaderIn(answers) is not { } leader)
         {
             // Without the directory, the members of a directed group still name a dead leader.
             var follower = answers.Find(other => other.Node != self.Id && !other.Primary.IsNone

@@ -73,7 +73,7 @@ internal sealed class GroupOperator(GroupHandle group, Action<object> client)
     {
         var statuses = await group.StatusAsync(StatusLimit).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
-        return statuses.Where(s => s.Role is ReplicaRole.Primary or ReplicaRole.Head).MaxBy(s => s.Epoch)?.Node ?? default;
+        return ReplicaStatus.LeaderIn(statuses)?.Node ?? default;
     }
 
     public static OperationFailedException Refused(string why) => new(Outcome.Failed, why);

@@ -43,7 +43,7 @@ internal static class ClientHealth
 
     private static Task<string[]> OfGroupsAsync(ClientNode client, IEnumerable<GroupId> groups) => Task.WhenAll(groups.Select(async group =>
         client.View.WhyWaits(group) is [_, ..] why ? why
-        : TroubleOf(group, await client.Node.ClientOf(client.View.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false))));
+        : TroubleOf(group, await client.Node.ClientOf(client.View.Copy.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false))));
 
     private static string TroubleOf(GroupId group, IEnumerable<ReplicaStatus> answers) =>
         answers.FirstOrDefault(ReplicaStatus.Leads) is not { Condition: var condition } ? $"{group}: no leader answers"

@@ -22,7 +22,7 @@ internal sealed class ClusterHealth(SimCluster cluster)
         return First(cluster.Running.Select(member => FlawOf(member, root)))
             ?? First(Groups().Select(group => FlawOf(group, root)))
             ?? Weakness()
-            ?? First(root.Nodes.Values.Where(node => node.State is NodeState.Draining).Select(node => $"{node.Name} is still draining"))
+            ?? First(root.Draining.Select(node => $"{node} is still draining"))
             ?? (cluster.Root.Cursor == root.Cursor ? null : "the root still changes");
     }
 

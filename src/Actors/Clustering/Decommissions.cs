@@ -11,10 +11,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     private volatile IReadOnlyList<string> _broadcastWaits = [];
 
     /// <summary>Why the draining nodes cannot leave before there is a new one; usually null.</summary>
-    public string? Shortage =>
-        Copy.Nodes.Values.Where(node => node.State is NodeState.Draining).Select(node => node.Name).ToList() is [_, ..] draining
-            ? WhyTooFew(Copy, draining)
-            : null;
+    public string? Shortage => Copy.Draining is [_, ..] draining ? WhyTooFew(Copy, draining) : null;
 
     private RootCopy Copy => root.Local.Copy;
 
@@ -52,7 +49,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     public Task CancelAsync(NodeId name) => root.Table.ChangeAsync(copy => copy.Node(name) switch
     {
         null => throw Unknown(name),
-        { IsDead: true } or { State: NodeState.Removed } =>
+        { IsGone: true } =>
             throw Refused($"the decommission of {name} is final: start the node with an empty data folder to add it again"),
         { State: NodeState.Draining } node => [(node with { State = NodeState.Active }).ToRow()],
         _ => [],
@@ -93,7 +90,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     public async Task MoveBroadcastAsync(ILoggingAdapter log)
     {
         var copy = Copy;
-        List<NodeId> draining = [.. copy.Nodes.Values.Where(node => node.State is NodeState.Draining).Select(node => node.Name)];
+        var draining = copy.Draining;
 
         // A member with an old copy may have taken a node in after its decommission. In an old copy, a removed name may be in use again.
         var dead = copy.Nodes.Values.Where(node => node.State is NodeState.Removed ? root.Local.IsCurrent : node.IsDead);
@@ -106,7 +103,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     }
 
     private static IEnumerable<RootRow> RowsOf(NodeRecord node) => node.Former.Append(node.Card.Incarnation).Distinct()
-        .Where(folder => folder != default && (node.IsDead || node.State is NodeState.Removed))
+        .Where(folder => folder != default && node.IsGone)
         .Select(folder => new RootRow(NodeRecord.TombstoneOf(folder), [])).Append(node.ToRow());
 
     private KeyNotFoundException Unknown(NodeId name) =>

@@ -150,7 +150,7 @@ internal sealed class LossRecovery(ClusterNode self)
     // Silence is not emptiness.
     private static string? WhyNotGone(RootCopy copy, PlaceRecord record, IReadOnlyList<ReplicaStatus> answers)
     {
-        var living = copy.Nodes.Values.Where(node => node is { IsDead: false, State: not NodeState.Removed }).ToList();
+        var living = copy.Nodes.Values.Where(node => !node.IsGone).ToList();
         if (living.Select(node => node.Name).Except(answers.Select(replica => replica.Node)).ToList() is [_, ..] silent)
         {
             return $"{string.Join(", ", silent)} may have a copy; start each with the group in its settings, "

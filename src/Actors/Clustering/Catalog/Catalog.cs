@@ -46,7 +46,7 @@ internal sealed class Catalog
     public static void RequireSettled(RootCopy copy, LocalRoot local)
     {
         if (!copy.Cluster.IsSettled)
-            throw new OperationFailedException(Outcome.Unavailable, local.Condition is [_, ..] why ? why : "the cluster is starting");
+            throw new OperationFailedException(Outcome.Unavailable, local.WhyWaits);
     }
 
     /// <summary>The definition from which this node has started a group or keyspace; null for any other.</summary>

@@ -11,14 +11,14 @@ internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, strin
     /// <summary>The nodes that may have copies.</summary>
     public IReadOnlyList<NodeId> Nodes { get; } =
     [
-        .. Copy.Nodes.Values.Where(node => node is { State: not NodeState.Removed, IsDead: false, Card.IsEdge: false })
+        .. Copy.Nodes.Values.Where(node => node is { IsGone: false, Card.IsEdge: false })
             .Select(node => node.Name).Union(Copy.Groups.Values.SelectMany(group => group.Nodes)).Order(),
     ];
 
     /// <summary>Why no request can be sent to a group now; usually empty.</summary>
     public string WhyWaits(GroupId name) =>
         Up.Count == 0 ? Trouble
-        : HoldersOf(name).Count > 0 || Copy.IsDeleted(PresentOf(name)) ? ""
+        : HoldersOf(name).Count > 0 || Copy.IsDeleted(Copy.PresentOf(name)) ? ""
         : $"the cluster has no group '{name}', or it has not begun{(Trouble.Length > 0 ? $": {Trouble}" : "")}";
 
     /// <summary>Where the client of a group should look.</summary>
@@ -31,8 +31,5 @@ internal sealed record ClientView(RootCopy Copy, IReadOnlyList<NodeId> Up, strin
         return new NodesChanged(nodes, holders.Count > 0 ? nodes.FindAll(holders.Contains) : nodes) { WhyWaits = WhyWaits(name) };
     }
 
-    public IReadOnlyList<NodeId> HoldersOf(GroupId name) => Copy.Group(PresentOf(name))?.Nodes ?? [];
-
-    /// <inheritdoc cref="Replication.IRoot.PresentOf"/>
-    public GroupId PresentOf(GroupId name) => Copy.DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;
+    public IReadOnlyList<NodeId> HoldersOf(GroupId name) => Copy.Group(Copy.PresentOf(name))?.Nodes ?? [];
 }

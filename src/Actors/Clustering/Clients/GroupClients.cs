@@ -43,7 +43,7 @@ internal sealed class GroupClients(NodeParts parts)
 
     // When a deleted name is used again, the nodes pass only reads, writes and watches on to its present generation.
     private GroupId GroupOf(ForClient request) =>
-        request.Message is Submit or Query or EndSession ? request.Group : _view?.PresentOf(request.Group) ?? request.Group;
+        request.Message is Submit or Query or EndSession ? request.Group : _view?.Copy.PresentOf(request.Group) ?? request.Group;
 
     private IActorRef Of(GroupId group)
     {

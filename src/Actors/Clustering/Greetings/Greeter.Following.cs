@@ -211,7 +211,7 @@ internal sealed partial class Greeter
     private void CompareWithRecord()
     {
         if (_local.Copy.Node(_node.Id) is { } own)
-            _admission.Compare(own is { IsDead: false, State: not NodeState.Removed } ? own.Card : null, Now);
+            _admission.Compare(own.IsGone ? null : own.Card, Now);
     }
 
     private string RootCondition()

@@ -15,15 +15,14 @@ internal sealed class NodeProbes(ClusterNode self)
     /// <summary>Why <c>actors.restore-from</c> keeps the node from serving; usually null.</summary>
     public string? WhyNotRestored => self.Root is not { Local.MayAwaitRestore: true } root ? null
         : root.Backups.Status.AwaitedRestore is [_, ..] line ? line
-        : root.Local.Condition is [_, ..] condition ? condition
-        : "the cluster is starting";
+        : root.Local.WhyWaits;
 
     /// <summary>Groups without a leader do not count, because no other node could serve them either.</summary>
     public async Task<IReadOnlyList<string>> WhyNotServingAsync()
     {
         var local = self.Root?.Local;
         if (local is { Refusal: not null } or { Identity: null, IsReleased: false })
-            return [local.Condition.Length > 0 ? local.Condition : "the cluster is starting"];
+            return [local.WhyWaits];
         if (WhyNotRestored is { } awaited)
             return [awaited];
         var known = self.Replication.All.Count;

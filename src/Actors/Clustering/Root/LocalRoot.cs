@@ -46,6 +46,9 @@ internal sealed class LocalRoot : IRoot
     /// <summary>What the node or the root waits for, in one line; usually empty.</summary>
     public string Condition { get; set; } = "";
 
+    /// <summary>The <see cref="Condition"/> for a caller that has to wait. It is never empty.</summary>
+    public string WhyWaits => Condition is [_, ..] why ? why : "the cluster is starting";
+
     /// <summary>The reason why this process must not be a node of the cluster; usually null.</summary>
     public string? Refusal { get; set; }
 
@@ -135,7 +138,7 @@ internal sealed class LocalRoot : IRoot
 
     public bool IsDeleted(GroupId group) => Copy.IsDeleted(group);
 
-    public GroupId PresentOf(GroupId name) => Copy.DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;
+    public GroupId PresentOf(GroupId name) => Copy.PresentOf(name);
 
     public void Forget(GroupId group)
     {

@@ -30,9 +30,11 @@ internal sealed record RootCopy
     public IEnumerable<NodeCard> Usable =>
         Nodes.Values.Where(node => node is { State: NodeState.Active, Card.IsEdge: false }).Select(node => node.Card);
 
+    public List<NodeId> Draining => [.. Nodes.Values.Where(node => node.State is NodeState.Draining).Select(node => node.Name)];
+
     /// <summary>The nodes that must still say what they hold.</summary>
     public IEnumerable<NodeId> Awaited => Nodes.Values
-        .Where(node => node is { IsDead: false, State: not NodeState.Removed } && node.Told != Cluster.Census).Select(node => node.Name);
+        .Where(node => !node.IsGone && node.Told != Cluster.Census).Select(node => node.Name);
 
     /// <summary>True when a node was declared dead instead of answering the census. Only that node may have known of some group.</summary>
     public bool HasGap => Nodes.Values.Any(node =>
@@ -44,8 +46,7 @@ internal sealed record RootCopy
 
     public bool IsLeaving(NodeId node) => Node(node) is { IsLeaving: true };
 
-    /// <summary>True for a node that is decommissioned or declared dead.</summary>
-    public bool IsGone(NodeId node) => Node(node) is { IsDead: true } or { State: NodeState.Removed };
+    public bool IsGone(NodeId node) => Node(node) is { IsGone: true };
 
     /// <summary>True during the decommission of a group's node. A node that was no member may leave before another one has come.</summary>
     public bool IsReplacing(PlaceRecord group) =>
@@ -60,6 +61,9 @@ internal sealed record RootCopy
     public bool NeedsNodes(GroupId group, bool isLossy) => MayBegin(group) && !(isLossy && Group(group)?.Nodes.All(IsGone) is false);
 
     public Definition? DefinitionOf(string name, bool isKeyspace) => Created.GetValueOrDefault(Definition.KeyOf(name, isKeyspace));
+
+    /// <inheritdoc cref="Replication.IRoot.PresentOf"/>
+    public GroupId PresentOf(GroupId name) => DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;
 
     /// <summary>True for a group, or the shard of a keyspace, that was created after the end of the census.</summary>
     public bool IsCreatedLater(GroupId group) =>

@@ -99,6 +99,9 @@ internal sealed record NodeRecord(NodeCard Card, NodeState State)
 
     public bool IsLeaving => State is NodeState.Draining or NodeState.Removed;
 
+    /// <summary>True for a node that is decommissioned or declared dead.</summary>
+    public bool IsGone => IsDead || State is NodeState.Removed;
+
     /// <summary>The key of the row that keeps a decommissioned folder out, even when its name is used again.</summary>
     public static string TombstoneOf(Incarnation folder) => $"removed/{folder}";
 

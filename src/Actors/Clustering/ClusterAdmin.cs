@@ -132,8 +132,6 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
             var outcome = e.Outcome is Outcome.Failed ? Outcome.Failed : Outcome.Unknown;       // the move cannot be repeated
             throw new OperationFailedException(outcome, $"{target} has a copy of {shard} now, but {source} has not left: {e.Message}");
         }
-
-        static OperationFailedException Misuse(string why) => new(Outcome.Failed, why) { IsMisuse = true };
     }
 
     public Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default) =>

@@ -78,7 +78,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
     private static void Require(bool condition, string rule)
     {
         if (!condition)
-            throw new OperationFailedException(Outcome.Failed, rule) { IsMisuse = true };
+            throw GroupOperator.Misuse(rule);
     }
 
     private BackupStatus StatusOf(BackupRecord record) => new()

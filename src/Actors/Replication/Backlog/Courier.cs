@@ -95,8 +95,7 @@ internal sealed class Courier
     public void EndBatch(GroupId group, in GroupReply reply, TimeSpan now)
     {
         if (reply.Outcome is not Outcome.Ok)
-            Fail($"group '{group.Name}' {(reply.Error == Applier.UnknownOperation ? "needs all its nodes up with this version"
-                : $"is down ({reply.Error})")}", now);
+            Fail(GroupOperations.WhyFailed(group.Name, reply.Error), now);
         foreach (var (kind, row, (outcome, reason)) in _lanes[group].EndBatch(reply))
         {
             if (outcome is not (Outcome.Ok or Outcome.Failed))

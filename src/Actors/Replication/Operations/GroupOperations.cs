@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.Replication.Client;
 using Actors.Timing;
 
@@ -126,11 +127,14 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var reply = await SubmitAsync(describe, limit).WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return StateFacts.Of(reply);
-            var why = reply.Error == Applier.UnknownOperation ? "needs all its nodes up with this version" : $"is down ({reply.Error})";
             if (Time.GetElapsedTime(start) >= limit)
-                throw new OperationFailedException(Outcome.Unavailable, $"group '{group.Id}' {why}");
+                throw new OperationFailedException(Outcome.Unavailable, WhyFailed(group.Id, reply.Error));
         }
     }
+
+    /// <summary>One line for a person about an operation that a group has not carried out.</summary>
+    public static string WhyFailed(GroupId name, string error) =>
+        $"group '{name}' {(error == Applier.UnknownOperation ? "needs all its nodes up with this version" : $"is down ({error})")}";
 
     public Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
     {

@@ -78,6 +78,8 @@ internal sealed class GroupOperator(GroupHandle group, Action<object> client)
 
     public static OperationFailedException Refused(string why) => new(Outcome.Failed, why);
 
+    public static OperationFailedException Misuse(string why) => new(Outcome.Failed, why) { IsMisuse = true };
+
     private async Task AskLeaderAsync(Func<NodeId, Action<string>, object> request, TimeSpan timeout, CancellationToken cancellation)
     {
         var start = Time.GetTimestamp();

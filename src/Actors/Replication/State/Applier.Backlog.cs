@@ -35,8 +35,7 @@ internal sealed partial class Applier
 
     private void OperateOnBacklog(in Operation operation)
     {
-        if (Level < GroupLevel.Backlogs)
-            throw new MalformedException("no group has a backlog at this level");       // older programs store the same refusal
+        RequireLevel(GroupLevel.Backlogs);
         if (Restoring is { } restoring)
             throw new CommandRejectedException(restoring.Line);
         if (operation.Kind is OperationKind.BacklogReview)

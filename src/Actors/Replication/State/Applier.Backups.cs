@@ -21,8 +21,7 @@ internal sealed partial class Applier
 
     private void OperateForBackup(in Operation operation)
     {
-        if (Level < GroupLevel.Backups)
-            throw new MalformedException("a cluster has no backups at this level");     // older programs store the same refusal
+        RequireLevel(GroupLevel.Backups);
         switch (operation.Kind)
         {
             case OperationKind.Hold when Restoring is { } restoring:

@@ -420,10 +420,15 @@ internal sealed partial class Applier
             (_machine as IBackupAware)?.OnClusterRestored(_context);
     }
 
+    private void RequireLevel(int level)
+    {
+        if (Level < level)
+            throw new MalformedException("the operation is unknown at this level");     // older programs store the same refusal
+    }
+
     private void Delete(in Operation operation)
     {
-        if (Level < GroupLevel.Deletions)
-            throw new MalformedException("no group is deleted at this level");      // older programs store the same refusal
+        RequireLevel(GroupLevel.Deletions);
         if (operation.Number != Generation)
             throw new CommandRejectedException(Deleted);        // a late request for the first generation, whose id is the name
         if (operation.Kind is OperationKind.MayDelete)
@@ -434,8 +439,7 @@ internal sealed partial class Applier
 
     private PurgeStep ContinuePurge(ReadOnlySpan<byte> from)
     {
-        if (Level < GroupLevel.Purges)
-            throw new MalformedException("the operation is unknown at this level");     // older programs store the same refusal
+        RequireLevel(GroupLevel.Purges);
         if (_machine is IQuotesData machine)
         {
             if (_tokens.Shorten(machine, from, PurgeStep.Tokens) is { Length: > 0 } next)

@@ -35,7 +35,7 @@ internal sealed class WallClocks(NodeId self, IClock clock)
     /// <summary>Null until a majority has reported.</summary>
     public GroupTime? TimeOf(IReadOnlyList<MemberId> members)
     {
-        var (now, known, majority) = (ClockReading.Of(clock), 0, (members.Count / 2) + 1);
+        var (now, known, majority) = (ClockReading.Of(clock), 0, Quorum.Majority(members.Count));
         Span<long> earliest = stackalloc long[members.Count], latest = stackalloc long[members.Count];
         for (var i = 0; i < members.Count; i++)
         {

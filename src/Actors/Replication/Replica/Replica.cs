@@ -58,8 +58,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _applier = new Applier(
             machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown)
         {
-            Group = settings.Id.Value,
-            Generation = settings.Id.Generation,
+            Group = settings.Id,
             FirstRevision = settings.FirstRevision,
             WhyClosed = () => environment.Root?.WhyClosed(settings.Id),
         };

@@ -17,15 +17,12 @@ internal sealed partial class Applier
 
     private long _wallTime;
 
-    /// <summary>The id of the group. Two groups may have equal logs.</summary>
-    public string Group { get; init; } = "";
-
     /// <summary>Null when the state machine has no backlog.</summary>
     public BacklogIndex? Backlog => _space.Backlog;
 
     public bool TakesSteps => Level >= GroupLevel.Backlogs && Restoring is null && !_isDeleted;
 
-    private UInt128 UniqueId => Hash ^ XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(Group), Revision);
+    private UInt128 UniqueId => Hash ^ XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(Group.Value), Revision);
 
     // A review names keys, which must not outlive a purge in a session.
     private static Applied ReplyToKeep(in LogEntry entry, in Applied reply) =>

@@ -50,8 +50,8 @@ internal sealed partial class Applier
         _context = new Context(this);
     }
 
-    /// <summary>See <see cref="GroupId.InGeneration"/>.</summary>
-    public int Generation { get; init; } = 1;
+    /// <summary>The id of the group, with its generation. Two groups may have equal logs.</summary>
+    public GroupId Group { get; init; }
 
     /// <summary>See <see cref="GroupSettings.FirstRevision"/>.</summary>
     public long FirstRevision { get; init => _revisionsAhead = field = value; }
@@ -177,7 +177,8 @@ internal sealed partial class Applier
     public string WhyNoSession(long timestamp) => View is not null && _sessions.AreInUse(timestamp, Limits.MaxSessions) ? AllInUse : "";
 
     /// <summary>The id of the session that an entry opens. No other generation has it, because a client may outlive its group.</summary>
-    public LogPosition SessionOf(in LogEntry entry) => new(new Epoch(entry.Epoch.Value + ((long)(Generation - 1) << 40)), entry.Index);
+    public LogPosition SessionOf(in LogEntry entry) =>
+        new(new Epoch(entry.Epoch.Value + ((long)(Group.Generation - 1) << 40)), entry.Index);
 
     /// <summary>Applies the next committed entry.</summary>
     public Applied Apply(in LogEntry entry)
@@ -429,7 +430,7 @@ internal sealed partial class Applier
     private void Delete(in Operation operation)
     {
         RequireLevel(GroupLevel.Deletions);
-        if (operation.Number != Generation)
+        if (operation.Number != Group.Generation)
             throw new CommandRejectedException(Deleted);        // a late request for the first generation, whose id is the name
         if (operation.Kind is OperationKind.MayDelete)
             return;

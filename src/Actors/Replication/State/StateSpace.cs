@@ -24,7 +24,6 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
     private readonly HashSet<byte[]> _unstored = new(BytesComparer.Instance);      // changed keys that the store is known to lack
     private Dictionary<byte[], byte[]?> _changes = new(BytesComparer.Instance);
-    private Dictionary<byte[], byte[]?>? _flushing;
     private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
     private bool _inCommand;
 
@@ -38,7 +37,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public long DeletedBytes { get; private set; }
 
     /// <summary>True while a batch is on its way to the store.</summary>
-    public bool IsFlushing => _flushing is not null;
+    public bool IsFlushing { get; private set; }
 
     public int Level { get; set; } = GroupLevel.First;
 
@@ -113,7 +112,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public FrozenState Freeze() => new(store.SnapshotOfState(), keys, [.. Unwritten()]);
 
     // The latest change of each key.
-    private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() => _flushing is null ? _changes : _changes.Concat(_flushing.Where(change => !_changes.ContainsKey(change.Key)));
+    private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() =>
+        IsFlushing ? _changes.Concat(_lastBatch!.Where(change => !_changes.ContainsKey(change.Key))) : _changes;
 
     /// <summary>A copy of the changes between two keys, in the order of the keys.</summary>
     /// <remarks>Most scans end after one page. So a heap sorts only the changes that are read.</remarks>
@@ -195,7 +195,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Returns all changes as one batch. They stay readable until <see cref="Flushed"/>.</summary>
     public WriteSet TakeFlush()
     {
-        InvariantViolation.Require(_flushing is null, "a second state flush began before the first had ended");
+        InvariantViolation.Require(!IsFlushing, "a second state flush began before the first had ended");
         var writes = new WriteSet(_changes.Count);
         // RocksDB inserts ordered keys faster.
         foreach (var (key, value) in _changes.OrderBy(change => change.Key, BytesComparer.Instance))
@@ -207,12 +207,12 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         }
 
         _unstored.Clear();
-        (_flushing, _lastBatch, _changes, ChangedBytes) = (_changes, _changes, new(BytesComparer.Instance), 0);
+        (IsFlushing, _lastBatch, _changes, ChangedBytes) = (true, _changes, new(BytesComparer.Instance), 0);
         return writes;
     }
 
     /// <summary>Notes that the batch is in the store.</summary>
-    public void Flushed() => _flushing = null;
+    public void Flushed() => IsFlushing = false;
 
     private void SetRow(byte[] key, byte[]? value)
     {

@@ -27,7 +27,6 @@ internal sealed class BackupSwarm : WholeNodeSwarm
     private readonly CauseChains _chains;
     private readonly BackupRules _rules;
     private readonly HashSet<UInt128> _cuts = [];
-    private double _accidents;
     private bool _isRestoring;
 
     private BackupSwarm(SimCluster cluster)
@@ -235,11 +234,5 @@ internal sealed class BackupSwarm : WholeNodeSwarm
                 member?.Machine.Pause(BackupLock.Patience + Seconds(0, 8), clockStops: _random.Chance(0.5));
         });
         return true;
-    }
-
-    private void Heal()
-    {
-        _accidents = 0;
-        _simulation.Heal();
     }
 }

@@ -31,7 +31,6 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private string _trouble = "it has not ended";
     private (GroupId Group, Epoch Epoch, TimeSpan Until) _muted;
     private TimeSpan _closesAt;
-    private double _accidents;
 
     private BankSwarm(SimCluster cluster)
         : base(cluster)
@@ -263,11 +262,5 @@ internal sealed class BankSwarm : WholeNodeSwarm
             Awake.Find(member => member.Name == node)?.Start();
         else
             _simulation.After(Seconds(1, 3), _simulation.Network.Isolate(node).End);
-    }
-
-    private void Heal()
-    {
-        _accidents = 0;
-        _simulation.Heal();
     }
 }

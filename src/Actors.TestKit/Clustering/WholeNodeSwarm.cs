@@ -8,6 +8,7 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
     protected readonly SimCluster _cluster = cluster;
     protected readonly Simulation _simulation = cluster.Simulation;
     protected readonly SeededRandom _random = cluster.Simulation.RandomFor("swarm");
+    protected double _accidents;        // the chance of a fault at a critical moment, beside those of the plan
 
     /// <summary>The number of answers that the clients have got.</summary>
     protected abstract int Answers { get; }
@@ -32,6 +33,12 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
         {
             SynchronizationContext.SetSynchronizationContext(context);
         }
+    }
+
+    protected void Heal()
+    {
+        _accidents = 0;
+        _simulation.Heal();
     }
 
     protected void RequireNoThrow()

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
@@ -39,13 +38,6 @@ internal static class BacklogCommand
         var id = new Option<string?>("--id") { Description = "One item [default: all of the list]", HelpName = "ID" };
         return ClientCommand.Create(terminal, name, description, [list, id], async context =>
         {
-            // These options would be accepted before the verb too, and the items of the default group would be dropped.
-            if (context.Parsed.CommandResult.Parent is CommandResult parent
-                && parent.Children.OfType<OptionResult>().FirstOrDefault(option => !option.Implicit) is { } early)
-            {
-                throw new CommandException(ExitCode.Usage, $"write {early.Option.Name} after 'backlog {name}'");
-            }
-
             var one = context.Parsed.GetValue(id) is { } text ? $"&id={Uri.EscapeDataString(text)}" : "";
             var path = $"{context.Path}/backlog/{name}?list={Uri.EscapeDataString(context.Parsed.GetValue(list)!)}{one}";
             await terminal.Text.WriteLineAsync($"{(await context.WriteAsync(HttpMethod.Post, path)).As<BacklogChange>().Count}");

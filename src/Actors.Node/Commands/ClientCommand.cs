@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
@@ -42,6 +43,13 @@ internal static class ClientCommand
         command.Add(token);
         command.SetAction(async parsed =>
         {
+            // Before a verb, the parser gives an option to the outer command. The verb would then change the default cluster or group.
+            if (parsed.CommandResult.Parent is CommandResult parent
+                && parent.Children.OfType<OptionResult>().FirstOrDefault(option => !option.Implicit) is { } early)
+            {
+                throw new CommandException(ExitCode.Usage, $"write {early.Option.Name} after '{parent.Command.Name} {name}'");
+            }
+
             if (hasGroup && parsed.GetValue(group) is "")
                 throw new CommandException(ExitCode.Usage, "--group is empty: give the name of a group, such as default");
             var identity = Identity(terminal, parsed.GetValue(at), parsed.GetValue(certs), parsed.GetValue(token));

@@ -305,6 +305,14 @@ public sealed class CliTests : CommandTest
     }
 
     [Theory]
+    [InlineData("nodes", "decommission")]
+    [InlineData("projections", "rebuild")]
+    [InlineData("balance", "drain")]
+    [InlineData("shards", "merge")]
+    public async Task An_option_before_the_verb_is_refused(string command, string verb) => Assert.Equal(
+        (2, "", $"write --at after '{command} {verb}'\n"), await RunAsync(command, "--at", Node.Url, verb, "a", "--at", Node.Url));
+
+    [Theory]
     [InlineData("pt a b", "'pt' is not a command here: did you mean put? See: actors --help")]
     [InlineData("group crate x", "'crate' is not a command here: did you mean create? See: actors group --help")]
     [InlineData("put a b --if-mising", "'--if-mising' is not an option here: did you mean --if-missing? See: actors put --help")]

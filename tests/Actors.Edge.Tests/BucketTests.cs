@@ -55,6 +55,18 @@ public sealed class BucketTests
     }
 
     [Fact]
+    public async Task The_refusal_of_a_range_keeps_the_length_of_the_object()
+    {
+        await using var edge = await TestEdge.StartAsync("cache = off\n" + Bucket);
+        edge.Origin = context =>
+        {
+            context.Response.Headers.ContentRange = "bytes */5";
+            return Results.Text("InvalidRange", statusCode: 416).ExecuteAsync(context);
+        };
+        Assert.Contains("Content-Range: bytes */5", await edge.HeadersAsync("GET", "/a", "Range: bytes=5-"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_edge_of_a_network_refuses_a_bucket_that_its_own_settings_do_not_list()
     {
         using var network = new TestNetwork();

@@ -42,8 +42,11 @@ internal sealed class Buckets(IReadOnlyDictionary<string, BucketSettings> listed
             && type.ToString() is "application/x-directory" or "httpd/unix-directory";
         if (isFolder || !(response.IsSuccessStatusCode || status is HttpStatusCode.NotModified))
         {
+            var error = Error(isFolder ? HttpStatusCode.NotFound : status < HttpStatusCode.BadRequest ? HttpStatusCode.BadGateway : status);
+            if (error.StatusCode is HttpStatusCode.RequestedRangeNotSatisfiable)
+                error.Content.Headers.ContentRange = response.Content.Headers.ContentRange;
             response.Dispose();
-            return Error(isFolder ? HttpStatusCode.NotFound : status < HttpStatusCode.BadRequest ? HttpStatusCode.BadGateway : status);
+            return error;
         }
 
         foreach (var (name, _) in response.Headers.NonValidated.ToArray())

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Hosting.Configuration.Hocon;
+using Actors.Hosting.Platform;
 using Akka.Configuration;
 
 namespace Actors.Hosting.Configuration;
@@ -63,7 +64,7 @@ internal static partial class FolderName
     private static string? Start(string name, string folder)
     {
         if (name == "~")
-            return $"${{HOME}}{(folder.Length > 1 ? HoconLexer.Quote(folder[1..]) : "")} for the home folder";
+            return $"${{{HomeFolder.Variable}}}{(folder.Length > 1 ? HoconLexer.Quote(folder[1..]) : "")} for the home folder";
         if (name.StartsWith('~'))
             return $"{HoconLexer.Quote("/home/" + folder[1..])} for the home folder of {name[1..]}";
         if (name == "file:")

@@ -28,6 +28,8 @@ public sealed class FolderNameTests : IDisposable
     {
         if (written.Contains('\\'))
             Needs.Unix("where a backslash can be part of a name");
+        if (OperatingSystem.IsWindows() && written.Contains('~'))
+            message = message.Replace("HOME", "USERPROFILE", StringComparison.Ordinal);
         var file = Write(written);
 
         Assert.Equal($"actors.data-directory = {message} ({file}:4)", Assert.Throws<ConfigurationException>(() => ReplicationOptions.Read(ConfigFile.Load(file))).Message);

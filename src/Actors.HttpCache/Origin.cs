@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Telemetry;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -13,15 +14,12 @@ namespace Actors.HttpCache;
 /// <summary>Another server whose responses are cached. Its address never depends on the request.</summary>
 internal sealed class Origin(Forwarder forwarder, Uri address, string host, HttpMessageInvoker client, ILogger log)
 {
-    /// <summary>Between two messages about failures, however many requests fail.</summary>
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
-
     private readonly string _address = address.AbsoluteUri.TrimEnd('/');
     private readonly OriginNames _names = new([address.AbsoluteUri], host);
 
     /// <summary>Marks what this object sends (RFC 8586).</summary>
     private readonly string _mark = $"actors-{Guid.NewGuid():N}";
-    private long _nextReport;
+    private readonly WarningLimit _warnings = new(TimeSpan.FromSeconds(5), TimeProvider.System);
 
     /// <param name="encodingOf">How the server has read a header of a client's request; null for UTF-8.</param>
     public static SocketsHttpHandler CreateHandler(HttpCacheOptions options, Func<string, Encoding?> encodingOf)
@@ -69,9 +67,7 @@ internal sealed class Origin(Forwarder forwarder, Uri address, string host, Http
 
     private void Report(string method, string target, Exception? error)
     {
-        var now = Environment.TickCount64;
-        var next = Volatile.Read(ref _nextReport);
-        if (now < next || Interlocked.CompareExchange(ref _nextReport, now + (long)ReportInterval.TotalMilliseconds, next) != next)
+        if (!_warnings.TryTake())
             return;
         var reason = error?.GetBaseException().Message ?? "no answer in time";
         log.LogWarning("{Origin} failed to answer {Method} {Url}: {Reason}", address.AbsoluteUri, method, target, reason);

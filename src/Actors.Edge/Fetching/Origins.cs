@@ -1,6 +1,7 @@
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Telemetry;
 using Actors.HttpCache.Values;
 using Actors.Regions;
 using Microsoft.Extensions.Logging;
@@ -23,7 +24,7 @@ internal sealed class Origins(
     private readonly Chooser<string> _chooser = new(random);
     private readonly Dictionary<string, (TimeSpan Latency, TimeSpan At)> _fastest = [];
     private readonly Buckets _buckets = new(settings.Buckets);
-    private TimeSpan _nextWarning;
+    private readonly WarningLimit _warnings = new(TimeSpan.FromSeconds(5), time);
 
     private TimeSpan Now => time.GetElapsedTime(0);
 
@@ -84,14 +85,8 @@ internal sealed class Origins(
     /// <summary>Logs one line in five seconds, however many requests fail.</summary>
     public void Warn(string subject, string reason)
     {
-        lock (_gate)
-        {
-            if (Now < _nextWarning)
-                return;
-            _nextWarning = Now + TimeSpan.FromSeconds(5);
-        }
-
-        log.LogWarning("{Subject} failed: {Reason}", subject, reason);
+        if (_warnings.TryTake())
+            log.LogWarning("{Subject} failed: {Reason}", subject, reason);
     }
 
     /// <summary>An origin that has failed often comes last, even after the second origins.</summary>

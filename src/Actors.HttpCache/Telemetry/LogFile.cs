@@ -15,11 +15,11 @@ internal sealed class LogFile : IDisposable
     private readonly ILogger _log;
     private readonly Thread _writer;
     private readonly object _gate = new();
+    private readonly WarningLimit _warnings = new(TimeSpan.FromMinutes(1), TimeProvider.System);
     private byte[] _waiting = new byte[BufferBytes];
     private FileStream? _file;
     private int _length;
     private long _dropped;
-    private long _silentUntil;
     private bool _isClosed;
 
     public LogFile(string path, ILogger log)
@@ -118,9 +118,7 @@ internal sealed class LogFile : IDisposable
 
     private void Warn(string reason)
     {
-        if (Environment.TickCount64 < _silentUntil)
-            return;
-        _silentUntil = Environment.TickCount64 + 60_000;
-        _log.LogWarning("The access log {Path} has dropped {Count} lines since the start: {Reason}", _path, Dropped, reason);
+        if (_warnings.TryTake())
+            _log.LogWarning("The access log {Path} has dropped {Count} lines since the start: {Reason}", _path, Dropped, reason);
     }
 }

@@ -10,7 +10,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
 using Akka.Event;
-using Akka.Remote.Transport.DotNetty;
 
 namespace Actors.Hosting.Clients;
 
@@ -71,8 +70,8 @@ internal sealed class ClientExtension : IExtension, IHostedNode
 
     private ConnectionTls? TlsOf(ActorSystem system, ILoggingAdapter log)
     {
-        if (system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } validator } ssl })
-            return new ConnectionTls(ssl.Certificate, validator, log);
+        if (ConnectionTls.Of(system, log) is { } tls)
+            return tls;
         return _setup.Insecure || !Listening.HasTls(system.Settings.Config) ? null : throw new ConfigurationException(
             "actors.tls.folder is missing: a client node cannot use the TLS of Akka.Remote without a DotNettySslSetup with a validator");
     }

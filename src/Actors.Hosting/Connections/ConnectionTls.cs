@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Actors.Hosting.Platform;
+using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport.DotNetty;
 
@@ -13,6 +14,12 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
 {
     /// <summary>Has the renewed certificate and the intermediate ones. Null with an application's own TLS.</summary>
     public NodeIdentity? Identity { get; } = validator.Target as NodeIdentity;
+
+    /// <summary>Null unless the system has a setup for TLS with a validator.</summary>
+    public static ConnectionTls? Of(ActorSystem system, ILoggingAdapter log) =>
+        system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } check } ssl }
+            ? new ConnectionTls(ssl.Certificate, check, log)
+            : null;
 
     /// <summary>Opens a connection and secures it.</summary>
     public async Task<Stream> OpenAsync(string host, int port, CancellationToken cancellation)

@@ -6,7 +6,6 @@ using Actors.Hosting.Configuration;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
-using Akka.Remote.Transport.DotNetty;
 
 namespace Actors.Hosting.Connections;
 
@@ -43,8 +42,7 @@ internal sealed class DirectConnections : IExtension
         _settings = node?.Direct ?? DirectBlock.Read(system.Settings.Config).Validated();
         Senders = new Senders(system, node?.Faults);
         var isSecured = config.GetBoolean("enable-ssl");
-        if (isSecured && system.Settings.Setup.Get<DotNettySslSetup>() is { HasValue: true, Value: { CustomValidator: { } validator } ssl })
-            _tls = new ConnectionTls(ssl.Certificate, validator, _log);
+        _tls = isSecured ? ConnectionTls.Of(system, _log) : null;
         AreAllowed = _settings.Enabled && (!isSecured || _tls is not null);
         if (AreAllowed)
             Listen(config);

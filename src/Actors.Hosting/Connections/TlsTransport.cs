@@ -6,7 +6,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
-using Akka.Remote.Transport.DotNetty;
 
 namespace Actors.Hosting.Connections;
 
@@ -36,11 +35,10 @@ internal sealed class TlsTransport : Transport
         (System, Config, SchemeIdentifier) = (system, config, "ssl.tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? 128_000;
         _openingLimit = config.GetTimeSpan("connection-timeout");
-        if (system.Settings.Setup.Get<DotNettySslSetup>() is not { HasValue: true, Value: { CustomValidator: { } validator } ssl })
-            throw new ConfigurationException("NodeIdentity.ToConfig() needs NodeIdentity.ToSetup() in the setup of the actor system");
+        _tls = ConnectionTls.Of(system, Logging.GetLogger(system, typeof(TlsTransport)))
+            ?? throw new ConfigurationException("NodeIdentity.ToConfig() needs NodeIdentity.ToSetup() in the setup of the actor system");
         if (config.GetString("byte-order", "") == "big-endian" || config.GetBoolean("enable-backwards-compatibility"))
             throw new ConfigurationException("with an authority, byte-order and enable-backwards-compatibility must keep Akka's defaults");
-        _tls = new ConnectionTls(ssl.Certificate, validator, Logging.GetLogger(system, typeof(TlsTransport)));
         _tls.Identity?.IsRenewedEverywhere = true;
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -51,16 +50,8 @@ internal sealed class GroupsEndpoint(IGroupCatalog catalog)
     public async Task CreateAsync(HttpContext context, bool isKeyspace = false)
     {
         _ = new Query(context);
-        NewGroup? wanted;
-        try
-        {
-            wanted = JsonSerializer.Deserialize<NewGroup>((await RequestBody.ReadAsync(context.Request, MaxBodyBytes, "the description of a group")).Span, JsonSerializerOptions.Web);
-        }
-        catch (JsonException)
-        {
-            wanted = null;
-        }
-
+        var body = await RequestBody.ReadAsync(context.Request, MaxBodyBytes, "the description of a group");
+        var wanted = RequestBody.TryParse<NewGroup>(body);
         if (wanted?.Name is not { } name)
             throw new ProblemException(Problem.BadParameter("body", "must be JSON such as {\"name\": \"orders\", \"settings\": {\"commit\": \"majority\"}}; all values are texts"));
         var settings = wanted.Settings ?? [];

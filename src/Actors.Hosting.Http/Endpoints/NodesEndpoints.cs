@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -61,7 +60,8 @@ internal static class NodesEndpoints
 
     private static async Task BeginAsync(HttpContext context, IClusterAdmin admin)
     {
-        if (Parse(await RequestBody.ReadAsync(context.Request, MaxBodyBytes, "the list of nodes")) is not { Nodes: [_, ..] } wanted)
+        var body = await RequestBody.ReadAsync(context.Request, MaxBodyBytes, "the list of nodes");
+        if (RequestBody.TryParse<NewDecommission>(body) is not { Nodes: [_, ..] } wanted)
             throw new ProblemException(Problem.BadParameter("body", "must be JSON such as {\"nodes\": [\"n4\"], \"dead\": false}"));
         List<NodeId> nodes = [.. wanted.Nodes.Select(name => Query.NodeNamed("nodes", name ?? "")).Distinct()];
         await admin.DecommissionAsync(nodes, wanted.Dead, context.RequestAborted);
@@ -81,16 +81,4 @@ internal static class NodesEndpoints
     }
 
     private static NodeId NodeOf(HttpContext context) => Query.NodeNamed("node", (string)context.Request.RouteValues["node"]!);
-
-    private static NewDecommission? Parse(ReadOnlyMemory<byte> body)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<NewDecommission>(body.Span, JsonAnswer.Options);
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 }

@@ -25,6 +25,19 @@ internal static class RequestBody
         }
     }
 
+    /// <summary>Reads a JSON body. Null for a wrong one.</summary>
+    public static T? TryParse<T>(ReadOnlyMemory<byte> body) where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(body.Span, JsonAnswer.Options);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
     /// The whole body. A body of more than <paramref name="limit"/> bytes is refused with status 413. The error calls it
     /// <paramref name="name"/>.

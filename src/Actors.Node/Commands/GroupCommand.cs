@@ -18,7 +18,7 @@ internal static class GroupCommand
     private static Command List(Terminal terminal) => ClientCommand.Create(terminal, "list", "Prints the names of all groups, their protocols, and whether they were configured or created", [], async context =>
     {
         var answer = await context.ReadAsync("/v1/groups");
-        foreach (var group in answer.As<Catalog>().Groups)
+        foreach (var group in answer.As<GroupList>().Groups)
             await terminal.Text.WriteLineAsync($"{group.Name}\t{group.Protocol}\t{(group.Created ? "created" : "configured")}");
         return ExitCode.Ok;
     }, hasGroup: false);
@@ -74,6 +74,4 @@ internal static class GroupCommand
     }
 
     private static Argument<string> NameArgument() => new("NAME") { Description = "The name of the group" };
-
-    private sealed record Catalog(IReadOnlyList<CatalogEntry> Groups);
 }

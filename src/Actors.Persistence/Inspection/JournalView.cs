@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Storage;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Configuration;
@@ -20,8 +21,6 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
 
     /// <summary>How long a request waits for a group. A person waits for the answer, and an election takes less.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-
-    private static readonly Comparer<byte[]> ByBytes = Comparer<byte[]>.Create((one, other) => one.AsSpan().SequenceCompareTo(other));
 
     public IReadOnlyList<string> Groups => groups.Names;
 
@@ -49,7 +48,7 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
 
         // After the end of a group's page, that group may have ids that were not read. So the merged page ends there too.
         var ends = pages.Where(page => page.HasMore).Select(page => page.Ids[^1].Id).ToHashSet();
-        var all = pages.SelectMany(page => page.Ids).OrderBy(entry => Encoding.UTF8.GetBytes(entry.Id), ByBytes).ToList();
+        var all = pages.SelectMany(page => page.Ids).OrderBy(entry => Encoding.UTF8.GetBytes(entry.Id), BytesComparer.Instance).ToList();
         var complete = ends.Count == 0 ? all.Count : all.FindIndex(entry => ends.Contains(entry.Id)) + 1;
         return new IdPage(all[..Math.Min(complete, limit)], ends.Count > 0 || all.Count > limit);
     }

@@ -70,10 +70,9 @@ internal static class SkipMarks
     /// <summary>Changes the number of the skipped events of an id.</summary>
     public static void Count(IStateSpace state, ReadOnlySpan<byte> id, int change)
     {
-        var (count, value) = (CountOf(state, id) + change, new byte[sizeof(long)]);
-        BinaryPrimitives.WriteInt64LittleEndian(value, count);
+        var count = CountOf(state, id) + change;
         if (count > 0)
-            state.Put(JournalKeys.Skipped(id), value);
+            state.Put(JournalKeys.Skipped(id), EventLists.RowOf(count));
         else
             state.Delete(JournalKeys.Skipped(id));
     }

@@ -26,7 +26,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     private readonly HashSet<MemberId> _departed = [];
     private readonly Dictionary<MemberId, (Life? Life, Epoch Epoch, long Commit)> _told = [];      // the commit index that a member last got from its successor, in this epoch and run
     private readonly Dictionary<Life, (MemberId Id, long Commit)> _commits = [];    // the highest commit index that each run has sent under its present id; an accepted loss may have undone earlier commits
-    private readonly HashSet<MemberId> _caughtUp = [];              // the learners that had everything committed when their predecessor or primary got their acknowledgement
+    private readonly CatchUps _caughtUp = new(simulation, settings);
     private readonly PassedReads _reads = new(simulation);
     private readonly LinkReads? _links = settings.Reads is ReadGuard.Any ? new(simulation) : null;
     private (Epoch Epoch, View? View) _active;
@@ -188,8 +188,7 @@ internal sealed class DirectedInvariants(Simulation simulation, GroupKeys keys, 
     /// <summary>A chain member begins to handle an acknowledgement of its successor. A tail learns no commit index from the learner behind it.</summary>
     public void OnHandled(Life life, Appended m)
     {
-        if (m.Durable >= _commits.GetValueOrDefault(life).Commit)
-            _caughtUp.Add(m.From);
+        _caughtUp.OnAcknowledged(m.From, m.Durable, _commits.GetValueOrDefault(life).Commit);
         if (!_isChain || !_views.TryGetValue(m.Epoch, out var view) || view.Members.TakeWhile(id => id != m.From).LastOrDefault() is not { IsNone: false } link || !view.IsMember(m.From))
             return;
         var told = _told.GetValueOrDefault(link);

@@ -44,7 +44,7 @@ internal sealed class GroupInvariants
         if (settings.Authority is ViewAuthority.Directory && !changesMode)
             _directed = new DirectedInvariants(simulation, _keys, settings);
         else if (_sightings is not null)
-            _quorums = new QuorumInvariants(simulation, _keys, sent, _sightings, id => options.IsReplaced(default, id, Epoch));
+            _quorums = new QuorumInvariants(simulation, settings, _keys, sent, _sightings, id => options.IsReplaced(default, id, Epoch));
         if (settings.Protocol is Protocol.PrimaryBackup && _sightings is not null)
             _reads = new ReadConfirmations(simulation);
         if (_quorums is not null)

@@ -10,7 +10,8 @@ namespace Actors.TestKit;
 /// is committed by a primary of its own epoch, or together with a later entry (Ongaro and Ousterhout, ATC 2014, section 5.4.2).
 /// </remarks>
 internal sealed class QuorumInvariants(
-    Simulation simulation, GroupKeys keys, SentLogs sent, GroupSightings sightings, Func<MemberId, bool> isReplaced)
+    Simulation simulation, GroupSettings settings, GroupKeys keys, SentLogs sent, GroupSightings sightings,
+    Func<MemberId, bool> isReplaced)
 {
     private readonly Dictionary<(Epoch Epoch, MemberId From), long> _acknowledged = [];
     private readonly Dictionary<(Epoch Epoch, NodeId Node, Incarnation Folder), MemberId> _votes = [];      // votes count for each data folder, because its member id can change
@@ -22,7 +23,7 @@ internal sealed class QuorumInvariants(
     private readonly List<(Epoch By, View View, long Index)> _views = [];       // all committed views, each with the epoch that committed it and its index
     private (long Index, UInt128 Hash, Epoch By) _answered;     // the highest entry that was answered to a client, and the epoch of that answer
     private (Epoch Epoch, long Commit) _told;                   // the last commit index that the latest primary has sent
-    private readonly HashSet<MemberId> _caughtUp = [];          // the replicas that had everything committed when the primary got their acknowledgement
+    private readonly CatchUps _caughtUp = new(simulation, settings);
     private LogPosition _newestView;
     private View? _proposed;    // the view at that position
 
@@ -51,8 +52,8 @@ internal sealed class QuorumInvariants(
     /// <summary>A primary begins to handle an acknowledgement of a member or learner.</summary>
     public void OnHandled(Appended m)
     {
-        if (_told.Epoch == m.Epoch && _acknowledged.GetValueOrDefault((m.Epoch, m.From)) >= _told.Commit)
-            _caughtUp.Add(m.From);
+        if (_told.Epoch == m.Epoch)
+            _caughtUp.OnAcknowledged(m.From, _acknowledged.GetValueOrDefault((m.Epoch, m.From)), _told.Commit);
     }
 
     /// <summary>A member votes for <paramref name="candidate"/>.</summary>

@@ -189,6 +189,9 @@ public sealed record GroupSettings
     /// <summary>How long a member may lack entries that a majority holds before the primary proposes to kick it (commit rule all). A slow member can delay writes this long. Default 1 s; above 0.</summary>
     public TimeSpan MaxLagTime { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>A member that is behind for so long is left out.</summary>
+    internal TimeSpan LongestLag => MaxLagTime < KickAfter ? MaxLagTime : KickAfter;
+
     /// <summary>The number of entries that may wait for their commit. Further requests are answered Overloaded. Default 10,000; above 0.</summary>
     public int MaxPendingEntries { get; init; } = 10_000;
 

@@ -25,6 +25,27 @@ public sealed class SlowMemberStoryTests
         story.Whole();
     }
 
+    [Theory]
+    [InlineData(Protocol.PrimaryBackup, false)]
+    [InlineData(Protocol.PrimaryBackup, true)]
+    [InlineData(Protocol.Chain, true)]
+    public void A_node_with_a_slower_disk_becomes_a_member_again_although_the_writes_never_pause(Protocol protocol, bool isDirected)
+    {
+        using var story = new Story(3, s => isDirected ? s with { Protocol = protocol, Authority = ViewAuthority.Directory } : s).Begin();
+        var slow = story.Backup;
+        var cut = story.Simulation.Network.Isolate(slow);
+        Write(story, Seconds(4));
+        Assert.DoesNotContain(slow, story.Status(story.Primary).Members);
+
+        story.Node(slow).Disk.SyncsTake = Ms(50);
+        cut.End();
+        var answers = Write(story, Seconds(8));
+
+        Assert.All(answers, answer => Assert.Equal(Outcome.Ok, story.Ended(answer).Outcome));
+        Assert.All(answers.TakeLast(100), answer => Assert.InRange(answer.Took, Ms(50), Ms(500)));      // they wait for its disk
+        Assert.Contains(slow, story.Status(story.Primary).Members);
+    }
+
     [Fact]
     public void A_backup_that_is_slow_within_its_limits_stays()
     {

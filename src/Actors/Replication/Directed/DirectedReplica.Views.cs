@@ -286,10 +286,10 @@ internal abstract partial class DirectedReplica
 
     private TimeSpan Limit(MemberId id) => _suspected.Contains(id.Node) ? _settings.ElectionTimeout : _settings.KickAfter;
 
-    /// <summary>Proposes that the learner behind this replica becomes a member, when the learner has all committed entries.</summary>
+    /// <summary>Proposes that the learner behind this replica becomes a member, when the learner keeps up with the commits.</summary>
     protected override void PromoteIfCaughtUp(Progress learner)
     {
-        if (_serving && _record!.View.Learners.Contains(learner.Id) && learner.Match >= _commit && !learner.LacksState)
+        if (_serving && _record!.View.Learners.Contains(learner.Id) && learner.KeepsUp(_commit, _settings, Now) && !learner.LacksState)
             Propose(_record.View.WithPromoted(learner.Id));
     }
 

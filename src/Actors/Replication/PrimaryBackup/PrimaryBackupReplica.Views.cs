@@ -107,9 +107,10 @@ internal sealed partial class PrimaryBackupReplica
     {
         if (FillVacancy(learner))
             return;
-        if (!_views.Newest.Learners.Contains(learner.Id) || !_views.MembersSettled || learner.Match < _commit || learner.Id.Joined.Index > _commit)
+        if (!_views.Newest.Learners.Contains(learner.Id) || !_views.MembersSettled || learner.Id.Joined.Index > _commit)
             return;
-        ChangeView(_views.Newest.WithPromoted(learner.Id));
+        if (learner.KeepsUp(_commit, _settings, Now))
+            ChangeView(_views.Newest.WithPromoted(learner.Id));
     }
 
     // No replica has an earlier member id of this node any more. Messages to that id would come back to this replica.

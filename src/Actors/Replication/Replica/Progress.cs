@@ -14,6 +14,8 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     private long _rewoundTo;        // the index from which that rewind sent again
     private long _mayLack;          // the number of entries that the log keeps for this member beyond its limit
     private long _mayKeepBytes;     // the size of the log up to which it does so
+    private (long Commit, TimeSpan At)? _round;     // a learner's round ends when it has what was committed at its beginning
+    private TimeSpan _quickSince;   // when the last slow round ended
 
     public MemberId Id { get; } = id;
 
@@ -66,6 +68,23 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
 
     /// <summary>Notes that the member has all committed entries.</summary>
     public void CaughtUp() => _mayLack = 0;
+
+    /// <summary>True when a learner may become a member. Call it for each acknowledgement, because it measures the rounds.</summary>
+    /// <remarks>
+    /// Commits do not wait for a learner. So under steady writes, one with a slower disk or a longer way never has them all.
+    /// It is enough that its rounds stay well within the limits for a member (Ongaro's thesis on Raft, section 4.2.1).
+    /// </remarks>
+    public bool KeepsUp(long commit, GroupSettings settings, TimeSpan now)
+    {
+        if (Match >= commit)
+            return true;
+        if (Match < _round?.Commit)
+            return false;
+        var isQuick = now - _round?.At <= settings.LongestLag / 2 && !LacksState
+            && commit - Match <= settings.MaxLagEntries && BytesInFlight <= settings.MaxLagBytes;
+        (_round, _quickSince) = ((commit, now), isQuick ? _quickSince : now);
+        return now - _quickSince >= settings.LongestLag;
+    }
 
     /// <summary>The log after this index is kept while the member catches up after a transfer. A member that falls twice as far behind is too slow or gone, and the log is cut again.</summary>
     /// <remarks>That holds for entries and for bytes, because later entries may be much larger than those during the transfer.</remarks>

@@ -60,7 +60,7 @@ internal abstract partial class Replica
     /// <summary>Commits the entries that the group's commit rule allows, and answers the clients that wait for them.</summary>
     protected abstract void AdvanceCommit();
 
-    /// <summary>Makes a learner a member when it holds everything that is committed.</summary>
+    /// <summary>Makes a learner a member when it keeps up with the commits.</summary>
     protected abstract void PromoteIfCaughtUp(Progress learner);
 
     // ---- Reads ----

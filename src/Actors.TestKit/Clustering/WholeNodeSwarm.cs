@@ -1,4 +1,5 @@
 using Actors.Clustering;
+using Actors.Membership;
 
 namespace Actors.TestKit;
 
@@ -53,7 +54,7 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
             return Task.CompletedTask;
         var shard = Any(shards).Group;
         if (_cluster.Root.Group(shard)?.Nodes is [_, ..] holders && node.Nodes.Except(holders).ToList() is [var to] && _random.Chance(0.3))
-            return node.Admin.MoveAsync(shard, Any(holders), to);
+            return MoveAsync(node.Admin, shard, Any(holders), to);
         return shards.Count > 1 + _random.Next(2) ? node.Admin.MergeAsync(shard) : node.Admin.SplitAsync(shard);
     }
 
@@ -73,4 +74,18 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
     protected T Any<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 
     protected TimeSpan Seconds(double least, double most) => _random.Between(TimeSpan.FromSeconds(least), TimeSpan.FromSeconds(most));
+
+    // An operator's move is refused while the balancer is on.
+    private static async Task MoveAsync(IClusterAdmin admin, GroupId shard, NodeId from, NodeId to)
+    {
+        await admin.SetBalanceAsync(isOn: false).ConfigureAwait(false);
+        try
+        {
+            await admin.MoveAsync(shard, from, to).ConfigureAwait(false);
+        }
+        finally
+        {
+            await admin.SetBalanceAsync(isOn: true).ConfigureAwait(false);
+        }
+    }
 }

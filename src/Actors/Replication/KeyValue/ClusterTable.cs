@@ -6,6 +6,9 @@ namespace Actors.Replication.KeyValue;
 /// <param name="group">A group with a <see cref="KeyValueMachine"/>.</param>
 internal sealed class ClusterTable(IReplicatedGroup group)
 {
+    /// <summary>A group may answer reads and no writes for a long time.</summary>
+    private const int MaxFailures = 10;
+
     private readonly KeyValueClient _keys = new(group);
 
     /// <summary>The value of a key; null when it has none.</summary>
@@ -22,7 +25,7 @@ internal sealed class ClusterTable(IReplicatedGroup group)
     /// <exception cref="OperationFailedException">The value is too large, or the group does not answer.</exception>
     public async Task ChangeAsync(string key, Func<byte[]?, byte[]?> change)
     {
-        for (var isInDoubt = false; ;)
+        for (var (isInDoubt, failures) = (false, 0); ;)
         {
             var read = await _keys.GetAsync(key).ConfigureAwait(false);
             if (isInDoubt && read.Outcome is not Outcome.Ok)
@@ -34,8 +37,8 @@ internal sealed class ClusterTable(IReplicatedGroup group)
             if (written.Changed)
                 return;
             isInDoubt |= written.Outcome is Outcome.Unknown;
-            if (written.Outcome is not Outcome.Ok && !isInDoubt)
-                throw new OperationFailedException(written.Outcome, written.Error);
+            if (written.Outcome is not Outcome.Ok && (!isInDoubt || ++failures == MaxFailures))
+                throw new OperationFailedException(isInDoubt ? Outcome.Unknown : written.Outcome, written.Error);
         }
     }
 

@@ -135,6 +135,18 @@ public sealed class CertificateOrderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_certificate_from_a_file_serves_once_the_ordered_one_has_expired()
+    {
+        await RunAsync();
+        var (served, until) = (new ServedCertificates([Record], With("a").Seal, null), Record.Issued!.Until);
+        var fromFile = Record.Issued.Open("site.test", With("a").Seal);
+
+        Assert.NotSame(fromFile, served.Of("site.test", fromFile, until.AddMinutes(-1)));
+        Assert.Same(fromFile, served.Of("site.test", fromFile, until.AddMinutes(1)));
+        Assert.NotNull(served.Of("site.test", null, until.AddMinutes(1)));
+    }
+
+    [Fact]
     public void A_sealed_key_is_not_readable_and_opens_only_for_its_owner()
     {
         var stored = With("a").Seal.NewKey("site.test");

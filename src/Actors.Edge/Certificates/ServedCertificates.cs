@@ -48,7 +48,11 @@ internal sealed class ServedCertificates
     /// <summary>A few certificates: those with errors, and then those that expire first.</summary>
     public IReadOnlyList<CertificateStatus> MostUrgent(DateTimeOffset now) => [.. _urgent.Select(each => CertificateStatus.Of(each, now))];
 
-    public SslStreamCertificateContext? Of(string host) => _byHost.GetValueOrDefault(host).Context;
+    /// <param name="fromFile">Serves when the ordered certificate is missing, or has expired because its renewals fail.</param>
+    public SslStreamCertificateContext? Of(string host, SslStreamCertificateContext? fromFile = null, DateTimeOffset now = default) =>
+        _byHost.GetValueOrDefault(host).Context is not { } ordered ? fromFile
+        : ordered.TargetCertificate.NotAfter < now ? fromFile ?? ordered
+        : ordered;
 
     /// <returns>Null unless the request is for an open challenge. Other tokens may be those of the origin.</returns>
     public Task? AnswerChallenge(HttpContext context)

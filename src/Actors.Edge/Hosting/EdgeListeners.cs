@@ -95,7 +95,7 @@ internal sealed class EdgeListeners : IHostLifetime
 
     private SslServerAuthenticationOptions ForViewer(string host) => new()
     {
-        ServerCertificateContext = Edge.Follower.Sites.CertificateAt(host.ToLowerInvariant())
+        ServerCertificateContext = Edge.Follower.Sites.CertificateAt(host.ToLowerInvariant(), TimeProvider.System.GetUtcNow())
             ?? throw new AuthenticationException("no distribution has a certificate for this host name"),
     };
 

@@ -110,7 +110,8 @@ internal sealed class Sites
 
     /// <summary>The ordered certificate of a host, or else the one from the files of its distribution.</summary>
     /// <param name="host">In lower case.</param>
-    public SslStreamCertificateContext? CertificateAt(string host) => Ordered.Of(host.TrimEnd('.')) ?? AtHost(host)?.Certificate;
+    public SslStreamCertificateContext? CertificateAt(string host, DateTimeOffset now = default) =>
+        Ordered.Of(host.TrimEnd('.'), AtHost(host)?.Certificate, now);
 
     public PemKey? Key(string id, string group) => _keys.TryGetValue(id, out var key) && key.Record.Group == group ? key.Key : null;
 

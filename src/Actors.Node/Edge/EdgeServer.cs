@@ -70,7 +70,8 @@ internal static class EdgeServer
 
     private static SslServerAuthenticationOptions TlsFor(SslClientHelloInfo hello, EdgeSettings settings) => new()
     {
-        ServerCertificateContext = settings.Ordered?.Served.Of(hello.ServerName.TrimEnd('.').ToLowerInvariant())
+        ServerCertificateContext = settings.Ordered?.Served
+            .Of(hello.ServerName.TrimEnd('.').ToLowerInvariant(), settings.Certificate?.Context, TimeProvider.System.GetUtcNow())
             ?? settings.Certificate?.Context ?? throw new AuthenticationException("the edge has no certificate for this host name"),
     };
 

@@ -43,17 +43,20 @@ internal static class ClientCommand
         command.Add(token);
         command.SetAction(async parsed =>
         {
-            // Before a verb, the parser gives an option to the outer command. The verb would then change the default cluster or group.
-            if (parsed.CommandResult.Parent is CommandResult parent
-                && parent.Children.OfType<OptionResult>().FirstOrDefault(option => !option.Implicit) is { } early)
-            {
-                throw new CommandException(ExitCode.Usage, $"write {early.Option.Name} after '{parent.Command.Name} {name}'");
-            }
+            // Before a verb, the parser gives an option to the outer command. The verb must not use its own default instead.
+            var parent = parsed.CommandResult.Parent as CommandResult;
+            var early = parent?.Children.OfType<OptionResult>().Where(each => !each.Implicit).ToDictionary(each => each.Option.Name) ?? [];
+            T? Given<T>(Option<T> option) =>
+                early.TryGetValue(option.Name, out var given) && parsed.GetResult(option)?.Implicit is not false
+                    ? given.GetValueOrDefault<T>()
+                    : parsed.GetValue(option);
+            if (command.Options.Except([at, timeout, certs, token]).FirstOrDefault(option => early.ContainsKey(option.Name)) is { } lost)
+                throw new CommandException(ExitCode.Usage, $"write {lost.Name} after '{parent!.Command.Name} {command.Name}'");
 
             if (hasGroup && parsed.GetValue(group) is "")
                 throw new CommandException(ExitCode.Usage, "--group is empty: give the name of a group, such as default");
-            var identity = Identity(terminal, parsed.GetValue(at), parsed.GetValue(certs), parsed.GetValue(token));
-            using var client = new NodeClient(Nodes(terminal, parsed.GetValue(at)), TimeSpan.FromSeconds(parsed.GetValue(timeout)!.Value), identity);
+            var identity = Identity(terminal, Given(at), Given(certs), Given(token));
+            using var client = new NodeClient(Nodes(terminal, Given(at)), TimeSpan.FromSeconds(Given(timeout)!.Value), identity);
             return await run(new ClientContext(parsed, client, hasGroup ? Uri.EscapeDataString(parsed.GetValue(group)!) : "", terminal)
             {
                 Keyspace = hasKeyspace && KeyspaceOf(parsed, keyspace, group) is { } name ? Uri.EscapeDataString(name) : null,

@@ -309,8 +309,12 @@ public sealed class CliTests : CommandTest
     [InlineData("projections", "rebuild")]
     [InlineData("balance", "drain")]
     [InlineData("shards", "merge")]
-    public async Task An_option_before_the_verb_is_refused(string command, string verb) => Assert.Equal(
-        (2, "", $"write --at after '{command} {verb}'\n"), await RunAsync(command, "--at", Node.Url, verb, "a", "--at", Node.Url));
+    public async Task The_address_of_a_node_also_counts_before_the_verb(string command, string verb)
+    {
+        var stopped = $"127.0.0.1:{Ports.Free(1)[0]}";
+        var (_, _, error) = await TestTerminal.RunAsync(command, "--at", $"http://{stopped}", "--timeout", "0.2", verb, "a");
+        Assert.Contains(stopped, error, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("pt a b", "'pt' is not a command here: did you mean put? See: actors --help")]

@@ -88,6 +88,8 @@ internal static class TokenCommand
         try
         {
             File.WriteAllLines(target + ".new", lines);
+            using (var written = File.OpenWrite(target + ".new"))
+                written.Flush(flushToDisk: true);
             if (File.Exists(target))
                 FileRights.Copy(target, target + ".new");
             SharedFile.MoveOver(target + ".new", target);

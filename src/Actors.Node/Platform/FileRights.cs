@@ -1,10 +1,11 @@
+using System.Runtime.InteropServices;
 using System.Security.AccessControl;
 using System.Security.Principal;
 
 namespace Actors.Node.Platform;
 
-/// <summary>Who may read a file: its mode, or its access list on Windows.</summary>
-internal static class FileRights
+/// <summary>Who may read a file: its owner and mode, or its access list on Windows.</summary>
+internal static partial class FileRights
 {
     /// <summary>Creates a file that only this user can read.</summary>
     public static FileStream CreateSecret(string path)
@@ -26,6 +27,8 @@ internal static class FileRights
     {
         if (!OperatingSystem.IsWindows())
         {
+            if (OperatingSystem.IsLinux())
+                CopyOwner(from, to);
             File.SetUnixFileMode(to, File.GetUnixFileMode(from));
             return;
         }
@@ -35,4 +38,19 @@ internal static class FileRights
         rights.SetSecurityDescriptorBinaryForm(read.GetSecurityDescriptorBinaryForm(), AccessControlSections.Access);
         new FileInfo(to).SetAccessControl(rights);
     }
+
+    // Only root may give a file away. Another user keeps at least the group.
+    private static void CopyOwner(string from, string to)
+    {
+        const int WorkingFolder = -100, UserAndGroup = 0x18, User = 5, Group = 6, Unchanged = -1;
+        Span<int> status = stackalloc int[64];
+        if (Status(WorkingFolder, from, 0, UserAndGroup, status) == 0 && ChangeOwner(to, status[User], status[Group]) != 0)
+            _ = ChangeOwner(to, Unchanged, status[Group]);
+    }
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Status(int folder, string path, int flags, int fields, Span<int> status);
+
+    [LibraryImport("libc", EntryPoint = "chown", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int ChangeOwner(string path, int user, int group);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text.RegularExpressions;
 using Actors.Hosting.Http;
@@ -104,6 +105,19 @@ public sealed partial class RightsTests : IDisposable
         using var refused = await node.Http.GetAsync(new Uri($"http://127.0.0.1:{port}/v1/status"));
         Assert.Equal(HttpStatusCode.Unauthorized, refused.StatusCode);
         await WebNode.RunAsync("group", "show", "default", "--at", $"http://127.0.0.1:{port}", "--token", token);
+    }
+
+    [SkippableFact]
+    public async Task The_file_of_tokens_keeps_its_owner_when_root_changes_it()
+    {
+        Needs.RequireOnLinux(Environment.IsPrivilegedProcess, "root");
+        await NewAsync("old", "read");
+        using var give = Process.Start("chown", ["1234:5678", TokensFile]);
+        await give.WaitForExitAsync();
+        await WebNode.RunAsync("token", "revoke", TokensFile, "old");
+
+        using var stat = Process.Start(new ProcessStartInfo("stat", ["-c", "%u:%g", TokensFile]) { RedirectStandardOutput = true })!;
+        Assert.Equal("1234:5678", await stat.StandardOutput.ReadLineAsync());
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal interface IHostedNode
     ClusterNode Node { get; }
 
     /// <summary>See <see cref="NodeSettings.GroupKeys"/>.</summary>
-    IReadOnlyDictionary<Type, string> GroupKeys { get; }
+    IReadOnlyDictionary<Type, KeyedGroup> GroupKeys { get; }
 
     static IHostedNode Of(ActorSystem system) =>
         system.Settings.Setup.Get<ClientSetup>().HasValue ? ClientExtension.Of(system) : ReplicationExtension.Of(system);

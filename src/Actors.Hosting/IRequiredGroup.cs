@@ -1,4 +1,3 @@
-using Actors.Membership;
 using Actors.Replication;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -22,8 +21,8 @@ internal sealed class FeatureGroup<TKey>(Func<ActorSystem, IReplicatedGroup> fin
 
 internal sealed class RequiredGroup<TKey>(ActorSystem system) : IRequiredGroup<TKey>
 {
-    public IReplicatedGroup Group { get; } = IHostedNode.Of(system).GroupKeys.TryGetValue(typeof(TKey), out var name)
-        ? system.GetReplication().Group(new GroupId(name))
+    public IReplicatedGroup Group { get; } = IHostedNode.Of(system).GroupKeys.TryGetValue(typeof(TKey), out var keyed)
+        ? system.GetReplication().Group(keyed.Name)
         : system.Settings.Setup.Get<FeatureGroup<TKey>>() is { HasValue: true } feature ? feature.Value.In(system)
         : throw new ConfigurationException($"no group has the key {typeof(TKey).Name}: call options.AddGroup<{typeof(TKey).Name}>(...) in WithReplication(...)");
 }

@@ -119,7 +119,7 @@ internal sealed record NodeSettings(
     public bool HasOwnTls { get; init; }
 
     /// <summary>The names of groups by their keys for injection.</summary>
-    public IReadOnlyDictionary<Type, string> GroupKeys { get; init; } = ImmutableDictionary<Type, string>.Empty;
+    public IReadOnlyDictionary<Type, KeyedGroup> GroupKeys { get; init; } = ImmutableDictionary<Type, KeyedGroup>.Empty;
 
     /// <summary>The nodes that get their addresses from the Akka cluster.</summary>
     public IReadOnlyList<NodeId> NodesFromCluster => [.. Nodes.Where(n => n.Value == NodeAddress.FromCluster).Select(n => n.Key)];

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -12,14 +13,28 @@ namespace Actors.Hosting;
 /// <summary>A client of groups on other nodes, for an application that replicates nothing itself.</summary>
 /// <example>
 /// <code>
-/// using var system = ActorSystem.Create("demo", ConfigurationFactory
-///     .ParseString("akka { actor.provider = remote, remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }")
-///     .WithFallback(ActorsConfig.Default));
-/// var group = ReplicationClient.Connect(system, new Dictionary&lt;string, string&gt; { ["n1"] = "127.0.0.1:4051" }, "default");
+/// await using var cluster = await ReplicationClient.ConnectAsync("n1:4051,n2:4051");
+/// (await cluster.KeyValue("default").PutAsync("greeting", "hello")).EnsureSuccess();
 /// </code>
 /// </example>
 public static class ReplicationClient
 {
+    /// <inheritdoc cref="ConnectAsync(string, ConnectionOptions, CancellationToken)"/>
+    public static Task<ReplicationConnection> ConnectAsync(string seeds, CancellationToken cancellation = default) =>
+        ConnectAsync(seeds, new ConnectionOptions(), cancellation);
+
+    /// <summary>Connects to a cluster, and follows its nodes as they come and go. Keep one connection for the whole process.</summary>
+    /// <param name="seeds">The <c>host:port</c> of one or more nodes, separated by commas.</param>
+    /// <exception cref="ArgumentException">An address or an option is not valid.</exception>
+    /// <exception cref="OperationFailedException">No node has answered within the time-out of a request.</exception>
+    public static Task<ReplicationConnection> ConnectAsync(
+        string seeds, ConnectionOptions options, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(seeds);
+        ArgumentNullException.ThrowIfNull(options);
+        return ReplicationConnection.OpenAsync(options.SetupFor(seeds), cancellation);
+    }
+
     /// <summary>Starts a client of one group.</summary>
     /// <param name="system">An actor system with the name of the cluster, Akka.Remote, and <see cref="ActorsConfig.Default"/> in its configuration.</param>
     /// <param name="nodes">The nodes of the cluster: name to <c>host:port</c>. The group's members must be among them.</param>
@@ -45,6 +60,13 @@ public static class ReplicationClient
         ArgumentNullException.ThrowIfNull(keyspace);
         return await Start(system, nodes, settings).ConnectToKeyspaceAsync(keyspace).ConfigureAwait(false);
     }
+
+    /// <inheritdoc cref="ConnectToKeyspaceAsync(ActorSystem, IReadOnlyDictionary{string, string}, string, ClientSettings?)"/>
+    [OverloadResolutionPriority(-1)]
+    public static Task<IKeyspace> ConnectToKeyspaceAsync(
+        ActorSystem system, IReadOnlyDictionary<string, string> nodes, string keyspace, CancellationToken cancellation,
+        ClientSettings? settings = null) =>
+        Cancellable.RunAsync(() => ConnectToKeyspaceAsync(system, nodes, keyspace, settings), cancellation);
 
     private static ClusterNode Start(ActorSystem system, IReadOnlyDictionary<string, string> nodes, ClientSettings? settings)
     {

@@ -98,7 +98,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
     public IReplication Replication => Node.Replication;
 
-    public IReadOnlyDictionary<Type, string> GroupKeys => Settings.GroupKeys;
+    public IReadOnlyDictionary<Type, KeyedGroup> GroupKeys => Settings.GroupKeys;
 
     public IBroadcast Broadcast => Node.Broadcast!;
 

@@ -7,6 +7,7 @@ using Actors.Hosting.Joining;
 using Actors.Hosting.Platform;
 using Actors.Replication;
 using Actors.Storage;
+using Actors.Typed;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
@@ -127,8 +128,8 @@ public static class ReplicationHosting
     }
 
     /// <summary>
-    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/>, <see cref="IClusterAdmin"/> and
-    /// <see cref="IGroupCatalog"/> as services of the application. Call it in addition to <c>AddAkka</c> with <c>WithReplication</c>.
+    /// Registers <see cref="IReplication"/>, <see cref="IRequiredGroup{TKey}"/>, <see cref="IBroadcast"/>, <see cref="IClusterAdmin"/>,
+    /// <see cref="IGroupCatalog"/> and the typed groups and keyspaces as services. Call it in addition to <c>AddAkka</c>.
     /// </summary>
     /// <remarks>It is a separate call because Akka.Hosting runs its builder when no more services can be registered.</remarks>
     public static IServiceCollection AddReplication(this IServiceCollection services)
@@ -140,6 +141,8 @@ public static class ReplicationHosting
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetClusterAdmin());
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetGroupCatalog());
         services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
+        services.TryAddSingleton(typeof(TypedGroup<,>), typeof(HostedGroup<,>));
+        services.TryAddSingleton(typeof(TypedKeyspace<,>), typeof(HostedKeyspace<,>));
         return services;
     }
 

@@ -13,9 +13,10 @@ public sealed partial class ReplicationOptions
     public bool IsClientNode => IsOpen && string.IsNullOrEmpty(Node) && string.IsNullOrEmpty(DataDirectory);
 
     /// <exception cref="ConfigurationException">One line that names the setting.</exception>
-    internal ClientSetup ValidatedClient()
+    internal ClientSetup ValidatedClient(bool takesAnyCluster = false)
     {
-        RequireClusterName();
+        if (!takesAnyCluster)
+            RequireClusterName();
         RequireMemory();
         var useless = Address.Length > 0 ? "address" : Http is not null ? "http" : Nodes.Count > 0 ? "nodes" : null;
         if (useless is not null)

@@ -105,8 +105,7 @@ public sealed partial class ReplicationOptions
     /// <exception cref="ConfigurationException">Another group has the key.</exception>
     public void AddGroup<TKey>(string name, Func<IStateMachine> stateMachine, Func<GroupSettings, GroupSettings>? with = null)
     {
-        if (!GroupKeys.TryAdd(typeof(TKey), name))
-            throw new ConfigurationException($"actors.groups.{name}: the key {typeof(TKey).Name} belongs to group '{GroupKeys[typeof(TKey)]}': give each group its own type");
+        AddKey(typeof(TKey), "group", new KeyedGroup(name));
         AddGroup(name, stateMachine, with);
     }
 
@@ -192,7 +191,7 @@ public sealed partial class ReplicationOptions
     internal bool HasOwnTls { get; set; }
 
     /// <summary>The names of groups by their keys for injection.</summary>
-    private Dictionary<Type, string> GroupKeys { get; } = [];
+    private Dictionary<Type, KeyedGroup> GroupKeys { get; } = [];
 
     /// <summary>Warnings about folders from reading the HOCON, for <see cref="Warning"/>.</summary>
     internal IReadOnlyList<string> Notes { get; init; } = [];

@@ -58,7 +58,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
 
     public ClusterNode Node => Client.Node;
 
-    public IReadOnlyDictionary<Type, string> GroupKeys => _setup.GroupKeys;
+    public IReadOnlyDictionary<Type, KeyedGroup> GroupKeys => _setup.GroupKeys;
 
     public static ClientExtension Of(ActorSystem system) => system.WithExtension<ClientExtension, Id>();
 

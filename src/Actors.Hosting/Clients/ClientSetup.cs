@@ -27,5 +27,5 @@ internal sealed class ClientSetup : Setup
     public required IReadOnlyList<string> Keyspaces { get; init; }
 
     /// <summary>See <see cref="NodeSettings.GroupKeys"/>.</summary>
-    public required IReadOnlyDictionary<Type, string> GroupKeys { get; init; }
+    public required IReadOnlyDictionary<Type, KeyedGroup> GroupKeys { get; init; }
 }

@@ -20,20 +20,23 @@ public sealed class ProjectionAdmin
     internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time) => (_control, _time) = (new(control), time);
 
     /// <summary>All projections that a node of the cluster has ever started.</summary>
-    public async Task<IReadOnlyList<ProjectionStatus>> ListAsync() =>
-        await Task.WhenAll((await NamesAsync().ConfigureAwait(false)).Select(StatusAsync)).ConfigureAwait(false);
+    public async Task<IReadOnlyList<ProjectionStatus>> ListAsync(CancellationToken cancellation = default)
+    {
+        var names = await NamesAsync(cancellation).ConfigureAwait(false);
+        return await Task.WhenAll(names.Select(name => StatusAsync(name, cancellation))).ConfigureAwait(false);
+    }
 
     /// <summary>The status of one projection.</summary>
     /// <exception cref="KeyNotFoundException">No projection has this name.</exception>
-    public async Task<ProjectionStatus> StatusAsync(string name)
+    public async Task<ProjectionStatus> StatusAsync(string name, CancellationToken cancellation = default)
     {
-        var record = await ReadAsync(name).ConfigureAwait(false);
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
 
         // When the last node has died, no beat notices it. Any command does.
         if (record.Workers.Count > 0 && record.Workers.TrueForAll(worker => worker.IsSilentAt(_time.GetUtcNow())))
         {
-            await _control.SubmitAsync(new ControlRequest.Leave(name, "")).ConfigureAwait(false);
-            record = await ReadAsync(name).ConfigureAwait(false);
+            await _control.SubmitAsync(new ControlRequest.Leave(name, ""), cancellation).ConfigureAwait(false);
+            record = await ReadAsync(name, cancellation).ConfigureAwait(false);
         }
 
         return new ProjectionStatus(name, record.Shape.Source, [.. record.Slices.Select(slice => StatusOf(record, slice))]);
@@ -41,23 +44,26 @@ public sealed class ProjectionAdmin
 
     /// <summary>Lets a projection wait, also after restarts. A slice that is shown as paused commits nothing more.</summary>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task<ProjectionStatus> PauseAsync(string name) => OrderAsync(name, ProjectionOrder.Pause);
+    public Task<ProjectionStatus> PauseAsync(string name, CancellationToken cancellation = default) =>
+        OrderAsync(name, ProjectionOrder.Pause, cancellation);
 
     /// <summary>Lets a paused or stopped projection continue at its offset.</summary>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task<ProjectionStatus> ResumeAsync(string name) => OrderAsync(name, ProjectionOrder.Resume);
+    public Task<ProjectionStatus> ResumeAsync(string name, CancellationToken cancellation = default) =>
+        OrderAsync(name, ProjectionOrder.Resume, cancellation);
 
     /// <summary>Empties the read model, and projects the events that the journal still has.</summary>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task<ProjectionStatus> RebuildAsync(string name) => OrderAsync(name, ProjectionOrder.Rebuild);
+    public Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default) =>
+        OrderAsync(name, ProjectionOrder.Rebuild, cancellation);
 
-    internal async Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order)
+    internal async Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order, CancellationToken cancellation = default)
     {
-        await ReadAsync(name).ConfigureAwait(false);
-        await _control.SubmitAsync(new ControlRequest.Order(name, order)).ConfigureAwait(false);
-        for (var start = _time.GetTimestamp(); ; await Task.Delay(Pause, _time).ConfigureAwait(false))
+        await ReadAsync(name, cancellation).ConfigureAwait(false);
+        await _control.SubmitAsync(new ControlRequest.Order(name, order), cancellation).ConfigureAwait(false);
+        for (var start = _time.GetTimestamp(); ; await Task.Delay(Pause, _time, cancellation).ConfigureAwait(false))
         {
-            var status = await StatusAsync(name).ConfigureAwait(false);
+            var status = await StatusAsync(name, cancellation).ConfigureAwait(false);
             var isFollowed = !status.Slices.Any(slice => slice.State is ProjectionState.Waiting or ProjectionState.Clearing);
             if (isFollowed || _time.GetElapsedTime(start) > ProjectionControl.Silence)
                 return status;
@@ -78,10 +84,11 @@ public sealed class ProjectionAdmin
         return new SliceStatus(state, slice.Node, slice.Report?.Offset ?? "", slice.Report?.Lag ?? TimeSpan.Zero, slice.Skipped, error);
     }
 
-    private async Task<string[]> NamesAsync() => (await _control.QueryAsync(new ControlRequest.ListNames()).ConfigureAwait(false)).Names!;
+    private async Task<string[]> NamesAsync(CancellationToken cancellation) =>
+        (await _control.QueryAsync(new ControlRequest.ListNames(), cancellation).ConfigureAwait(false)).Names!;
 
-    private async Task<ProjectionRecord> ReadAsync(string name) =>
-        (await _control.QueryAsync(new ControlRequest.Look(name)).ConfigureAwait(false)).Record
+    private async Task<ProjectionRecord> ReadAsync(string name, CancellationToken cancellation) =>
+        (await _control.QueryAsync(new ControlRequest.Look(name), cancellation).ConfigureAwait(false)).Record
         ?? throw new KeyNotFoundException(
-            $"there is no projection '{name}'; {Nearest.Hint(name, await NamesAsync().ConfigureAwait(false))}");
+            $"there is no projection '{name}'; {Nearest.Hint(name, await NamesAsync(cancellation).ConfigureAwait(false))}");
 }

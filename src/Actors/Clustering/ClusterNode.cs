@@ -32,7 +32,7 @@ internal sealed class ClusterNode
     {
         _parts = parts;
         Jobs = new Jobs(parts.Time, parts.Log);
-        Replication = new ReplicationHandle(parts.Node, () => Nodes);
+        Replication = new ReplicationHandle(parts.Node, () => Nodes) { FindKeys = KeysOf };
         Admin = new ClusterAdmin(this);
         Clients = parts.Disk is null ? new GroupClients(parts) : null;
         _send = parts.Between(Clients is not null ? Clients.Tell : message => Replicas.Tell(message, ActorRefs.NoSender));
@@ -304,4 +304,11 @@ internal sealed class ClusterNode
             return await done.Task.ConfigureAwait(false);
         };
     }
+
+    // Another state machine could take a put for one of its own commands.
+    private IReplicatedGroup? KeysOf(string name) =>
+        Replication.FindKeyspace(name) is Keyspace { HasKeys: true } keyspace ? keyspace.Keys
+        : SettingsOf(new GroupId(name)) is { } group && !ReservedGroups.Contains(group.Id) && group.StateMachine() is KeyValueMachine
+            ? Replication.Group(name)
+            : null;
 }

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication.Operations;
 
 namespace Actors.Replication;
 
@@ -74,6 +75,10 @@ public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> P
 
     /// <summary>True when the request is known to have changed nothing.</summary>
     public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);
+
+    /// <summary>Returns this reply when its outcome is <see cref="Outcome.Ok"/>.</summary>
+    /// <exception cref="OperationFailedException">The request had another outcome.</exception>
+    public GroupReply EnsureSuccess() => Outcome is Outcome.Ok ? this : throw OperationFailedException.OfRequest(Outcome, Error);
 }
 
 /// <summary>One change that a state machine published.</summary>

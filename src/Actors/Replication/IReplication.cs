@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Actors.Membership;
+using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 
 namespace Actors.Replication;
@@ -153,6 +154,10 @@ public interface IReplication
     /// <summary>The client of a keyspace. Every call returns the same object, which refuses all requests after a deletion.</summary>
     /// <exception cref="KeyNotFoundException">No such keyspace is known.</exception>
     IKeyspace Keyspace(string name) => throw new KeyNotFoundException($"no keyspace '{name}' is known on {Node}");
+
+    /// <summary>The map of a group or keyspace with the state machine <c>key-value</c>.</summary>
+    /// <exception cref="KeyNotFoundException">No such map is known. A client node says so in the results of the requests.</exception>
+    KeyValueClient KeyValue(string name) => new(Keyspaces.Contains(name) ? Keyspace(name).Keys : Group(new GroupId(name)));
 
     /// <summary>The status of the replicas on all reachable nodes, also of those that hold shards. Nodes that do not answer within <paramref name="timeout"/> are missing.</summary>
     Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout);

@@ -19,6 +19,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     /// <summary>The index and the log time of the command. A query has no context.</summary>
     protected ApplyContext Context => Call.Context;
 
+    internal IValueCodec ClientCodec => Call.ClientCodec;
+
     private protected MachineCall Call { get; } = new(codec ?? JsonCodec.Default);
 
     /// <summary>Null for a state machine that sends no messages.</summary>
@@ -38,10 +40,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         Call.Begin(state, null);
-        reply.Write(Answer(query));
+        reply.Write(query is [(byte)TypedRequest.Query, ..] ? QueryKind.Answer(this, query, ClientCodec) : Answer(query));
     }
 
-    /// <summary>Applies a command, or answers it as a query. A query that tries to change the state is refused.</summary>
+    /// <summary>Applies a command. For reads, implement <see cref="IAnswers{TQuery, TAnswer}"/>.</summary>
     /// <exception cref="CommandRejectedException">Undoes the changes of the command. The client gets the message.</exception>
     protected abstract TReply Apply(TCommand command);
 
@@ -113,4 +115,5 @@ internal enum TypedRequest : byte
     PeekEffect = 2,
     ClaimEffect = 3,
     Project = 4,
+    Query = 5,
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -5,9 +6,10 @@ using Actors.Replication.Operations;
 namespace Actors.Typed;
 
 /// <summary>The client of a group that runs a <see cref="StateMachine{TCommand, TReply}"/>.</summary>
+/// <remarks>A cancellation ends the waiting. A command that was already sent may still be applied.</remarks>
 /// <param name="group">The group, or a shard key of a keyspace.</param>
 /// <param name="codec">The codec of the state machine; null for <see cref="JsonCodec.Default"/>.</param>
-public sealed class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? codec = null)
+public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? codec = null)
 {
     private readonly IValueCodec _codec = LosslessJson.For(codec);
 
@@ -19,37 +21,67 @@ public sealed class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueC
     public async Task<TReply> SubmitAsync(TCommand command, string? token = null, TimeSpan? timeout = null)
     {
         var reply = await group.SubmitAsync(Encode(command), Encoding.UTF8.GetBytes(token ?? ""), timeout).ConfigureAwait(false);
-        return Decode(reply, reply.NotApplied ? "the command was not applied" : reply.Outcome is Outcome.Ok ? "the command was applied" : "the command may have been applied");
+        return Decode<TReply>(reply, reply.NotApplied ? "the command was not applied" : reply.Outcome is Outcome.Ok ? "the command was applied" : "the command may have been applied");
     }
 
     /// <summary>Answers a command that changes nothing, without an entry in the log.</summary>
     /// <exception cref="OperationFailedException">There is no reply.</exception>
     public async Task<TReply> QueryAsync(TCommand query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
-        => Decode(await group.QueryAsync(Encode(query), mode, timeout).ConfigureAwait(false), "the query failed");
+        => Decode<TReply>(await group.QueryAsync(Encode(query), mode, timeout).ConfigureAwait(false), "the query failed");
 
-    private byte[] Encode(TCommand command)
+    /// <inheritdoc cref="SubmitAsync(TCommand, string?, TimeSpan?)"/>
+    [OverloadResolutionPriority(-1)]
+    public Task<TReply> SubmitAsync(TCommand command, CancellationToken cancellation, string? token = null, TimeSpan? timeout = null) =>
+        Cancellable.RunAsync(() => SubmitAsync(command, token, timeout), cancellation);
+
+    /// <inheritdoc cref="QueryAsync(TCommand, ReadMode, TimeSpan?)"/>
+    [OverloadResolutionPriority(-1)]
+    public Task<TReply> QueryAsync(
+        TCommand query, CancellationToken cancellation, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        Cancellable.RunAsync(() => QueryAsync(query, mode, timeout), cancellation);
+
+    /// <summary>Asks a query that the state machine answers with <see cref="IAnswers{TQuery, TAnswer}"/>.</summary>
+    /// <exception cref="OperationFailedException">There is no answer.</exception>
+    public async Task<TAnswer> QueryAsync<TAnswer>(IQuery<TAnswer> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        var verdict = $"the query {query.GetType().Name} failed";
+        var request = Encode(query, QueryKind.Encode, verdict);
+        return Decode<TAnswer>(await group.QueryAsync(request, mode, timeout).ConfigureAwait(false), verdict);
+    }
+
+    /// <inheritdoc cref="QueryAsync{TAnswer}(IQuery{TAnswer}, ReadMode, TimeSpan?)"/>
+    [OverloadResolutionPriority(-1)]
+    public Task<TAnswer> QueryAsync<TAnswer>(
+        IQuery<TAnswer> query, CancellationToken cancellation, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
+        Cancellable.RunAsync(() => QueryAsync(query, mode, timeout), cancellation);
+
+    private byte[] Encode(TCommand command) =>
+        Encode(command, (value, with) => [(byte)TypedRequest.Command, .. with.Encode(value)], "the command was not applied");
+
+    private byte[] Encode<T>(T value, Func<T, IValueCodec, byte[]> encode, string verdict)
     {
         try
         {
-            return [(byte)TypedRequest.Command, .. _codec.Encode(command)];
+            return encode(value, _codec);
         }
         catch (CommandRejectedException e)
         {
-            throw new OperationFailedException(Outcome.Failed, $"group '{group.Id}': the command was not applied: {e.Message}");
+            throw new OperationFailedException(Outcome.Failed, $"group '{group.Id}': {verdict}: {e.Message}");
         }
     }
 
-    private TReply Decode(GroupReply reply, string verdict)
+    private T Decode<T>(GroupReply reply, string verdict)
     {
         if (reply.Outcome is not Outcome.Ok)
             throw Failure(reply.Error);
         try
         {
-            return _codec.Decode<TReply>(reply.Payload.Span);
+            return _codec.Decode<T>(reply.Payload.Span);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw Failure($"the reply cannot be read as {typeof(TReply).Name}: {e.Message}");
+            throw Failure($"the reply cannot be read as {typeof(T).Name}: {e.Message}");
         }
 
         OperationFailedException Failure(string reason) => new(reply.Outcome, $"group '{group.Id}': {verdict}: {reason}");

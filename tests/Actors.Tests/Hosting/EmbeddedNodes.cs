@@ -23,6 +23,10 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
 
     public IGroupCatalog Catalog(int node) => _hosts[node].Services.GetRequiredService<IGroupCatalog>();
 
+    public T Service<T>(int node) where T : notnull => _hosts[node].Services.GetRequiredService<T>();
+
+    public string AddressOf(int node) => $"127.0.0.1:{_ports[node - 1]}";
+
     public string FolderOf(int node) => Path.Combine(_folder.Root, $"n{node}");
 
     public KeyValueClient Keys(int node) => new(this[node].Group(Group));
@@ -66,7 +70,7 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
     {
         (options.Cluster, options.Node, options.DataDirectory) = ("demo", $"n{node}", FolderOf(node));
         for (var i = 1; i <= count; i++)
-            options.Nodes[$"n{i}"] = $"127.0.0.1:{_ports[i - 1]}";
+            options.Nodes[$"n{i}"] = AddressOf(i);
         options.AddGroup(Group.Value, () => new KeyValueMachine());
         configure?.Invoke(options);
     }

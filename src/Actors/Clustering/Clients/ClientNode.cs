@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
@@ -7,7 +8,7 @@ using Akka.Event;
 namespace Actors.Clustering;
 
 /// <summary>How a client node finds its cluster.</summary>
-/// <param name="Cluster">The cluster's name.</param>
+/// <param name="Cluster">The cluster's name; empty for the cluster that answers first.</param>
 /// <param name="Seeds">Looks up the addresses of the seeds.</param>
 internal sealed record ClientJoining(string Cluster, INodeNetwork Network, Func<CancellationToken, Task<IReadOnlyList<string>>> Seeds)
 {
@@ -18,7 +19,8 @@ internal sealed record ClientJoining(string Cluster, INodeNetwork Network, Func<
     public Func<string> WhySilent { get; init; } = () => "check actors.seeds";
 
     /// <param name="why">What a node has said; empty when none has answered.</param>
-    public string Unreachable(string why) => $"no node of cluster '{Cluster}' serves: {(why.Length > 0 ? why : WhySilent())}";
+    public string Unreachable(string why) =>
+        $"no node{(Cluster.Length > 0 ? $" of cluster '{Cluster}'" : "")} serves: {(why.Length > 0 ? why : WhySilent())}";
 }
 
 /// <summary>A node without a name, disk or vote. It uses the groups of a cluster, which keeps no record of it.</summary>
@@ -26,6 +28,7 @@ internal sealed class ClientNode
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    private readonly ConcurrentDictionary<string, LateKeyspace> _undecided = [];      // each of these maps may turn out to be a group
     private readonly NodeParts _parts;
     private readonly IActorRef _visitor;
     private volatile ClientView _view;
@@ -38,6 +41,8 @@ internal sealed class ClientNode
         Node = new ClusterNode(parts, []);
         Node.Replication.OpenGroup = Node.ClientOf;
         Node.Replication.OpenKeyspace = name => new LateKeyspace(name, this, parts.Client.RequestTimeout);
+        Node.Replication.FindKeys = name => FindGroup(name) ?? Node.Replication.FindKeyspace(name)?.Keys
+            ?? _undecided.GetOrAdd(name, _ => new LateKeyspace(name, this, parts.Client.RequestTimeout)).KeysOrGroup;
         Node.Clients!.Follow(_view = new ClientView(RootCopy.Empty, [], settings.Unreachable("")));
         _visitor = parts.ActorOf(Props.Create(() => new Visitor(this, parts, settings)), "replication-visitor");
         Node.Clients.Lacks = group => _visitor.Tell(new Visitor.Lacks(group), ActorRefs.NoSender);
@@ -62,6 +67,9 @@ internal sealed class ClientNode
         _visitor.Tell(new Visitor.Want(new Definition(group.Value, IsKeyspace: false, settings)), ActorRefs.NoSender);
         return Node.Replication.Find(group);
     }
+
+    /// <summary>Null while the view has no such group.</summary>
+    public IReplicatedGroup? FindGroup(string name) => View.HoldersOf(new GroupId(name)) is [] ? null : Node.Replication.Group(name);
 
     public void Follow(ClientView view) => Node.Clients!.Follow(_view = view);
 

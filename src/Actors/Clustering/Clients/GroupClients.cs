@@ -12,6 +12,7 @@ internal sealed class GroupClients(NodeParts parts)
     private readonly ConcurrentDictionary<GroupId, IActorRef> _clients = [];
     private readonly Lock _lock = new();
     private volatile ClientView? _view;      // null with a fixed list of nodes
+    private volatile bool _isClosed;
 
     /// <summary>The present nodes.</summary>
     public IReadOnlyList<NodeId> Nodes => _view?.Nodes ?? parts.Nodes;
@@ -22,8 +23,13 @@ internal sealed class GroupClients(NodeParts parts)
     /// <summary>Called at the first use of a group that the view lacks.</summary>
     public Action<GroupId>? Lacks { get; set; }
 
+    /// <summary>Refuses later requests, because nobody would answer them after the end of the actor system.</summary>
+    public void Close() => _isClosed = true;
+
     public void Tell(object message)
     {
+        if (_isClosed && message is not (ForClient { Message: EndSession } or ForReplica { Message: Unsubscribe }))
+            throw new ObjectDisposedException(null, "the connection to the cluster is closed: keep it open while you use its groups");
         if (message is ForClient request)
             Of(GroupOf(request)).Tell(request.Message, ActorRefs.NoSender);
         else if (message is ForReplica watch)

@@ -22,7 +22,7 @@ internal sealed class LateKeyspace : IKeyspace
     public LateKeyspace(string name, ClientNode owner, TimeSpan timeout)
     {
         (Name, _owner, _timeout) = (name, owner, timeout);
-        Keys = new Part(this, keyspace => keyspace.Keys);
+        Keys = new Part(this, () => Present?.Keys);
         _open = owner.Node.Jobs.OnDemand($"open keyspace {name}", OpenAsync);
         _open();
     }
@@ -32,6 +32,9 @@ internal sealed class LateKeyspace : IKeyspace
     public IReadOnlyList<GroupId> Shards => Present?.Shards ?? [];
 
     public IReplicatedGroup Keys { get; }
+
+    /// <summary>As <see cref="Keys"/>, unless the cluster has a group with this name.</summary>
+    public IReplicatedGroup KeysOrGroup => new Part(this, () => _owner.FindGroup(Name) ?? Listed()?.Keys, "no group has this name, and ");
 
     // The name may have been deleted and used again.
     private Keyspace? Present =>
@@ -46,7 +49,7 @@ internal sealed class LateKeyspace : IKeyspace
         if (Present is { } present)
             return present.Of(key);
         var kept = key.ToArray();
-        return new Part(this, keyspace => keyspace.Of(kept));
+        return new Part(this, () => Present?.Of(kept));
     }
 
     public async Task<string> PositionAsync(ReadOnlyMemory<byte> prefix, CancellationToken cancellation = default) =>
@@ -54,7 +57,7 @@ internal sealed class LateKeyspace : IKeyspace
 
     public IAsyncEnumerable<KeyspaceChange> WatchAsync(
         ReadOnlyMemory<byte> prefix, string? after = null, CancellationToken cancellation = default) =>
-        WatchAsync((keyspace, stop) => keyspace.WatchAsync(prefix, after, stop), cancellation);
+        WatchAsync(() => Present, (keyspace, stop) => keyspace.WatchAsync(prefix, after, stop), cancellation);
 
     public async Task SplitAsync(GroupId shard, CancellationToken cancellation = default) =>
         await (await OpenedAsync(null, cancellation).ConfigureAwait(false)).SplitAsync(shard, cancellation).ConfigureAwait(false);
@@ -63,12 +66,23 @@ internal sealed class LateKeyspace : IKeyspace
         await (await OpenedAsync(null, cancellation).ConfigureAwait(false)).MergeAsync(shard, cancellation).ConfigureAwait(false);
 
     /// <exception cref="OperationFailedException">The map has not come in time.</exception>
-    public async ValueTask<Keyspace> OpenedAsync(TimeSpan? limit, CancellationToken cancellation)
+    public ValueTask<Keyspace> OpenedAsync(TimeSpan? limit, CancellationToken cancellation) =>
+        FoundAsync(() => Present, limit, cancellation);
+
+    // The health check looks at the keyspaces that the node lists.
+    private Keyspace? Listed()
+    {
+        if (Present is not null && _owner.Node.Replication.FindKeyspace(Name) is null)
+            _owner.Node.Replication.AddKeyspace(this);
+        return Present;
+    }
+
+    private async ValueTask<T> FoundAsync<T>(Func<T?> find, TimeSpan? limit, CancellationToken cancellation)
     {
         for (var start = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false))
         {
-            if (Present is { } keyspace)
-                return keyspace;
+            if (find() is { } found)
+                return found;
             _open();
             if (Time.GetElapsedTime(start) >= (limit ?? _timeout))
                 throw new OperationFailedException(Outcome.Unavailable, WhyClosed(_owner.View));
@@ -92,19 +106,22 @@ internal sealed class LateKeyspace : IKeyspace
         }
     }
 
-    private async IAsyncEnumerable<T> WatchAsync<T>(
-        Func<Keyspace, CancellationToken, IAsyncEnumerable<T>> watch, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<T> WatchAsync<TSource, T>(
+        Func<TSource?> find, Func<TSource, CancellationToken, IAsyncEnumerable<T>> watch,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var change in watch(await OpenedAsync(null, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false))
+        var source = await FoundAsync(find, null, cancellation).ConfigureAwait(false);
+        await foreach (var change in watch(source, cancellation).ConfigureAwait(false))
             yield return change;
     }
 
     /// <summary>All keys of the keyspace, or those of one shard key.</summary>
-    private sealed class Part(LateKeyspace late, Func<Keyspace, IReplicatedGroup> of) : IReplicatedGroup, IHasShardKeys
+    /// <param name="preface">Begins the error when the cluster answers, but lacks the keyspace.</param>
+    private sealed class Part(LateKeyspace late, Func<IReplicatedGroup?> find, string preface = "") : IReplicatedGroup, IHasShardKeys
     {
         public GroupId Id => new(late.Name);
 
-        public byte[] ShardKeyOf(ReadOnlySpan<byte> key) => new KeyspaceKeys(late._opened!).ShardKeyOf(key);
+        public byte[] ShardKeyOf(ReadOnlySpan<byte> key) => late._opened is { } opened ? new KeyspaceKeys(opened).ShardKeyOf(key) : [];
 
         public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null) =>
             SendAsync(timeout, (group, left) => group.SubmitAsync(command, token, left));
@@ -113,29 +130,29 @@ internal sealed class LateKeyspace : IKeyspace
             SendAsync(timeout, (group, left) => group.QueryAsync(query, mode, left));
 
         public IAsyncEnumerable<GroupEvent> WatchAsync(ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
-            late.WatchAsync((keyspace, stop) => of(keyspace).WatchAsync(prefix, after, stop), cancellation);
+            late.WatchAsync(find, (group, stop) => group.WatchAsync(prefix, after, stop), cancellation);
 
         public IAsyncEnumerable<GroupEvent> WatchWithPositionsAsync(
             ReadOnlyMemory<byte> prefix, long? after, CancellationToken cancellation) =>
-            late.WatchAsync((keyspace, stop) => of(keyspace).WatchWithPositionsAsync(prefix, after, stop), cancellation);
+            late.WatchAsync(find, (group, stop) => group.WatchWithPositionsAsync(prefix, after, stop), cancellation);
 
         private Task<GroupReply> SendAsync(TimeSpan? limit, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send) =>
-            late.Present is { } keyspace ? send(of(keyspace), limit) : SendLaterAsync(limit ?? late._timeout, send);
+            find() is { } group ? send(group, limit) : SendLaterAsync(limit ?? late._timeout, send);
 
         private async Task<GroupReply> SendLaterAsync(TimeSpan limit, Func<IReplicatedGroup, TimeSpan?, Task<GroupReply>> send)
         {
             var start = late.Time.GetTimestamp();
-            Keyspace keyspace;
+            IReplicatedGroup group;
             try
             {
-                keyspace = await late.OpenedAsync(limit, default).ConfigureAwait(false);
+                group = await late.FoundAsync(find, limit, default).ConfigureAwait(false);
             }
             catch (OperationFailedException e)
             {
-                return new GroupReply(e.Outcome, default, 0, default, e.Message);
+                return new GroupReply(e.Outcome, default, 0, default, late._owner.View.Up is [] ? e.Message : preface + e.Message);
             }
 
-            return await send(of(keyspace), limit - late.Time.GetElapsedTime(start)).ConfigureAwait(false);
+            return await send(group, limit - late.Time.GetElapsedTime(start)).ConfigureAwait(false);
         }
     }
 }

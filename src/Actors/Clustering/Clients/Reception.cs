@@ -21,7 +21,7 @@ internal sealed class Reception(string cluster, LocalRoot local, AddressBook boo
         if (local.Refusal is not null || local.Identity is not { } identity || copy.Cursor == 0)
             return new Welcome(cluster, 0, local.Card) { Trouble = local.Condition };
         var welcome = new Welcome(cluster, identity.Id, local.Card);
-        return visit.Cluster != cluster || (visit.Id != 0 && visit.Id != identity.Id) ? welcome : welcome with
+        return (visit.Cluster.Length > 0 && visit.Cluster != cluster) || (visit.Id != 0 && visit.Id != identity.Id) ? welcome : welcome with
         {
             Others = visit.Searches ? [.. book.Cards] : [],
             Page = visit.Cursor < copy.Cursor ? copy.PageAfter(visit.Cursor) : null,

@@ -4,7 +4,7 @@ using Actors.Wire;
 namespace Actors.Clustering;
 
 /// <summary>The question of a client node to a node. The node keeps nothing of it.</summary>
-/// <param name="Cluster">The cluster's name.</param>
+/// <param name="Cluster">The cluster's name; empty for any.</param>
 /// <param name="Id">The cluster's id; zero until the client node has learned one.</param>
 /// <param name="Cursor">See <see cref="RootCopy.Cursor"/>.</param>
 /// <param name="Searches">Asks for <see cref="Welcome.Others"/>.</param>

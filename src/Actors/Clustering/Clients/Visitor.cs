@@ -119,7 +119,8 @@ internal sealed class Visitor(ClientNode owner, NodeParts parts, ClientJoining s
     }
 
     private string? WhyIgnored(Welcome answer) =>
-        answer.Cluster != settings.Cluster ? $"the node at {answer.From.Address} has actors.cluster = {answer.Cluster}"
+        settings.Cluster.Length > 0 && answer.Cluster != settings.Cluster
+            ? $"the node at {answer.From.Address} has actors.cluster = {answer.Cluster}"
         : answer.Id == 0 ? $"{answer.From.Name} says: {answer.Trouble}"
         : owner.ClusterId != 0 && answer.Id != owner.ClusterId
             ? $"the node at {answer.From.Address} belongs to cluster {ClusterIdentity.TextOf(answer.Id)}, "

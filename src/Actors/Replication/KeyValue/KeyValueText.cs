@@ -5,7 +5,7 @@ using System.Text.Unicode;
 namespace Actors.Replication.KeyValue;
 
 /// <summary>Keys and values as UTF-8 text. A text that is not valid Unicode is refused, because two such texts could become the same key.</summary>
-public static class KeyValueText
+public static partial class KeyValueText
 {
     private const int MaxDescribedBytes = 64;
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);

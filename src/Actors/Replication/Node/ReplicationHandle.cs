@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Actors.Membership;
 using Actors.Replication.Client;
+using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 
 namespace Actors.Replication;
@@ -21,6 +22,9 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     /// <summary>As <see cref="OpenGroup"/>, for a keyspace.</summary>
     public Func<string, IKeyspace>? OpenKeyspace { get; set; }
+
+    /// <summary>Finds the keys of a group or keyspace that is a key-value map; null for any other name.</summary>
+    public Func<string, IReplicatedGroup?> FindKeys { get; set; } = _ => null;
 
     public IReadOnlyCollection<GroupId> Groups => [.. _groups.Keys.Where(id => !ReservedGroups.Contains(id)).Order()];
 
@@ -47,6 +51,15 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     public IKeyspace Keyspace(string name) => _keyspaces.TryGetValue(name, out var keyspace) ? keyspace
         : OpenKeyspace is { } open ? _keyspaces.GetOrAdd(Name.Checked(name, "keyspace name"), open)
         : throw new KeyNotFoundException($"no keyspace '{name}' is known on {Node}. {(_keyspaces.IsEmpty ? "Its configuration has none" : $"It knows: {string.Join(", ", Keyspaces)}")}");
+
+    public KeyValueClient KeyValue(string name)
+    {
+        if (FindKeys(name) is { } keys)
+            return new KeyValueClient(keys);
+        var maps = Groups.Select(group => group.Value).Concat(Keyspaces).Where(other => FindKeys(other) is not null).DefaultIfEmpty("none");
+        throw new KeyNotFoundException(
+            $"no group or keyspace '{name}' with the state machine key-value is known on {Node}. It knows: {string.Join(", ", maps)}");
+    }
 
     public async Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout)
     {

@@ -32,4 +32,7 @@ public sealed class OperationFailedException : Exception
 
     /// <summary>True when the caller must ask for something else. No group has refused the request.</summary>
     internal bool IsMisuse { get; init; }
+
+    internal static OperationFailedException OfRequest(Outcome outcome, string reason) =>
+        new(outcome, $"the request {(outcome is Outcome.Unknown ? "may have been applied" : "failed")} ({outcome}): {reason}");
 }

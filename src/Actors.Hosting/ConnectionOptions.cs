@@ -1,0 +1,34 @@
+using Actors.Hosting.Clients;
+using Actors.Replication;
+using Akka.Configuration;
+
+namespace Actors.Hosting;
+
+/// <summary>The options of a <see cref="ReplicationConnection"/>.</summary>
+public sealed record ConnectionOptions
+{
+    /// <summary>The name that the cluster must have. Empty, the default, takes the cluster that answers first.</summary>
+    public string Cluster { get; init; } = "";
+
+    /// <summary>For a cluster with TLS: the folder with the client's certificate, as for a client node.</summary>
+    public string TlsFolder { get; init; } = "";
+
+    /// <summary>The time-outs and the window of requests.</summary>
+    public ClientSettings Client { get; init; } = new();
+
+    internal ClientSetup SetupFor(string seeds)
+    {
+        var addresses = seeds.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (addresses is [])
+            throw new ArgumentException("a connection needs the address of a node, such as \"n1:4051,n2:4051\"", nameof(seeds));
+        try
+        {
+            var options = new ReplicationOptions { Cluster = Cluster, Seeds = addresses, TlsFolder = TlsFolder, Client = Client };
+            return options.ValidatedClient(takesAnyCluster: Cluster.Length == 0);
+        }
+        catch (ConfigurationException e)
+        {
+            throw new ArgumentException(e.Message, e);
+        }
+    }
+}

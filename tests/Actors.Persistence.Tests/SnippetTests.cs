@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Actors.Cluster.Tests;
 using Actors.Tests.Manual;
@@ -12,6 +13,8 @@ namespace Actors.Persistence.Tests;
 public sealed partial class SnippetTests
 {
     private const string Implicit = "System System.Collections.Generic System.IO System.Linq System.Threading System.Threading.Tasks";
+
+    private const string Web = "Microsoft.AspNetCore.Builder";
 
     private const string Usual = """
         System.Buffers System.Text System.Text.Json.Serialization Microsoft.Extensions.DependencyInjection Microsoft.Extensions.Hosting
@@ -68,20 +71,69 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors.Hosting/README.md")]
     [InlineData("src/Actors.Persistence/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
-    public void The_snippets_of_a_page_compile(string page, string ownNamespace = "")
+    [InlineData("README.md")]
+    public void The_snippets_of_a_page_compile_and_drop_no_result(string page, string ownNamespace = "") =>
+        Assert.All(Compiled(ManualPage.Read(page), ownNamespace), snippet => Assert.Empty(
+            from statement in snippet.SyntaxTree.GetRoot().DescendantNodes().OfType<ExpressionStatementSyntax>()
+            where statement.Expression is AwaitExpressionSyntax
+                && Result().IsMatch($"{snippet.GetTypeInfo(statement.Expression).Type}")
+            select statement.ToString()));
+
+    // Left out are three pages with fragments that never compiled by themselves: chain.md, and the two of the HTTP cache.
+    [LongTheory]
+    [InlineData("docs/broadcast.md", "Actors.Broadcast")]
+    [InlineData("docs/changing-protocols.md")]
+    [InlineData("docs/embedding.md")]
+    [InlineData("docs/keyspaces.md")]
+    [InlineData("docs/large-groups.md", "Actors.Broadcast")]
+    [InlineData("docs/persistence.md")]
+    [InlineData("docs/reliable-links.md", "Actors.Delivery")]
+    [InlineData("docs/simulator.md", "Actors.TestKit")]
+    [InlineData("docs/state-machines.md")]
+    [InlineData("docs/threat-models.md", "Actors.Broadcast")]
+    [InlineData("docs/upgrades.md")]
+    [InlineData("src/Actors/README.md")]
+    [InlineData("src/Actors.Edge/README.md")]
+    [InlineData("src/Actors.Hosting/README.md")]
+    [InlineData("src/Actors.Persistence/README.md")]
+    [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
+    public void The_snippets_of_a_released_page_compile_without_a_warning(string page, string ownNamespace = "")
     {
-        var snippets = Snippet().Matches(ManualPage.Read(page)).Select(match => SyntaxFactory.ParseCompilationUnit(match.Groups[1].Value)).ToList();
+        string[] arguments = ["-C", ManualPage.FileOf("."), "show", $"8a3f2af:{page}"];
+        using var git = Process.Start(new ProcessStartInfo("git", arguments) { RedirectStandardOutput = true })!;
+        Assert.All(Compiled(git.StandardOutput.ReadToEnd(), ownNamespace), snippet =>
+            RequireNone(snippet.GetDiagnostics(), DiagnosticSeverity.Warning));
+    }
+
+    private static List<SemanticModel> Compiled(string text, string ownNamespace)
+    {
+        var snippets = Snippet().Matches(text).Select(match => SyntaxFactory.ParseCompilationUnit(match.Groups[1].Value)).ToList();
         Assert.NotEmpty(snippets);
-        Assert.All(snippets, snippet =>
+        return snippets.ConvertAll(snippet =>
         {
             var types = snippets.Where(other => other != snippet).SelectMany(other => other.Members.OfType<BaseTypeDeclarationSyntax>());
             var around = snippet.Usings.Any() ? "" : Usings($"{Usual} {ownNamespace}") + Given + string.Concat(types);
             var kind = snippet.Members.Any(SyntaxKind.GlobalStatement) ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
-            var compilation = CSharpCompilation.Create("snippet", [snippet.SyntaxTree, CSharpSyntaxTree.ParseText(Usings(Implicit) + around)], References, new CSharpCompilationOptions(kind));
-            var errors = compilation.GetDiagnostics().Where(found => found.Severity is DiagnosticSeverity.Error).ToList();
-            Assert.True(errors.Count == 0, string.Join('\n', errors));
+            var compilation = CSharpCompilation.Create(
+                "snippet",
+                [snippet.SyntaxTree, CSharpSyntaxTree.ParseText(Usings($"{Implicit} {Web}") + around)],
+                References,
+                new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));
+            RequireNone(compilation.GetDiagnostics(), DiagnosticSeverity.Error);
+            return compilation.GetSemanticModel(snippet.SyntaxTree);
         });
     }
+
+    // CS1701 and CS1702 say that a package was built for an earlier .NET. The SDK hides them too.
+    // CS4014 is about a stream of Akka that a released example starts and does not await.
+    private static void RequireNone(IEnumerable<Diagnostic> all, DiagnosticSeverity least)
+    {
+        var found = all.Where(each => each.Severity >= least && each.Id is not ("CS1701" or "CS1702" or "CS4014")).ToList();
+        Assert.True(found.Count == 0, string.Join('\n', found));
+    }
+
+    [GeneratedRegex(@"GroupReply|KeyValue\.|BroadcastResult|GroupCreation")]
+    private static partial Regex Result();
 
     private static string Usings(string namespaces) => string.Concat(namespaces.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(name => $"global using {name};"));
 

@@ -5,7 +5,7 @@ using Actors.Typed;
 namespace Actors.Bank;
 
 /// <summary>A command for one <see cref="Account"/>.</summary>
-[JsonDerivedType(typeof(Transfer), "transfer"), JsonDerivedType(typeof(Credit), "credit"), JsonDerivedType(typeof(Show), "show")]
+[JsonDerivedType(typeof(Transfer), "transfer"), JsonDerivedType(typeof(Credit), "credit")]
 [JsonDerivedType(typeof(Hold), "hold"), JsonDerivedType(typeof(Release), "release")]
 internal abstract record AccountCommand;
 
@@ -18,7 +18,7 @@ internal sealed record Hold(string Name, int Amount, TimeSpan Time) : AccountCom
 
 internal sealed record Release(string Name) : AccountCommand;
 
-internal sealed record Show : AccountCommand;
+internal sealed record Show : IQuery<Statement>;
 
 /// <summary>The sums of an account since it was opened.</summary>
 public sealed record Statement(long Sent, long Received, long Returned, long Held)
@@ -28,17 +28,19 @@ public sealed record Statement(long Sent, long Received, long Returned, long Hel
 }
 
 /// <summary>One shard key of the keyspace. It needs no ids against repeated messages, and no job that looks for old holds.</summary>
-internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>
+internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>, IAnswers<Show, Statement>
 {
     public const string Keyspace = "accounts";
     public const int Count = 1_000;
 
     private StateDictionary<string, long> Holds => Dictionary<string, long>("holds");
 
+    public Statement Answer(Show query) => uint.TryParse(ShardKey, out var number) && number < Count
+        ? new Statement(Counter("sent").Value, Counter("received").Value, Counter("returned").Value, Holds.Values.Sum())
+        : throw new CommandRejectedException($"there is no account {ShardKey}: the numbers are 0 to {Count - 1}");
+
     protected override Statement Apply(AccountCommand command)
     {
-        if (!uint.TryParse(ShardKey, out var number) || number >= Count)
-            throw new CommandRejectedException($"there is no account {ShardKey}: the numbers are 0 to {Count - 1}");
         switch (command)
         {
             case Transfer transfer:
@@ -59,8 +61,8 @@ internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>
         }
 
         // A refusal also undoes the message or the timer.
-        var statement = new Statement(Counter("sent").Value, Counter("received").Value, Counter("returned").Value, Holds.Values.Sum());
-        return statement.Balance >= 0 ? statement : throw new CommandRejectedException($"account {number} lacks {-statement.Balance}");
+        var statement = Answer(new Show());
+        return statement.Balance >= 0 ? statement : throw new CommandRejectedException($"account {ShardKey} lacks {-statement.Balance}");
     }
 
     protected override void OnReturned(ReturnedMessage message) => Counter("returned").Add(message.Read<Credit>().Amount);

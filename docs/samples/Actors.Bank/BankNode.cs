@@ -37,7 +37,7 @@ public static class BankNode
                 (options.Cluster, options.Node, options.DataDirectory) = ("bank", node, Path.Combine(folder, node));
                 foreach (var (name, address) in addresses)
                     options.Nodes[name] = address;
-                options.AddKeyspace(Account.Keyspace, () => new Account(), keyspace => keyspace with { Shards = 2 });
+                options.AddKeyspace<Account, AccountCommand, Statement>(Account.Keyspace, keyspace => keyspace with { Shards = 2 });
                 options.Backup = new() { To = backups, Every = TimeSpan.FromSeconds(10), Keep = TimeSpan.FromHours(1) };
                 options.RestoreFrom = restores ? backups : "";
             })

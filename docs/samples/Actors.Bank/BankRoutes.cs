@@ -1,4 +1,3 @@
-using System.Text;
 using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Replication.Operations;
@@ -10,6 +9,7 @@ using Akka.Streams;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Accounts = Actors.Typed.TypedKeyspace<Actors.Bank.AccountCommand, Actors.Bank.Statement>;
 
 namespace Actors.Bank;
 
@@ -24,23 +24,20 @@ internal static class BankRoutes
         var bank = routes.MapGroup("").AddEndpointFilter(ExplainAsync);
         bank.MapPost("/transfers/{from}/{to}/{amount:min(1)}", (IRequiredActor<Teller> teller, int from, int to, int amount) =>
             teller.ActorRef.Ask<Order>(new Order(from, to, amount), TimeSpan.FromSeconds(5)));
-        bank.MapGet("/accounts/{id}", (ActorSystem system, int id) => AccountOf(system, id).QueryAsync(new Show()));
-        bank.MapPut("/accounts/{id}/holds/{name}/{amount:min(1)}", (ActorSystem system, int id, string name, int amount, int seconds) =>
-            AccountOf(system, id).SubmitAsync(new Hold(name, amount, TimeSpan.FromSeconds(seconds))));
-        bank.MapDelete("/accounts/{id}/holds/{name}", (ActorSystem system, int id, string name) =>
-            AccountOf(system, id).SubmitAsync(new Release(name)));
+        bank.MapGet("/accounts/{id}", (Accounts accounts, int id) => accounts.Of($"{id}").QueryAsync(new Show()));
+        bank.MapPut("/accounts/{id}/holds/{name}/{amount:min(1)}", (Accounts accounts, int id, string name, int amount, int seconds) =>
+            accounts.Of($"{id}").SubmitAsync(new Hold(name, amount, TimeSpan.FromSeconds(seconds))));
+        bank.MapDelete("/accounts/{id}/holds/{name}", (Accounts accounts, int id, string name) =>
+            accounts.Of($"{id}").SubmitAsync(new Release(name)));
         bank.MapGet("/audit", AuditAsync);
     }
 
-    private static TypedGroup<AccountCommand, Statement> AccountOf(ActorSystem system, int id) =>
-        new(system.GetReplication().Keyspace(Account.Keyspace).Of(Encoding.UTF8.GetBytes($"{id}")));
-
-    private static async Task<Audit> AuditAsync(ActorSystem system, IRequiredGroup<OrderBook> book)
+    private static async Task<Audit> AuditAsync(ActorSystem system, Accounts accounts, IRequiredGroup<OrderBook> book)
     {
         var journal = await PersistenceQuery.Get(system).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier)
             .CurrentAllEvents(Offset.NoOffset()).RunAggregate(0L, (sum, next) => sum + ((Order)next.Event).Amount, system.Materializer());
-        var totals = await new TypedGroup<BookCommand, Totals>(book.Group).QueryAsync(new ShowTotals());
-        var all = await Task.WhenAll(Enumerable.Range(0, Account.Count).Select(id => AccountOf(system, id).QueryAsync(new Show())));
+        var totals = await new TypedGroup<Order, long>(book.Group).QueryAsync(new ShowTotals());
+        var all = await Task.WhenAll(Enumerable.Range(0, Account.Count).Select(id => accounts.Of($"{id}").QueryAsync(new Show())));
         return new Audit(journal, totals, all.Sum(a => a.Sent), all.Sum(a => a.Returned), all.Sum(a => a.Held), all.Sum(a => a.Balance));
     }
 

@@ -306,7 +306,7 @@ public sealed class CliTests : CommandTest
 
     [Theory]
     [InlineData("nodes", "decommission")]
-    [InlineData("projections", "rebuild")]
+    [InlineData("projections", "pause")]
     [InlineData("balance", "drain")]
     [InlineData("shards", "merge")]
     public async Task The_address_of_a_node_also_counts_before_the_verb(string command, string verb)

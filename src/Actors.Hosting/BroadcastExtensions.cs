@@ -2,6 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 
+// This file is not beside the protocols, because they must not know the outcomes of replication.
 namespace Actors.Broadcast;
 
 /// <summary>The calls of broadcast groups with a cancellation token or a name as a string, and the check of their results.</summary>

@@ -19,6 +19,7 @@ public static class DevelopmentNode
     private const string Defaults = """
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
         akka.cluster.downing-provider-class = ""
+        akka.cluster { periodic-tasks-initial-delay = 100 ms, leader-actions-interval = 100 ms }    # a stop waits for them (Akka: 1 s)
         """;
 
     /// <summary>Replaces <c>WithRemoting</c>, <c>WithClustering</c> and <c>WithReplication</c>. The data is in <c>data/dev</c>.</summary>

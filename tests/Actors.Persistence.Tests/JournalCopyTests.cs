@@ -22,6 +22,38 @@ public sealed class JournalCopyTests : JournalNode
     [LongFact]
     public Task An_export_keeps_numbers_and_snapshots() => CopyAndCompareAsync(JournalPlugins.Replicated, Sql);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_second_copy_follows_deletions_and_a_replaced_snapshot(bool isImport)
+    {
+        var (from, to) = isImport ? (Sql, JournalPlugins.Replicated) : (JournalPlugins.Replicated, Sql);
+        string[] ids = ["trimmed", "passed", "erased", "compacted", "replaced"];
+        await StartAsync();
+        foreach (var id in ids[..4])
+            await WriteAsync(from, id, 1, 3);
+        await SaveAsync("erased", 2, "old", day: 1);
+        await SaveAsync("compacted", 3, "old", day: 1);
+        await SaveAsync("replaced", 0, "old", day: 1);
+        Assert.Equal(new CopyCounts(5, 12, 3), await CopyAsync());
+
+        await WriteAsync(from, "passed", 4, 3);
+        foreach (var (id, number) in ids.Zip([2, 5, 3, 3]))
+            await Client(from).DeleteEventsAsync(id, number);
+        await Client(from).DeleteSnapshotsAsync("erased");
+        await SaveAsync("replaced", 0, "new", day: 2);
+        Assert.Equal(new CopyCounts(5, 1, 1), await CopyAsync());
+        Assert.Equal(new CopyCounts(5, 0, 0), await CopyAsync());
+        Assert.Equal(
+            ["up to 3:  (3, trimmed 3)", "up to 6:  (6, passed 6)", "up to 3:  ", "up to 3: old3 ", "up to 0: new0 "],
+            await Task.WhenAll(ids.Select(id => RecoverAsync(to, id))));
+
+        Task<CopyCounts> CopyAsync() => JournalCopy.CopyAsync(Sys, Source.From(ids), from, to);
+
+        Task SaveAsync(string id, long number, string state, int day) => Client(from).SaveIfNewerAsync(
+            new SelectedSnapshot(new SnapshotMetadata(id, number, DateTime.UnixEpoch.AddDays(day).AddTicks(1234)), state));
+    }
+
     private async Task CopyAndCompareAsync(JournalPlugins from, JournalPlugins to)
     {
         await StartAsync(groups: 2);

@@ -61,7 +61,8 @@ public abstract class JournalNode : IAsyncLifetime
         int groups = 1, string settings = "", string data = "n1", Func<GroupSettings, GroupSettings>? group = null)
     {
         await StopAsync();
-        var sqlite = $$"""{ provider-name = SQLite.MS, connection-string = "Data Source={{_folder.Escaped()}}/sql.db" }""";
+        // A pooled connection may be older than a table. While another one writes, it cannot read the new schema: "no such table".
+        var sqlite = $$"""{ provider-name = SQLite.MS, connection-string = "Data Source={{_folder.Escaped()}}/sql.db;Pooling=False" }""";
         var hocon = $$"""
             akka.loglevel = OFF
             akka.persistence {

@@ -58,6 +58,7 @@ public sealed partial class SnippetTests
     [LongTheory]
     [InlineData("docs/broadcast.md", "Actors.Broadcast")]
     [InlineData("docs/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
+    [InlineData("docs/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
     [InlineData("docs/key-value.md")]
     [InlineData("docs/keyspaces.md")]
     [InlineData("docs/persistence.md", "Actors.TestKit Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]

@@ -25,8 +25,12 @@ public static class JournalCopy
     private const int PageEvents = 500;
 
     /// <summary>Copies the events of each id with their sequence numbers, and its newest snapshot. A second call copies only the events and snapshots that the target lacks.</summary>
+    /// <remarks>Events that the source has deleted since an earlier copy are deleted in the target too.</remarks>
     /// <param name="system">An actor system with the settings of all four plugins, and the serializers of the events.</param>
-    /// <param name="ids">The persistence ids, usually <c>CurrentPersistenceIds()</c> of the source's read journal.</param>
+    /// <param name="ids">
+    /// The persistence ids. For Akka.Persistence.Sql, select them from its tables of events and snapshots: its
+    /// <c>CurrentPersistenceIds()</c> leaves out the actors that have only a snapshot.
+    /// </param>
     /// <param name="from">The source, which is only read.</param>
     /// <param name="to">The target. No actor may use these ids there yet.</param>
     /// <param name="cancellation">Stops the copy.</param>
@@ -41,18 +45,24 @@ public static class JournalCopy
             .SelectAsyncUnordered(IdsAtOnce, async id =>
             {
                 var snapshot = await source.LoadSnapshotAsync(id).ConfigureAwait(false);     // first, so that it is not ahead of the copied events
-                var events = await CopyEventsAsync(id, source, target).ConfigureAwait(false);
+                var events = await CopyEventsAsync(id, source, target, hasSnapshot: snapshot is not null).ConfigureAwait(false);
                 return (Events: events, HasSnapshot: snapshot is not null && await target.SaveIfNewerAsync(snapshot).ConfigureAwait(false));
             })
             .RunAggregate(default(CopyCounts), (sum, id) => new CopyCounts(sum.Ids + 1, sum.Events + id.Events, sum.Snapshots + (id.HasSnapshot ? 1 : 0)), system.Materializer());
     }
 
-    private static async Task<long> CopyEventsAsync(string id, PluginClient source, PluginClient target)
+    private static async Task<long> CopyEventsAsync(string id, PluginClient source, PluginClient target, bool hasSnapshot)
     {
         var (_, copied) = await target.ReplayAsync(id, 1, 0, 0).ConfigureAwait(false);
         var (oldest, highest) = await source.ReplayAsync(id, 1, long.MaxValue, 1).ConfigureAwait(false);
         if (copied > highest || (copied > 0 && await DifferAsync(id, copied, source, target).ConfigureAwait(false)))
             throw new InvalidOperationException($"'{id}' was not copied: the target has its own events for this id, up to number {copied}");
+
+        // The actor would otherwise recover what it has deleted since an earlier copy.
+        if (copied > 0 && oldest is [{ SequenceNr: > 1 and var kept }, ..])
+            await target.DeleteEventsAsync(id, Math.Min(kept - 1, copied)).ConfigureAwait(false);
+        if (copied > 0 && oldest is [] && !hasSnapshot)
+            await target.DeleteSnapshotsAsync(id).ConfigureAwait(false);
 
         var count = 0L;
         for (var next = copied + 1; next <= highest; next += PageEvents)

@@ -45,8 +45,14 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
     {
         if (after < highest && !await TrySkipAsync(id, highest).ConfigureAwait(false))
             await WriteAsync([new Persistent(Array.Empty<byte>(), highest, id)], after).ConfigureAwait(false);
-        await AskAsync(_journal, id, asker => new DeleteMessagesTo(id, highest, asker), answer => answer is DeleteMessagesSuccess).ConfigureAwait(false);
+        await DeleteEventsAsync(id, highest).ConfigureAwait(false);
     }
+
+    public Task DeleteEventsAsync(string id, long to)
+        => AskAsync(_journal, id, asker => new DeleteMessagesTo(id, to, asker), answer => answer is DeleteMessagesSuccess);
+
+    public Task DeleteSnapshotsAsync(string id)
+        => AskAsync(_snapshots, id, _ => new DeleteSnapshots(id, SnapshotSelectionCriteria.Latest), done => done is DeleteSnapshotsSuccess);
 
     public async Task<SelectedSnapshot?> LoadSnapshotAsync(string id)
     {
@@ -54,14 +60,18 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
         return ((LoadSnapshotResult)answers[^1]).Snapshot;
     }
 
-    /// <summary>Returns false when the store has a snapshot with this number or a higher one.</summary>
+    /// <summary>Returns false when the store has this snapshot or a newer one. An actor may save several with one number.</summary>
     public async Task<bool> SaveIfNewerAsync(SelectedSnapshot snapshot)
     {
         var id = snapshot.Metadata.PersistenceId;
-        if ((await LoadSnapshotAsync(id).ConfigureAwait(false))?.Metadata.SequenceNr >= snapshot.Metadata.SequenceNr)
+        if (await LoadSnapshotAsync(id).ConfigureAwait(false) is { } stored && OrderOf(stored).CompareTo(OrderOf(snapshot)) >= 0)
             return false;
         await AskAsync(_snapshots, id, _ => new SaveSnapshot(snapshot.Metadata, snapshot.Snapshot), answer => answer is SaveSnapshotSuccess).ConfigureAwait(false);
         return true;
+
+        // Some databases keep only milliseconds.
+        static (long, long) OrderOf(SelectedSnapshot one)
+            => (one.Metadata.SequenceNr, one.Metadata.Timestamp.Ticks / TimeSpan.TicksPerMillisecond);
     }
 
     /// <summary>Raises the highest number of an id. False for another kind of journal, which cannot do that.</summary>
@@ -113,6 +123,7 @@ internal sealed class PluginClient(ActorSystem system, JournalPlugins plugins, C
             WriteMessagesFailed failure => failure.Cause,
             WriteMessageRejected failure => failure.Cause,
             DeleteMessagesFailure failure => failure.Cause,
+            DeleteSnapshotsFailure failure => failure.Cause,
             LoadSnapshotFailed failure => failure.Cause,
             SaveSnapshotFailure failure => failure.Cause,
             _ => null,

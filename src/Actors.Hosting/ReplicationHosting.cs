@@ -45,7 +45,8 @@ public static class ReplicationHosting
     private static readonly string[] LiveTags = ["replication", "live"];
 
     /// <summary>Akka's settings for a node of <see cref="AddReplicatedNode"/>.</summary>
-    internal static Config NodeDefaults { get; } = ConfigurationFactory.FromResource("Actors.Hosting.node.conf", typeof(ReplicationHosting).Assembly);
+    internal static Config NodeDefaults { get; } = ConfigurationFactory
+        .FromResource("Actors.Hosting.node.conf", typeof(ReplicationHosting).Assembly).WithFallback(ClusterJoin.Defaults);
 
     /// <summary>Adds the groups of <paramref name="options"/>. Opens the data folder now, starts the replicas with the actor system, and hands primary roles over before the system stops.</summary>
     /// <remarks>
@@ -177,25 +178,70 @@ public static class ReplicationHosting
     /// <summary>Adds a whole node, with settings that were read from <paramref name="config"/> before.</summary>
     internal static IServiceCollection AddCheckedNode(this IServiceCollection services, Config config, NodeSettings node)
     {
+        RequireAddresses(node);
+        services.AddAkka(node.Cluster, (akka, provider) => akka
+            .AddHocon(config, HoconAddMode.Append)
+            .AddHocon(NodeDefaults, HoconAddMode.Append)
+            .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
+            .WithOwnCluster(node with { IsWholeNode = true })
+            .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
+        services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
+        return services.AddReplication();
+    }
+
+    /// <summary>
+    /// Makes the application a node, in place of <c>WithRemoting</c>, <c>WithClustering</c> and <c>WithReplication</c>. The nodes form
+    /// their Akka cluster by themselves. Serializers and the split brain resolver stay those of the application.
+    /// </summary>
+    /// <remarks>The host stops with exit code 1 when the cluster refuses the node, or most nodes are in another Akka cluster.</remarks>
+    /// <param name="builder">The builder.</param>
+    /// <param name="config">The node's settings, usually from <see cref="ConfigFile.Load"/>. They win over the HOCON added so far.</param>
+    /// <param name="configure">Changes the options that were read, for example to add groups.</param>
+    /// <inheritdoc cref="WithReplication(AkkaConfigurationBuilder, ReplicationOptions)" path="/exception"/>
+    public static AkkaConfigurationBuilder WithReplicatedNode(
+        this AkkaConfigurationBuilder builder, Config config, Action<ReplicationOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(config);
+        var options = ReplicationOptions.ReadUnchecked(builder.AddHocon(config, HoconAddMode.Prepend).Configuration.Value, null);
+        configure?.Invoke(options);
+        var node = options.Validated();
+        RequireAddresses(node);
+        return builder.AddHocon(ClusterJoin.Defaults, HoconAddMode.Append).WithOwnCluster(node).WithActors((system, _, services) =>
+        {
+            var host = services.GetService<IHostApplicationLifetime>();
+            var restart = new NodeRestart(host);
+            host.ApplicationStopped.Register(() =>
+            {
+                if (restart.IsNeeded || restart.Refusal is not null)
+                    Environment.ExitCode = 1;
+            });
+            if (Environment.GetEnvironmentVariable(Supervisor.Variable) == "1")
+                Supervisor.Follow(host);
+            JoinCluster(system, restart);
+        });
+    }
+
+    private static void RequireAddresses(NodeSettings node)
+    {
         if (node.NodesFromCluster is [var unknown, ..])
             throw new ConfigurationException($"actors.nodes.{unknown} = {ReplicationOptions.FromCluster} is for an application with its own Akka cluster: a whole node needs an address, such as \"127.0.0.1:4051\"");
         if (node.Address == NodeAddress.FromCluster)
             throw new ConfigurationException("actors.address is missing: the host and port of this node, such as \"127.0.0.1:4051\"");
         if (node.Nodes.Count > RootRules.MaxNodes)
             throw new ConfigurationException($"actors.nodes names {node.Nodes.Count} nodes: at most {RootRules.MaxNodes} are allowed");
+    }
+
+    private static AkkaConfigurationBuilder WithOwnCluster(this AkkaConfigurationBuilder builder, NodeSettings node)
+    {
+        var config = builder.Configuration.Value;
         var roles = node.Joining.IsOpen ? [.. node.Roles, NodeRole.Name] : node.Roles;
         var mapped = Listening.MappedDefaults(config, node.Address);
-        services.AddAkka(node.Cluster, (akka, provider) => akka
-            .AddHocon(config, HoconAddMode.Append)
-            .AddHocon(mapped?.WithFallback(NodeDefaults) ?? NodeDefaults, HoconAddMode.Append)
-            .AddSetup(new HostLoggerSetup(provider.GetRequiredService<ILoggerFactory>()))
-            .WithReplication(node with { IsWholeNode = true })
+        return (mapped is null ? builder : builder.AddHocon(mapped, HoconAddMode.Append))
+            .WithReplication(node)
             .WithRemoting(mapped is null ? node.Address.Host : null, mapped is null ? node.Address.Port : null)
             .WithClustering(
-                roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(roles)] })
-            .WithActors((system, _) => JoinCluster(system, provider.GetRequiredService<NodeRestart>())));
-        services.AddSingleton(provider => new NodeRestart(provider.GetRequiredService<IHostApplicationLifetime>()));
-        return services.AddReplication();
+                roles.Count == 0 ? null : new ClusterOptions { Roles = [.. config.GetStringList("akka.cluster.roles", []).Union(roles)] });
     }
 
     /// <summary>Joins the other nodes, unless the configuration names seed nodes. Then Akka joins those by itself.</summary>

@@ -3,6 +3,7 @@ using Actors.Replication;
 using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Configuration;
 using Akka.Event;
 
 namespace Actors.Hosting.Joining;
@@ -33,6 +34,19 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         _restart = restart;
         (_replication, _self, _peers) = (replication, replication.Settings.Node, replication.Peers);
     }
+
+    /// <summary>The settings of Akka that this actor needs.</summary>
+    public static Config Defaults { get; } = ConfigurationFactory.ParseString("""
+        akka.actor {
+          serializers.actors-joining = "Actors.Hosting.Joining.JoinSerializer, Actors.Hosting"
+          serialization-bindings."Actors.Hosting.Joining.JoinMessage, Actors.Hosting" = actors-joining
+          serialization-identifiers."Actors.Hosting.Joining.JoinSerializer, Actors.Hosting" = 1643
+        }
+        akka.cluster {
+          retry-unsuccessful-join-after = 2 s       # Akka: 10 s
+          seed-node-timeout = 2 s                   # Akka: 5 s
+        }
+        """);
 
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Net.Sockets;
+using System.Net;
 using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
@@ -7,12 +7,14 @@ namespace Actors.Node.Commands;
 /// <summary><c>actors start NODE</c>: asks <c>up</c> to start a node again, and waits until the node answers.</summary>
 internal static class StartCommand
 {
-    public static Command Create(Terminal terminal) => UpNodeCommand.Create(terminal, "start", "Starts a node that has ended again, with the same data", async (file, node) =>
+    private const string Description = "Starts a node that has ended again, with the same data. Under 'up --project', also adds a node";
+
+    public static Command Create(Terminal terminal) => UpNodeCommand.Create(terminal, "start", Description, async (file, node) =>
     {
         if (node.Pid != 0)
             throw new CommandException(ExitCode.Negative, $"{node.Name} is already running (pid {node.Pid})");
         var now = await StartAsync(file, node.Name);
-        return $"{now.Name} is running again (pid {now.Pid})";
+        return $"{now.Name} is running{(node.Ended == RunNode.NotStarted ? "" : " again")} (pid {now.Pid})";
     });
 
     /// <summary>Starts a node that is not running, and waits until it answers.</summary>
@@ -26,16 +28,7 @@ internal static class StartCommand
         return now.Pid > 0 ? now : throw new CommandException(ExitCode.Unavailable, $"{node} did not start ({now.Ended}): see its log");
     }
 
-    private static async Task<bool> IsLiveAsync(HttpClient http, RunNode node)
-    {
-        try
-        {
-            using var answer = await http.GetAsync(new Uri(node.Http + "/healthz/live"));
-            return answer.IsSuccessStatusCode;
-        }
-        catch (Exception e) when (e is HttpRequestException or SocketException or OperationCanceledException)
-        {
-            return false;
-        }
-    }
+    private static async Task<bool> IsLiveAsync(HttpClient http, RunNode node) =>
+        await HealthRoute.AskAsync(http, node.Http + "/healthz/live") is HttpStatusCode.OK
+        && (node.Web is null || await HealthRoute.AskAsync(http, node.Web) is not null);
 }

@@ -4,6 +4,7 @@ using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Node.Up;
+using Actors.Storage;
 using Akka.Configuration;
 using Spectre.Console;
 
@@ -33,15 +34,32 @@ internal static class UpCommand
                 given.AddError($"--host '{given.GetValueOrDefault<string>()}' is not an address of this machine: write for example 127.0.0.1, without http:// and port.");
         });
         var insecure = new Option<bool>("--insecure") { Description = "Allows an address in --host that other machines can reach, without encryption and authentication" };
-        var command = new Command("up", "Starts a cluster of processes on this machine and shows it until Ctrl-C") { config, nodes, data, httpPort, port, host, insecure };
+        var project = new Option<string?>("--project")
+        { Description = "Builds your application and runs it as the nodes", HelpName = "PATH" };
+        var webPort = NumberOption.Create(
+            "--web-port", "The port of your application's web server on the first node; the other nodes use the next ports",
+            otherwise: 5001, min: 1, max: 65_535, helpName: "PORT");
+        var restoreFrom = new Option<string?>("--restore-from")
+        { Description = "Begins a new cluster from the newest backup in this folder", HelpName = "DIR" };
+        var command = new Command("up", "Starts a cluster of processes on this machine and shows it until Ctrl-C")
+        { config, nodes, data, httpPort, port, host, insecure, project, webPort, restoreFrom };
         command.SetAction(async parsed =>
         {
             using var stop = new StopSignals();
             await using var unread = terminal.Unread.Register(stop.Stop);
             using var folder = UpFolder.Open(parsed.GetValue(data));
-            var plan = Prepare(terminal, () => ClusterPlan.Create(
-                ConfigOf(parsed.GetValue(config)), parsed.GetValue(nodes), parsed.GetValue(port)!.Value, parsed.GetValue(httpPort)!.Value, folder.Path,
-                parsed.GetValue(host)!, parsed.GetValue(insecure)));
+            var backups = parsed.GetValue(restoreFrom) is { } source ? BackupsFor(folder, source) : null;
+            var application = parsed.GetValue(project) is { } own
+                ? await Application.BuildAsync(own, parsed.GetValue(webPort)!.Value, folder.Path)
+                : null;
+            var file = parsed.GetValue(config) ?? (application is null ? DefaultConfig : null);
+            var plan = Prepare(terminal, () =>
+            {
+                var planned = ClusterPlan.Create(
+                    file is null ? null : ConfigOf(file), parsed.GetValue(nodes), parsed.GetValue(port)!.Value,
+                    parsed.GetValue(httpPort)!.Value, folder.Path, parsed.GetValue(host)!, parsed.GetValue(insecure));
+                return (application is null ? planned : planned.Running(application)) with { RestoreFrom = backups };
+            });
             folder.IsWanted = true;
             await RunAsync(terminal, plan, stop);
             folder.IsWanted = false;
@@ -85,7 +103,8 @@ internal static class UpCommand
             var (status, edges) = (await cluster.StatusAsync(), await cluster.EdgesAsync());
             if (start.Missing is not null)
             {
-                start.Observe(started.Elapsed, status, [.. cluster.Processes.Select(process => process.Starting)], edges);
+                var unhealthy = ClusterView.IsReady(status) ? await cluster.UnhealthyAsync() : null;
+                start.Observe(started.Elapsed, status, [.. cluster.Processes.Select(process => process.Starting)], edges, unhealthy);
                 RequireProgress(cluster, start);
             }
 
@@ -123,11 +142,20 @@ internal static class UpCommand
     }
 
     /// <summary>The file that the user names. If it does not exist, the example with this name that comes with the program, as in the installed tool.</summary>
-    private static string ConfigOf(string? given)
+    private static string ConfigOf(string file)
     {
-        var file = given ?? DefaultConfig;
         var example = Path.Combine(AppContext.BaseDirectory, file);
         return !File.Exists(file) && File.Exists(example) ? example : UserPath.File(file);
+    }
+
+    // The nodes would ignore the setting in an old cluster, and wait for a folder that is missing.
+    private static string BackupsFor(UpFolder folder, string source)
+    {
+        if (Directory.EnumerateDirectories(folder.Path).Any(DataFolder.IsUsed))
+            throw new CommandException(ExitCode.Usage, "--restore-from begins a new cluster, but --data has one: name an empty folder");
+        return Directory.Exists(source)
+            ? Path.GetFullPath(source)
+            : throw new CommandException(ExitCode.Usage, $"--restore-from {source}: no such folder; name the one of 'actors backup --to'");
     }
 
     private static string PageOf(ClusterPlan plan) => plan.TlsFolder.Length == 0 ? plan.Nodes[0].Url : $"{plan.Nodes[0].Url} (asks for the token in {Path.Combine(plan.TlsFolder, NodeIdentity.TokenFile)})";
@@ -141,6 +169,12 @@ internal static class UpCommand
         // Without --at, a command asks the other nodes when one is down. With --at, it must name a node that stays up.
         var other = plan.Nodes.FirstOrDefault(node => node.Name != primary) ?? plan.Nodes[0];
         var at = plan.Nodes[0].Url == ClientCommand.DefaultNode ? "" : $" --at {other.Url}";
+        if (plan.Application is not null)
+        {
+            string[] web = other.WebUrl is { } url ? [$"curl {url}"] : [];
+            return [.. web, $"{Self.Invocation} kill {primary}{at}", $"{Self.Invocation} start n{plan.Nodes.Count + 1}{at}"];
+        }
+
         if (plan.Network is not null)
             return [$"{Self.Invocation} distribution create --origin {plan.Origin?.Url ?? "URL"}{at}", $"{Self.Invocation} distribution list{at}", $"{Self.Invocation} edges status{at}"];
         return [$"{Self.Invocation} put greeting hello{of}{at}", $"{Self.Invocation} kill {primary}{at}", $"{Self.Invocation} get greeting{of}{at}"];

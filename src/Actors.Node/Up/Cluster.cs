@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
 using Actors.Edge.Peers;
 using Actors.Hosting.Http;
@@ -13,32 +14,34 @@ internal sealed class Cluster : IAsyncDisposable
 {
     private readonly HttpClient _http;
     private readonly ClientIdentity _identity;
-    private readonly string _certs;
     private readonly Lock _publishing = new();
     private readonly string _runFile;
     private readonly DateTime _started;
     private readonly CheckedWriter _writer;
     private readonly NodeProcess? _origin;
-    private readonly bool _hasEdges;
+    private readonly ClusterPlan _plan;
+    private NodeProcess? _next;
 
     /// <param name="plan">The planned nodes.</param>
     /// <param name="runFolder">The folder where other commands look for running clusters.</param>
     public Cluster(ClusterPlan plan, string runFolder)
     {
-        _certs = plan.TlsFolder;
-        _identity = ClientIdentity.Load(_certs, "");
+        _plan = plan;
+        _identity = ClientIdentity.Load(plan.TlsFolder, "");
         _http = new HttpClient(_identity.Handler()) { Timeout = TimeSpan.FromSeconds(2) };
         _runFile = ClusterRun.FileOf(runFolder, plan.Nodes[0].Http.Port);
         using (var self = Process.GetCurrentProcess())
             _started = ClusterRun.StartOf(self);
         _writer = new CheckedWriter([.. plan.Nodes.Select(node => new Uri(node.Url))], _identity, _runFile);
-        Processes = [.. plan.Nodes.Select(node => new NodeProcess(node, Publish))];
-        _origin = plan.Origin is { } origin ? new NodeProcess(origin, Publish, [origin.Name, "--supervised", "--http-port", $"{origin.Http.Port}"]) : null;
-        _hasEdges = plan.Network is not null;
+        Processes = [.. plan.Nodes.Select(ProcessOf)];
+        PlanNext();
+        _origin = plan.Origin is { } origin
+            ? new NodeProcess(origin, Publish, Self.With(origin.Name, "--supervised", "--http-port", $"{origin.Http.Port}"))
+            : null;
         Unpublished = TryPublish(() =>
         {
             Directory.CreateDirectory(runFolder);
-            foreach (var node in All.Select(process => process.Node))
+            foreach (var node in All.Append(_next).OfType<NodeProcess>().Select(process => process.Node))
             {
                 SharedFile.Delete(ClusterRun.StartRequest(_runFile, node.Name));
                 SharedFile.Delete(ClusterRun.StopRequest(_runFile, node.Name));
@@ -52,7 +55,7 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>Why other commands cannot find this cluster, for example because the user has no home folder. Null when they can.</summary>
     public string? Unpublished { get; }
 
-    public IReadOnlyList<NodeProcess> Processes { get; }
+    public IReadOnlyList<NodeProcess> Processes { get; private set; }
 
     /// <summary>The example origin of a delivery network.</summary>
     public RunNode? Origin => _origin?.State;
@@ -70,6 +73,13 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task ActAsRequestedAsync(TimeSpan limit)
     {
         await _writer.FollowRequestAsync();
+        if (_next is not null && File.Exists(ClusterRun.StartRequest(_runFile, _next.Node.Name)))
+        {
+            _plan.WriteApplicationConfig(_next.Node);
+            Processes = [.. Processes, _next];
+            PlanNext();
+        }
+
         foreach (var process in All)
         {
             var (stop, start) = (ClusterRun.StopRequest(_runFile, process.Node.Name), ClusterRun.StartRequest(_runFile, process.Node.Name));
@@ -91,7 +101,23 @@ internal sealed class Cluster : IAsyncDisposable
     public Task<StatusDocument?> StatusAsync() => ReadAsync<StatusDocument>("/v1/status");
 
     /// <summary>The same for the edges. Null also when the cluster is no delivery network.</summary>
-    public async Task<NetworkStatus?> EdgesAsync() => _hasEdges ? await ReadAsync<NetworkStatus>("/v1/edges") : null;
+    public async Task<NetworkStatus?> EdgesAsync() => _plan.Network is not null ? await ReadAsync<NetworkStatus>("/v1/edges") : null;
+
+    /// <summary>The first health check of an application that fails or does not answer. Null for none. The route need not exist.</summary>
+    public async Task<string?> UnhealthyAsync()
+    {
+        foreach (var url in Processes.Select(process => process.Node.WebUrl).OfType<string>().Select(web => web + "/healthz"))
+        {
+            if (await HealthRoute.AskAsync(_http, url) is null or HttpStatusCode.ServiceUnavailable)
+                return url;
+        }
+
+        return null;
+    }
+
+    private NodeProcess ProcessOf(PlannedNode node) => new(node, Publish, _plan.Application?.StartOf(node));
+
+    private void PlanNext() => _next = _plan.Application is null ? null : ProcessOf(_plan.ApplicationNode(Processes.Count));
 
     private async Task<T?> ReadAsync<T>(string path) where T : class
     {
@@ -143,7 +169,9 @@ internal sealed class Cluster : IAsyncDisposable
             TryPublish(() => Run().Write(_runFile));
     }
 
-    private ClusterRun Run() => new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _certs, Origin);
+    private ClusterRun Run() =>
+        new(Environment.ProcessId, _started, [.. Processes.Select(process => process.State)], _plan.TlsFolder, Origin)
+        { Next = _next?.State };
 
     /// <summary>Writes to the run folder. Returns why that failed, or null. The nodes run without it, but other commands cannot find the cluster.</summary>
     private static string? TryPublish(Action write)

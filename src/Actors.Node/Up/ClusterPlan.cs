@@ -24,18 +24,29 @@ internal sealed record PlannedNode(string Name, NodeAddress Remoting, NodeAddres
 
     /// <summary>The base URL of the node's HTTP API.</summary>
     public string Url => $"{(HasTls ? "https" : "http")}://{Http}";
+
+    /// <summary>The address of an application's own web server.</summary>
+    public NodeAddress? Web { get; init; }
+
+    public string? WebUrl => Web is null ? null : $"http://{Web}";
 }
 
 /// <summary>A cluster on this machine. Each node has the user's configuration, with its own ports, folder and name.</summary>
-/// <param name="ConfigFile">The user's file.</param>
+/// <param name="ConfigFile">The user's file. An application needs none.</param>
 /// <param name="Nodes">The nodes in order.</param>
 /// <param name="TlsFolder">The full path of the folder with the certificates, from the user's file. Empty for none.</param>
 /// <param name="IsInsecure">True when the user gave <c>--insecure</c>. It overrides the file.</param>
-internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode> Nodes, string TlsFolder = "", bool IsInsecure = false)
+internal sealed record ClusterPlan(string? ConfigFile, IReadOnlyList<PlannedNode> Nodes, string TlsFolder = "", bool IsInsecure = false)
 {
     public const string Loopback = "127.0.0.1";
 
     private const int MaxPort = 65_535;
+
+    /// <summary>Null when the nodes run this program.</summary>
+    public Application? Application { get; private init; }
+
+    /// <summary>The backups from which a new cluster begins. Null for none.</summary>
+    public string? RestoreFrom { get; init; }
 
     /// <summary>Null unless the cluster is a delivery network.</summary>
     public NetworkSettings? Network { get; private set; }
@@ -55,9 +66,9 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
     /// <param name="isInsecure">True to allow an address that other machines can reach, without protection.</param>
     /// <exception cref="ConfigurationException">The file cannot be read.</exception>
     /// <exception cref="ArgumentException">The ports overlap or run out of range.</exception>
-    public static ClusterPlan Create(string configFile, int? count, int port, int httpPort, string folder, string host = Loopback, bool isInsecure = false)
+    public static ClusterPlan Create(string? configFile, int? count, int port, int httpPort, string folder, string host = Loopback, bool isInsecure = false)
     {
-        var config = Hosting.Configuration.ConfigFile.Load(configFile);
+        var config = configFile is null ? Config.Empty : Hosting.Configuration.ConfigFile.Load(configFile);
         var listed = Keys(config, "actors.nodes");
         var number = count ?? (listed.Count > 0 ? listed.Count : 3);
         var names = listed.Concat(Enumerable.Range(1, number).Select(i => $"n{i}")).Distinct().Take(number).ToArray();
@@ -71,17 +82,56 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
         if (tls.Length == 0 && config.HasPath("actors.http.tokens"))
             throw new ArgumentException("actors.http.tokens needs actors.tls.folder here: 'actors up' uses the token of that folder");
         return new ClusterPlan(
-            Path.GetFullPath(configFile),
+            configFile is null ? null : Path.GetFullPath(configFile),
             [.. names.Select((name, i) => new PlannedNode(name, new NodeAddress(host, port + i), new NodeAddress(host, httpPort + i), Path.GetFullPath(Path.Combine(folder, name)), tls.Length > 0))],
             tls,
             isInsecure);
     }
 
+    /// <summary>The same cluster with an application as its nodes, and with the nodes that an earlier run has added.</summary>
+    /// <exception cref="ArgumentException">The ports overlap or run out of range.</exception>
+    public ClusterPlan Running(Application application)
+    {
+        var plan = this with { Application = application };
+        var nodes = Enumerable.Range(0, MaxPort).Select(plan.ApplicationNode)
+            .TakeWhile((node, index) => index < Nodes.Count || Directory.Exists(node.Folder)).ToList();
+        var ports = nodes.SelectMany(node => new[] { node.Remoting.Port, node.Http.Port, node.Web?.Port }).OfType<int>().ToList();
+        return ports.Max() <= MaxPort && ports.Distinct().Count() == ports.Count
+            ? plan with { Nodes = nodes }
+            : throw new ArgumentException($"--port, --http-port and --web-port must each leave room for {nodes.Count} ports");
+    }
+
+    /// <summary>A node of the application, also one beyond <see cref="Nodes"/>.</summary>
+    public PlannedNode ApplicationNode(int index) => Nodes[0] with
+    {
+        Name = $"n{index + 1}",
+        Folder = Path.Combine(Path.GetDirectoryName(Nodes[0].Folder)!, $"n{index + 1}"),
+        Remoting = new NodeAddress(Nodes[0].Remoting.Host, Nodes[0].Remoting.Port + index),
+        Http = new NodeAddress(Nodes[0].Http.Host, Nodes[0].Http.Port + index),
+        Web = Application?.WebPort is { } port ? new NodeAddress(Loopback, port + index) : null,
+    };
+
+    /// <summary>Only the application can check this file, because its code adds to the settings.</summary>
+    public void WriteApplicationConfig(PlannedNode node) => File.WriteAllText(node.ConfigFile, $"""
+        actors.cluster = app
+        {SettingsOf(node)}actors.address = "{node.Remoting}"
+        actors.seeds = [{string.Join(", ", Nodes.Select(seed => $"\"{seed.Remoting}\""))}]
+        actors.initial-nodes = [{string.Join(", ", Nodes.Take(3).Select(initial => initial.Name))}]
+
+        """);
+
     /// <summary>Writes the configuration of every node, and checks it as the node will. Returns warnings about settings that are probably mistakes, or null.</summary>
     /// <exception cref="ConfigurationException">The configuration is not valid. The message is one line.</exception>
     public string? WriteConfigs()
     {
-        var config = Hosting.Configuration.ConfigFile.Load(ConfigFile);
+        if (Application is not null)
+        {
+            foreach (var node in Nodes)
+                WriteApplicationConfig(node);
+            return null;
+        }
+
+        var config = Hosting.Configuration.ConfigFile.Load(ConfigFile!);
         var warnings = new HashSet<string>();
         foreach (var node in Nodes)
         {
@@ -98,21 +148,32 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
     /// <summary>An error about the first address that is not free, with the option that chooses another one. Null when all are free.</summary>
     public string? CannotListen() => Nodes
         .SelectMany(node => new[] { (Address: node.Remoting, Use: $"for Akka.Remote of {node.Name}; choose others with --port"), (Address: node.Http, Use: $"for HTTP of {node.Name}; choose others with --http-port") })
+        .Concat(Nodes.Where(node => node.Web is not null)
+            .Select(node => (Address: node.Web!.Value, Use: $"for the web server of {node.Name}; choose others with --web-port")))
         .Concat(Origin is null ? [] : [(Address: Origin.Http, Use: "for the example origin; choose another with actors.edges.example-origin")])
         .Select(port => port.Address.CanListen(out var error) ? null : $"cannot listen on {port.Address}: {error}; it is needed {port.Use}")
         .FirstOrDefault(refusal => refusal is not null);
 
-    private string ConfigOf(PlannedNode node, Config config)
+    private StringBuilder SettingsOf(PlannedNode node)
     {
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"# 'actors up' writes this file at each start. Change settings in the included file instead.");
-        text.AppendLine(CultureInfo.InvariantCulture, $"include {HoconLexer.Quote(ConfigFile)}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"# 'actors up' writes this file at each start. Change settings in the file of --config.");
+        if (ConfigFile is not null)
+            text.AppendLine(CultureInfo.InvariantCulture, $"include {HoconLexer.Quote(ConfigFile)}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.node = {node.Name}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.data-directory = {HoconLexer.Quote(node.Folder)}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.http.host = {HoconLexer.Quote(node.Http.Host)}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.http.port = {node.Http.Port}");
         if (IsInsecure)
             text.AppendLine("actors.insecure = on");
+        if (RestoreFrom is not null)
+            text.AppendLine(CultureInfo.InvariantCulture, $"actors.restore-from = {HoconLexer.Quote(RestoreFrom)}");
+        return text;
+    }
+
+    private string ConfigOf(PlannedNode node, Config config)
+    {
+        var text = SettingsOf(node);
         text.AppendLine("actors.nodes = replaced    # removes the nodes of the included file; the block below would only add to them");
         text.AppendLine("actors.nodes {");
         foreach (var other in Nodes)
@@ -132,7 +193,8 @@ internal sealed record ClusterPlan(string ConfigFile, IReadOnlyList<PlannedNode>
     }
 
     /// <summary>The names in a block, without those that are set to null.</summary>
-    private static IReadOnlyList<string> Keys(Config config, string path) => config.GetValue(path)?.GetObject() is { Items: var items }
+    private static IReadOnlyList<string> Keys(Config config, string path) =>
+        !config.IsEmpty && config.GetValue(path)?.GetObject() is { Items: var items }
         ? [.. items.Where(item => !item.Value.IsString() || item.Value.GetString() is not null).Select(item => item.Key).Order(StringComparer.Ordinal)]
         : [];
 

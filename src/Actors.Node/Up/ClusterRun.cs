@@ -10,7 +10,11 @@ namespace Actors.Node.Up;
 /// <param name="Http">The base URL of its HTTP API.</param>
 /// <param name="Ended">How its last process ended, in a few words.</param>
 /// <param name="Folder">The folder of its data.</param>
-internal sealed record RunNode(string Name, int Pid, string Http, string Ended, string Folder = "");
+/// <param name="Web">The URL of an application's own web server.</param>
+internal sealed record RunNode(string Name, int Pid, string Http, string Ended, string Folder = "", string? Web = null)
+{
+    public const string NotStarted = "not started yet";
+}
 
 /// <summary>The description of a running <c>actors up</c>, for the commands <c>kill</c>, <c>stop</c>, <c>start</c>, <c>restart</c> and <c>repair</c>. It is in a file that exists while <c>up</c> runs.</summary>
 /// <remarks>The file belongs to the user, so its process ids can be trusted. Ids that come over HTTP could not.</remarks>
@@ -23,6 +27,9 @@ internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNo
 {
     /// <summary>The folder with this user's files.</summary>
     public static string DefaultFolder { get; } = Path.Combine(UserData.Folder, "actors", "run");
+
+    /// <summary>The node that <c>start</c> can add. Null when the cluster cannot grow.</summary>
+    public RunNode? Next { get; init; }
 
     /// <summary>The file of the run whose first node serves HTTP at <paramref name="httpPort"/>.</summary>
     public static string FileOf(string folder, int httpPort) => Path.Combine(folder, $"up-{httpPort}.json");
@@ -61,7 +68,7 @@ internal sealed record ClusterRun(int Pid, DateTime Started, IReadOnlyList<RunNo
     }
 
     /// <summary>A node or the origin. Null when no process has the name.</summary>
-    public RunNode? Named(string name) => Nodes.Append(Origin).FirstOrDefault(process => process?.Name == name);
+    public RunNode? Named(string name) => Nodes.Append(Origin).Append(Next).FirstOrDefault(process => process?.Name == name);
 
     /// <summary>True when a node serves its page at <paramref name="origin"/>.</summary>
     public bool HasNodeAt(string origin) => Nodes.Any(node => node.Http == origin);

@@ -7,8 +7,8 @@ namespace Actors.Node.Up;
 /// <summary>The process of one node: this same program with the command <c>node</c>. After it has ended, it can be started again.</summary>
 /// <param name="node">The planned node.</param>
 /// <param name="changed">Called from any thread when the process has started or ended.</param>
-/// <param name="command">Another command than <c>node</c>.</param>
-internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? command = null) : IDisposable
+/// <param name="program">Another program or command.</param>
+internal sealed class NodeProcess(PlannedNode node, Action changed, ProcessStartInfo? program = null) : IDisposable
 {
     /// <summary>
     /// The memory that the runtime fills before it collects garbage, in bytes (hexadecimal). Messages live a few milliseconds. With the usual size, which is that of a processor cache, many of
@@ -30,7 +30,7 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? co
         get
         {
             lock (_lock)
-                return new RunNode(node.Name, _process?.Id ?? 0, node.Url, Ended, node.Folder);
+                return new RunNode(node.Name, _process?.Id ?? 0, node.Url, Ended, node.Folder, node.WebUrl);
         }
     }
 
@@ -45,9 +45,9 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? co
     }
 
     /// <summary>How the last process ended, in a few words. Empty while it runs.</summary>
-    public string Ended { get; private set; } = "not started yet";
+    public string Ended { get; private set; } = RunNode.NotStarted;
 
-    /// <summary>The last line that the process wrote to standard error. Null if it wrote none.</summary>
+    /// <summary>The last line that the process wrote to standard error, apart from stack traces. Null if it wrote none.</summary>
     public string? LastError { get; private set; }
 
     /// <summary>The exit code of the last process that ended.</summary>
@@ -63,9 +63,10 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? co
             LastError = null;
             _exited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _log = new StreamWriter(new FileStream(node.LogFile, FileMode.Append, FileAccess.Write, FileShare.Read)) { AutoFlush = true };
-            _process = new Process { StartInfo = Self.With(command ?? ["node", "--supervised", "--config", node.ConfigFile]), EnableRaisingEvents = true };
+            var start = program ?? Self.With("node", "--supervised", "--config", node.ConfigFile);
+            _process = new Process { StartInfo = start, EnableRaisingEvents = true };
             _process.StartInfo.Environment.TryAdd(YoungestGeneration, "4000000");
-            _process.StartInfo.RedirectStandardInput = true;    // when it closes, the node stops: see SupervisedLifetime
+            _process.StartInfo.RedirectStandardInput = true;    // when it closes, the node stops: see Supervisor
             _process.StartInfo.RedirectStandardOutput = true;
             _process.StartInfo.RedirectStandardError = true;
             _process.OutputDataReceived += (_, line) => Log(line.Data, isError: false);
@@ -137,7 +138,7 @@ internal sealed class NodeProcess(PlannedNode node, Action changed, string[]? co
             return;
         lock (_lock)
         {
-            if (isError && !string.IsNullOrWhiteSpace(line))
+            if (isError && line is [not (' ' or '-'), ..])
                 LastError = line;
             _lines++;
             try

@@ -27,7 +27,8 @@ internal sealed class StartWait
     public TimeSpan Quiet { get; private set; }
 
     /// <summary>Adds what is known at the time <paramref name="now"/> since the start.</summary>
-    public void Observe(TimeSpan now, StatusDocument? status, IReadOnlyList<StartingNode> nodes, NetworkStatus? network = null)
+    public void Observe(
+        TimeSpan now, StatusDocument? status, IReadOnlyList<StartingNode> nodes, NetworkStatus? network = null, string? unhealthy = null)
     {
         var silent = nodes.Where(node => status?.Nodes.Any(known => known.Name == node.Name && known.Reachable) != true).ToArray();
         var edges = network?.Edges
@@ -35,6 +36,7 @@ internal sealed class StartWait
                 || edge.RoundTrips.Count < Math.Min(network.Edges.Count - 1, ProbeRounds.Size))
             .Select(edge => edge.Name).ToList();
         Missing = !ClusterView.IsReady(status) ? Describe(status, silent) : edges is [_, ..] ? $"{string.Join(", ", edges)} to serve" : null;
+        Missing ??= unhealthy is null ? null : $"{unhealthy} to be healthy";
 
         var delay = nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.Delay);
         var signs = string.Join(' ', silent.Select(node => string.Create(CultureInfo.InvariantCulture, $"{node.Name}:{node.LogLines}"))) + " | "

@@ -46,7 +46,8 @@ public static class ReplicationHosting
 
     /// <summary>Akka's settings for a node of <see cref="AddReplicatedNode"/>.</summary>
     internal static Config NodeDefaults { get; } = ConfigurationFactory
-        .FromResource("Actors.Hosting.node.conf", typeof(ReplicationHosting).Assembly).WithFallback(ClusterJoin.Defaults);
+        .FromResource("Actors.Hosting.node.conf", typeof(ReplicationHosting).Assembly)
+        .WithFallback(ClusterJoin.Defaults).WithFallback(HostLogging.Defaults);
 
     /// <summary>Adds the groups of <paramref name="options"/>. Opens the data folder now, starts the replicas with the actor system, and hands primary roles over before the system stops.</summary>
     /// <remarks>

@@ -46,6 +46,48 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
     }
 
+    [Fact]
+    public async Task The_template_takes_any_name_and_references_the_packages_of_its_own_version()
+    {
+        string[] hive = ["--debug:custom-hive", _scratch.File("hive")];
+        await RequireAsync([NodeProgram.DotNet, "new", "install", packages.FileOf("Actors.Templates"), .. hive], _scratch.Path);
+        await RequireAsync([NodeProgram.DotNet, "new", "actors", "--name", "my-shop", "--no-update-check", .. hive], _scratch.Path);
+
+        Assert.Equal(packages.Version, Read("Directory.Packages.props").Descendants("ActorsVersion").Single().Value);
+        Assert.Contains("namespace my_shop;", File.ReadLines(_scratch.File("my-shop/Cart.cs")));
+        Assert.Equal(
+            ["my-shop.csproj", "Tests/my-shop.Tests.csproj"],
+            Read("my-shop.slnx").Descendants("Project").Attributes("Path").Select(path => path.Value));
+        Assert.Equal("../my-shop.csproj", Read("Tests/my-shop.Tests.csproj").Descendants("ProjectReference").Attributes().Single().Value);
+
+        XDocument Read(string file) => XDocument.Load(_scratch.File($"my-shop/{file}"));
+    }
+
+    [LongFact]
+    public async Task The_tutorial_leads_from_an_empty_folder_to_a_restored_cluster()
+    {
+        Needs.RootAndNetworkNamespaces();
+
+        // The reader has a new home folder. The cache of this build stands in for nuget.org.
+        using var shell = new ReaderShell($$"""
+            export HOME=$PWD DOTNET_CLI_HOME=$PWD NUGET_PACKAGES=$PWD/cache NUGET_FALLBACK_PACKAGES='{{Packages.Cache}}'
+            export PATH=$PWD/.dotnet/tools:$DOTNET_ROOT:$PATH MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
+            dotnet nuget update source nuget.org --source "$NUGET_FALLBACK_PACKAGES" >/dev/null
+            ln -s '{{packages.Folder}}' actors-packages
+            mkdir empty && cd empty
+            """);
+        await ShownCommandsTests.TypeAsync(ShownCommandsTests.Tutorial, shell, output);
+
+        // The comparison with the page leaves figures out.
+        var demand = await shell.RunAsync("curl -s http://127.0.0.1:5002/demand/{apples,plums}");
+        Assert.Equal("""{"carts":2}{"carts":0}""", demand.Output.Trim());
+        Assert.Matches(@"Passed: +1,", (await shell.RunAsync("dotnet test --no-build")).Output);
+
+        var production = await shell.RunAsync("ulimit -c 0; dotnet bin/Debug/*/My.Shop.dll");
+        Assert.NotEqual(0, production.ExitCode);
+        Assert.Contains("is refused in the environment 'Production'", production.Output, StringComparison.Ordinal);
+    }
+
     [LongFact]
     public async Task The_program_installed_as_a_tool_runs_a_cluster_from_an_empty_folder()
     {

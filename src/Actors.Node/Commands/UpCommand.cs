@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Actors.Backups;
 using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Hosting;
@@ -48,7 +49,7 @@ internal static class UpCommand
             using var stop = new StopSignals();
             await using var unread = terminal.Unread.Register(stop.Stop);
             using var folder = UpFolder.Open(parsed.GetValue(data));
-            var backups = parsed.GetValue(restoreFrom) is { } source ? BackupsFor(folder, source) : null;
+            var backups = parsed.GetValue(restoreFrom) is { } source ? await BackupsAsync(folder, source) : null;
             var application = parsed.GetValue(project) is { } own
                 ? await Application.BuildAsync(own, parsed.GetValue(webPort)!.Value, folder.Path)
                 : null;
@@ -108,7 +109,9 @@ internal static class UpCommand
                 RequireProgress(cluster, start);
             }
 
-            show(ClusterView.RowsOf(status, [.. cluster.Processes.Select(process => process.State)]), start.Missing, edges);
+            // During a restore, each row would tell the user to run it again.
+            var shown = cluster.Restores && start.Missing is not null ? null : status;
+            show(ClusterView.RowsOf(shown, [.. cluster.Processes.Select(process => process.State)]), start.Missing, edges);
             var interval = (start.Missing is null ? RunningInterval : StartingInterval) + ((status?.Groups.Count ?? 0) * IntervalPerGroup);
             await Task.Delay(interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -148,14 +151,14 @@ internal static class UpCommand
         return !File.Exists(file) && File.Exists(example) ? example : UserPath.File(file);
     }
 
-    // The nodes would ignore the setting in an old cluster, and wait for a folder that is missing.
-    private static string BackupsFor(UpFolder folder, string source)
+    // The nodes would ignore the setting in an old cluster, and wait for a backup that is missing.
+    private static async Task<string> BackupsAsync(UpFolder folder, string source)
     {
         if (Directory.EnumerateDirectories(folder.Path).Any(DataFolder.IsUsed))
             throw new CommandException(ExitCode.Usage, "--restore-from begins a new cluster, but --data has one: name an empty folder");
-        return Directory.Exists(source)
+        return Directory.Exists(source) && await new BackupRepository(new FolderTarget(source)).ListAsync() is [_, ..]
             ? Path.GetFullPath(source)
-            : throw new CommandException(ExitCode.Usage, $"--restore-from {source}: no such folder; name the one of 'actors backup --to'");
+            : throw new CommandException(ExitCode.Usage, $"--restore-from {source} has no backup: name the folder of 'actors backup --to'");
     }
 
     private static string PageOf(ClusterPlan plan) => plan.TlsFolder.Length == 0 ? plan.Nodes[0].Url : $"{plan.Nodes[0].Url} (asks for the token in {Path.Combine(plan.TlsFolder, NodeIdentity.TokenFile)})";

@@ -60,6 +60,8 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>The example origin of a delivery network.</summary>
     public RunNode? Origin => _origin?.State;
 
+    public bool Restores => _plan.RestoreFrom is not null;
+
     private IEnumerable<NodeProcess> All => _origin is null ? Processes : [.. Processes, _origin];
 
     public void Start()
@@ -103,10 +105,11 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>The same for the edges. Null also when the cluster is no delivery network.</summary>
     public async Task<NetworkStatus?> EdgesAsync() => _plan.Network is not null ? await ReadAsync<NetworkStatus>("/v1/edges") : null;
 
-    /// <summary>The first health check of an application that fails or does not answer. Null for none. The route need not exist.</summary>
+    /// <summary>The first health check that a restore or an application does not pass yet. A route that is missing passes.</summary>
     public async Task<string?> UnhealthyAsync()
     {
-        foreach (var url in Processes.Select(process => process.Node.WebUrl).OfType<string>().Select(web => web + "/healthz"))
+        var restores = _plan.Nodes.Where(_ => Restores).Select(node => node.Url + "/healthz/ready");
+        foreach (var url in restores.Concat(_plan.Nodes.Where(node => node.Web is not null).Select(node => node.WebUrl + "/healthz")))
         {
             if (await HealthRoute.AskAsync(_http, url) is null or HttpStatusCode.ServiceUnavailable)
                 return url;

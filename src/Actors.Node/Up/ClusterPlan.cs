@@ -114,6 +114,7 @@ internal sealed record ClusterPlan(string? ConfigFile, IReadOnlyList<PlannedNode
     /// <summary>Only the application can check this file, because its code adds to the settings.</summary>
     public void WriteApplicationConfig(PlannedNode node) => File.WriteAllText(node.ConfigFile, $"""
         actors.cluster = app
+        akka.coordinated-shutdown.phases.cluster-exiting.timeout = 4 s    # when all nodes stop, a singleton waits in vain for a successor
         {SettingsOf(node)}actors.address = "{node.Remoting}"
         actors.seeds = [{string.Join(", ", Nodes.Select(seed => $"\"{seed.Remoting}\""))}]
         actors.initial-nodes = [{string.Join(", ", Nodes.Take(3).Select(initial => initial.Name))}]

@@ -12,20 +12,32 @@ internal sealed class ReaderShell : IDisposable
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     private readonly Scratch _folder = new();
+    private readonly string? _setup;
     private Process _shell;
 
-    public ReaderShell() => _shell = Open();
+    /// <param name="setup">Commands that prepare the folder in another way. The reader then installs the tool.</param>
+    public ReaderShell(string? setup = null)
+    {
+        _setup = setup;
+        _shell = Open();
+    }
 
     public bool HasCluster { get; private set; }
 
     /// <summary>Runs a command to its end. <c>actors up</c> replaces the cluster, and stays running as in another terminal.</summary>
     public async Task<CommandResult> RunAsync(string line)
     {
-        if (line.Split(' ') is ["actors", "up", ..])
+        if (_setup is not null && line.Split(' ') is ["actors", "up", ..] or ["dotnet", "run"])
+        {
+            // Ctrl-C reaches all processes of the last command, and they must end in order.
+            HasCluster = true;
+            line = $"[ -z $! ] || {{ kill -INT -$! && wait $!; }} && {{ {UntilReady($"setsid env --default-signal=INT {line}")}; }}";
+        }
+        else if (line.Split(' ') is ["actors", "up", ..])
         {
             Close();
             (_shell, HasCluster) = (Open(), true);
-            line = $": >up.log; {line} >up.log 2>&1 & until grep -q ^ready up.log || ! kill -0 $!; do sleep 0.1; done; cat up.log; kill -0 $!";
+            line = UntilReady(line);
         }
         else if (line.EndsWith('&'))
         {
@@ -50,14 +62,16 @@ internal sealed class ReaderShell : IDisposable
         _folder.Dispose();
     }
 
+    private static string UntilReady(string line) => $": >up.log; {line} >up.log 2>&1 & "
+        + "until grep -Eq '^ready|Application started' up.log || ! kill -0 $!; do sleep 0.1; done; cat up.log; kill -0 $!";
+
     private Process Open()
     {
         var start = NodeProgram.StartInfo(["unshare", "--net", "bash"], _folder.Path);
         (start.RedirectStandardInput, start.RedirectStandardOutput, start.Environment["TMPDIR"], start.Environment["no_proxy"]) = (true, true, _folder.Path, "*");
         var shell = Process.Start(start)!;
-        shell.StandardInput.WriteLine($$"""
-            exec 2>&1
-            ip link set lo up
+        shell.StandardInput.WriteLine("exec 2>&1; ip link set lo up");
+        shell.StandardInput.WriteLine(_setup ?? $$"""
             ln -sf '{{SourceTree.Root}}'/{src,tests,config} .
             actors() { command {{string.Join(' ', NodeProgram.Built.Select(word => $"'{word}'"))}} "$@"; }
             dotnet() { command '{{NodeProgram.DotNet}}' exec "$3/bin/{{SourceTree.Configuration}}"/*/"${3##*/}.dll"; }      # dotnet run --project FOLDER, without the build

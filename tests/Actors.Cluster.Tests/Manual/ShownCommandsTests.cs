@@ -7,11 +7,15 @@ namespace Actors.Cluster.Tests;
 [Collection(nameof(Undisturbed))]
 public sealed partial class ShownCommandsTests(ITestOutputHelper output)
 {
+    /// <summary>This page needs the packages, so <see cref="PackageTests"/> types it.</summary>
+    internal const string Tutorial = "docs/tutorial.md";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>The first pages of replication, sharding and the delivery network; <c>CartsTests</c> has that of persistence. With <c>ACTORS_ALL_PAGES=1</c>, all pages that show commands.</summary>
     public static TheoryData<string> Pages => Environment.GetEnvironmentVariable("ACTORS_ALL_PAGES") == "1"
-        ? ["README.md", .. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md").Select(file => $"docs/{Path.GetFileName(file)}").Where(page => CommandsOf(page).Count > 0)]
+        ? ["README.md", .. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md").Select(file => $"docs/{Path.GetFileName(file)}")
+            .Where(page => page != Tutorial && CommandsOf(page).Count > 0)]
         : ["README.md", "docs/keyspaces.md", "docs/delivery-network.md"];
 
     [LongTheory]
@@ -20,8 +24,13 @@ public sealed partial class ShownCommandsTests(ITestOutputHelper output)
     {
         Needs.RootAndNetworkNamespaces();
         Needs.Dig();
-        Assert.NotEmpty(CommandsOf(page));
         using var shell = new ReaderShell();
+        await TypeAsync(page, shell, output);
+    }
+
+    internal static async Task TypeAsync(string page, ReaderShell shell, ITestOutputHelper output)
+    {
+        Assert.NotEmpty(CommandsOf(page));
         var (ids, wrong) = (new Dictionary<string, string>(), new List<string>());
         foreach (var command in CommandsOf(page))
         {
@@ -57,6 +66,6 @@ public sealed partial class ShownCommandsTests(ITestOutputHelper output)
     private static partial Regex NeedsCluster();
 
     /// <summary>These commands change nothing. They show a state that the cluster reaches while a person types.</summary>
-    [GeneratedRegex("^(dig|actors (status|edges status|group show|shards($| --)))")]
+    [GeneratedRegex("^(dig|actors (status|nodes$|edges status|group show|shards($| --)))")]
     private static partial Regex ShowsState();
 }

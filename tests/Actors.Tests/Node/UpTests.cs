@@ -104,6 +104,37 @@ public sealed class UpTests : IDisposable
         Assert.Contains("--port", Assert.Throws<ArgumentException>(() => ClusterPlan.Create(Example(), count, port, httpPort, _folder)).Message);
 
     [Fact]
+    public void An_application_keeps_the_node_that_an_earlier_run_has_added_and_takes_the_settings_of_the_file()
+    {
+        Directory.CreateDirectory(Path.Combine(_folder, "n4"));
+        var plan = ClusterPlan.Create(FileOf("actors.cluster = shop"), null, 5001, 9001, _folder).Running(new("shop.dll", _folder, 7001));
+        plan.WriteConfigs();
+
+        var last = ReplicationOptions.Read(ConfigFile.Load(plan.Nodes[^1].ConfigFile));
+        Assert.Equal(("shop", "n4", "127.0.0.1:5004", 9004), (last.Cluster, last.Node, last.Address, last.Http?.Port));
+        Assert.Equal(["n1", "n2", "n3"], last.InitialNodes);
+        Assert.Equal("http://127.0.0.1:7004", plan.Nodes[^1].WebUrl);
+    }
+
+    [Theory]
+    [InlineData(5003)]
+    [InlineData(65_534)]
+    public void The_web_servers_of_an_application_need_ports_of_their_own(int port)
+    {
+        var plan = ClusterPlan.Create(null, null, 5001, 9001, _folder);
+        Assert.Contains("--web-port", Assert.Throws<ArgumentException>(() => plan.Running(new("shop.dll", _folder, port))).Message);
+    }
+
+    [Fact]
+    public async Task A_restore_is_refused_for_a_folder_that_has_a_cluster()
+    {
+        Directory.CreateDirectory(Path.Combine(_folder, "n1", "store"));
+        Assert.Equal(
+            (2, "--restore-from begins a new cluster, but --data has one: name an empty folder\n"),
+            await RunAsync("up", "--data", _folder, "--restore-from", _folder));
+    }
+
+    [Fact]
     public void Errors_in_the_file_are_reported_before_a_node_starts()
     {
         var file = FileOf("actors { cluster = demo, groups.default { comit = all } }");
@@ -129,6 +160,8 @@ public sealed class UpTests : IDisposable
     [InlineData("up --http-port 0", "--http-port must be")]
     [InlineData("up --port 70000", "--port must be")]
     [InlineData("up --port many", "--port must be")]
+    [InlineData("up --project /no/such.csproj", "name a project file")]
+    [InlineData("up --restore-from /no/such", "--restore-from /no/such has no backup")]
     [InlineData("up --what", "'--what' is not")]
     [InlineData("node", "--config")]
     [InlineData("node --config /no/such.conf", "/no/such.conf: no such file")]

@@ -1,0 +1,19 @@
+using Actors.Persistence.Projections;
+using Actors.Typed;
+using Akka.Persistence.Query;
+
+namespace AppNamespace;
+
+public sealed record CartsWith(string Item) : IQuery<long>;
+
+/// <summary>A replicated read model: how many carts hold each item. It counts each event exactly once.</summary>
+public sealed class Demand : StateMachine<ItemAdded, long>, IProjection<ItemAdded>, IAnswers<CartsWith, long>
+{
+    private StateDictionary<string, long> Carts => Dictionary<string, long>("carts");
+
+    public ItemAdded? CommandOf(EventEnvelope envelope) => envelope.Event as ItemAdded;
+
+    public long Answer(CartsWith query) => Carts.GetValueOrDefault(query.Item);
+
+    protected override long Apply(ItemAdded command) => Carts[command.Item] = Carts.GetValueOrDefault(command.Item) + 1;
+}

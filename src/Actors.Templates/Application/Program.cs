@@ -1,0 +1,49 @@
+using Actors.Hosting;
+using Actors.Hosting.Configuration;
+using Actors.Hosting.Http;
+using Actors.Persistence;
+using Actors.Persistence.Projections;
+using Actors.Replication.Operations;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using AppNamespace;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddProblemDetails().AddHealthChecks();
+builder.Services.AddReplication().AddAkka("app", (akka, services) =>
+{
+    // The carts of a dead node wait for about twice this time. Raise it for more than five nodes.
+    akka.AddHocon("akka.cluster.split-brain-resolver.stable-after = 7s", HoconAddMode.Prepend)
+        .AddHocon("akka.actor.ask-timeout = 10s", HoconAddMode.Prepend)
+        .WithHostLogging(services.GetRequiredService<ILoggerFactory>());
+
+    // The page and the commands get a port of their own. Beyond loopback, it needs TLS and a token.
+    if (builder.Configuration["ACTORS_CONFIG"] is { } file)
+        akka.WithReplicatedNode(ConfigFile.Load(file)).WithReplicationApi();
+    else
+        akka.WithDevelopmentNode().WithReplicationApi(port: 8081);
+
+    var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
+    akka.WithReplicatedPersistence()
+        .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), Cart.Extractor, sharding)
+        .WithProjection<Demand>("demand", Source.All)
+        .WithAkkaClusterReadinessCheck();
+});
+
+var app = builder.Build();
+app.UseExceptionHandler(new ExceptionHandlerOptions
+{
+    StatusCodeSelector = error => error is AskTimeoutException or OperationFailedException ? 503 : 500,     // 503: try again
+});
+app.MapHealthChecks("/healthz");
+app.MapGet("/", () => "Try PUT /carts/ann/apples, GET /carts/ann and GET /demand/apples\n");
+app.MapPut("/carts/{id:maxlength(64)}/{item:maxlength(64)}", (string id, string item, IRequiredActor<Cart> carts, CancellationToken stop) =>
+    carts.ActorRef.Ask<CartItems>(new AddItem(id, item), stop));
+app.MapGet("/carts/{id:maxlength(64)}", (string id, IRequiredActor<Cart> carts, CancellationToken stop) =>
+    carts.ActorRef.Ask<CartItems>(new GetItems(id), stop));
+app.MapGet("/demand/{item:maxlength(64)}", async (string item, TypedGroup<ItemAdded, long> demand, CancellationToken stop) =>
+    new { Carts = await demand.QueryAsync(new CartsWith(item), stop) });
+app.Run();

@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Configuration;
 
 namespace Actors.Hosting;
@@ -13,16 +12,10 @@ public interface IRequiredGroup<TKey>
     IReplicatedGroup Group { get; }
 }
 
-/// <summary>Gives <see cref="IRequiredGroup{TKey}"/> a group that a feature adds after <c>WithReplication</c>.</summary>
-internal sealed class FeatureGroup<TKey>(Func<ActorSystem, IReplicatedGroup> find) : Setup
-{
-    public IReplicatedGroup In(ActorSystem system) => find(system);
-}
-
 internal sealed class RequiredGroup<TKey>(ActorSystem system) : IRequiredGroup<TKey>
 {
     public IReplicatedGroup Group { get; } = IHostedNode.Of(system).GroupKeys.TryGetValue(typeof(TKey), out var keyed)
         ? system.GetReplication().Group(keyed.Name)
-        : system.Settings.Setup.Get<FeatureGroup<TKey>>() is { HasValue: true } feature ? feature.Value.In(system)
+        : FeatureGroup.AllOf(system).FindLast(group => group.Machine == typeof(TKey)) is { } feature ? feature.Connect(system)
         : throw new ConfigurationException($"no group has the key {typeof(TKey).Name}: call options.AddGroup<{typeof(TKey).Name}>(...) in WithReplication(...)");
 }

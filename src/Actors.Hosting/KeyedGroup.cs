@@ -20,10 +20,30 @@ internal sealed record KeyedGroup(string Name, Func<IValueCodec>? Codec = null)
 }
 
 // The services are registered before the options are known, and an open generic service cannot have a factory.
-internal sealed class HostedGroup<TCommand, TReply>(ActorSystem system)
-    : TypedGroup<TCommand, TReply>(system.GetReplication().Group(Find(system).Name), Find(system).Codec?.Invoke())
+internal sealed class HostedGroup<TCommand, TReply> : TypedGroup<TCommand, TReply>
 {
-    private static KeyedGroup Find(ActorSystem system) => KeyedGroup.Of<TypedGroup<TCommand, TReply>>(system, "AddGroup");
+    public HostedGroup(ActorSystem system) : this(Find(system))
+    {
+    }
+
+    private HostedGroup((IReplicatedGroup Group, IValueCodec? Codec) found) : base(found.Group, found.Codec)
+    {
+    }
+
+    private static (IReplicatedGroup, IValueCodec?) Find(ActorSystem system)
+    {
+        var key = typeof(TypedGroup<TCommand, TReply>);
+        var features = FeatureGroup.AllOf(system).FindAll(group => group.Machine.IsAssignableTo(typeof(StateMachine<TCommand, TReply>)));
+        if (features.Count == 0 || IHostedNode.Of(system).GroupKeys.ContainsKey(key))
+        {
+            var keyed = KeyedGroup.Of<TypedGroup<TCommand, TReply>>(system, "AddGroup");
+            return (system.GetReplication().Group(keyed.Name), keyed.Codec?.Invoke());
+        }
+
+        return features is [var only]
+            ? (only.Connect(system), ((StateMachine<TCommand, TReply>)only.Create(system)).ClientCodec)
+            : throw new ConfigurationException($"several projections fit {KeyedGroup.TextOf(key)}: create it from the group of one");
+    }
 }
 
 internal sealed class HostedKeyspace<TCommand, TReply>(ActorSystem system)

@@ -75,6 +75,17 @@ public sealed class JournalFixtureTests
         Assert.Equal("akka.persistence.snapshot-store.replicated.timeout must be above 0", error.Message);
     }
 
+    [Fact]
+    public async Task The_services_choose_no_typed_group_among_two_projections()
+    {
+        var all = Persistence.Projections.Source.All;
+        await using var fixture = await JournalFixture.StartAsync(
+            akka => akka.WithProjection<ItemCount>("old", all).WithProjection<ItemCount>("new", all));
+        var error = Assert.Throws<ConfigurationException>(fixture.Services.GetRequiredService<TypedGroup<string, int>>);
+        Assert.StartsWith("several projections fit", error.Message, StringComparison.Ordinal);
+        Assert.Equal("new", fixture.Services.GetRequiredService<IRequiredGroup<ItemCount>>().Group.Id.Value);
+    }
+
     internal static void AddShop(AkkaConfigurationBuilder akka, ShardOptions shards) => akka
         .WithJournal(new ReplicatedJournalOptions(), journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(Cart.Added)]))
         .WithProjection<ItemCount>("items", Persistence.Projections.Source.Tag("item"))
@@ -85,7 +96,7 @@ public sealed class JournalFixtureTests
 
     internal static async Task AwaitCountAsync(IServiceProvider services, int count)
     {
-        var items = new TypedGroup<string, int>(services.GetRequiredService<IRequiredGroup<ItemCount>>().Group);
+        var items = services.GetRequiredService<TypedGroup<string, int>>();
         using var limit = new CancellationTokenSource(Patience);
         while (await items.QueryAsync("get") != count)
             await Task.Delay(50, limit.Token);

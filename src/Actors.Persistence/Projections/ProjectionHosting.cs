@@ -16,7 +16,7 @@ namespace Actors.Persistence.Projections;
 public static class ProjectionHosting
 {
     /// <summary>Runs a projection once in the cluster. Call it on every node.</summary>
-    /// <typeparam name="T">Its constructor may ask for services. A state machine gets an <see cref="IRequiredGroup{T}"/>.</typeparam>
+    /// <typeparam name="T">Its constructor may ask for services. The services get the typed group of a state machine.</typeparam>
     /// <param name="builder">The builder, after <c>WithReplicatedPersistence</c>.</param>
     /// <param name="name">The name of the projection, and of the group of a state machine. That group is added if it is missing.</param>
     /// <param name="source">The events.</param>
@@ -36,7 +36,11 @@ public static class ProjectionHosting
 
         settings = (settings ?? new ProjectionSettings()).Validated(name);
         if (typeof(T).IsAssignableTo(typeof(IStateMachine)))
-            builder.AddSetup(new FeatureGroup<T>(system => Projections.Of(system).GroupOf<T>(name)));
+        {
+            new FeatureGroup(typeof(T), system => Projections.Of(system).Create<T>(), system => Projections.Of(system).GroupOf<T>(name))
+                .AddTo(builder);
+        }
+
         return builder.WithActors((system, _) => Projections.Of(system).Start<T>(name, source, settings));
     }
 
@@ -104,7 +108,7 @@ public static class ProjectionHosting
                 $"group '{id}' has the state machine {other.GetType().Name}, but a projection needs it for {typeof(T).Name}: rename one"),
         };
 
-        private T Create<T>() =>
+        public T Create<T>() =>
             ActivatorUtilities.CreateInstance<T>(DependencyResolver.For(system).Resolver.GetService<IServiceProvider>());
 
         private sealed class Id : ExtensionIdProvider<Projections>

@@ -13,6 +13,8 @@ using Actors.Tests.StorageTests;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Hosting.SBR;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
@@ -29,6 +31,28 @@ public sealed class ReplicatedNodeTests : IDisposable
     private static readonly byte[] Value = Encoding.UTF8.GetBytes("value");
 
     private readonly TemporaryFolder _folder = new();
+
+    [Fact]
+    public async Task An_application_forms_its_Akka_cluster_from_the_file_and_keeps_its_roles_resolver_and_serializer()
+    {
+        var ports = Ports.Free(1);
+        var config = Config(ports, $"actors.seeds = [\"127.0.0.1:{ports[0]}\"]");
+        using var host = await StartedAsync(akka => akka
+            .WithClustering(new ClusterOptions { Roles = ["web"], SplitBrainResolver = new KeepOldestOption() })
+            .WithReplicatedNode(config, options => options.AddGroup("own", () => new KeyValueMachine())));
+        var cluster = Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>());
+        var isUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster.RegisterOnMemberUp(isUp.SetResult);
+        await isUp.Task.WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(["actors-node", "web"], cluster.SelfRoles.Order());
+        Assert.Equal("keep-oldest", cluster.System.Settings.Config.GetString("akka.cluster.split-brain-resolver.active-strategy"));
+        Assert.IsType<Akka.Cluster.SBR.SplitBrainResolverProvider>(cluster.DowningProvider);
+        Assert.IsType<Akka.Serialization.NewtonSoftJsonSerializer>(cluster.System.Serialization.FindSerializerFor(new Version()));
+        await ReadyAsync(host);
+        (await cluster.System.GetReplication().KeyValue("own").PutAsync(Key, Value)).EnsureSuccess();
+        await host.StopAsync();
+    }
 
     [Fact]
     public async Task A_single_node_finds_its_data_again_after_a_restart()

@@ -214,8 +214,10 @@ public static class ReplicationHosting
             var restart = new NodeRestart(host);
             host.ApplicationStopped.Register(() =>
             {
-                if (restart.IsNeeded || restart.Refusal is not null)
-                    Environment.ExitCode = 1;
+                if ((restart.IsNeeded ? "most nodes are in another Akka cluster: start this node again" : restart.Refusal) is not { } why)
+                    return;
+                Console.Error.WriteLine(why);
+                Environment.ExitCode = 1;
             });
             if (Environment.GetEnvironmentVariable(Supervisor.Variable) == "1")
                 Supervisor.Follow(host);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Node.Platform;
+using Actors.Storage;
 
 namespace Actors.Node.Commands;
 
@@ -89,10 +90,11 @@ internal static class TokenCommand
         {
             File.WriteAllLines(target + ".new", lines);
             using (var written = File.OpenWrite(target + ".new"))
-                written.Flush(flushToDisk: true);
+                Durable.Sync(written);
             if (File.Exists(target))
                 FileRights.Copy(target, target + ".new");
             SharedFile.MoveOver(target + ".new", target);
+            Durable.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(target))!);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -23,6 +23,8 @@ internal sealed class Recorder : IDisposable
     private readonly ConcurrentDictionary<string, long> _heardAt = [];      // when each group last heard from its leader, on the stopwatch
     private readonly ConcurrentDictionary<string, bool> _followed = [];     // chains in which this node is not the head: every member reports its commits
     private readonly Queue<Moment> _moments = [];
+    private readonly Lock _sampling = new();
+    private bool _isDisposed;
     private int _elections;
     private int _kicks;
     private long _lag;
@@ -45,7 +47,7 @@ internal sealed class Recorder : IDisposable
         _listener.SetMeasurementEventCallback<long>(OnCount);
         _listener.Start();
         Standing.Changed += OnStanding;
-        _timer = time.CreateTimer(_ => TakeSample(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
+        _timer = time.CreateTimer(_ => OnTick(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
     }
 
     /// <summary>The file with the samples.</summary>
@@ -63,7 +65,21 @@ internal sealed class Recorder : IDisposable
         Standing.Changed -= OnStanding;
         _timer.Dispose();
         _listener.Dispose();
-        _file?.Dispose();
+        lock (_sampling)
+        {
+            _isDisposed = true;
+            _file?.Dispose();
+        }
+    }
+
+    // A timer may still call after its disposal, and an exception here would end the process.
+    private void OnTick()
+    {
+        lock (_sampling)
+        {
+            if (!_isDisposed)
+                TakeSample();
+        }
     }
 
     private void TakeSample()

@@ -130,6 +130,18 @@ public sealed class RecordingTests : IDisposable
     }
 
     [Fact]
+    public void A_tick_that_comes_after_the_end_of_the_recorder_records_nothing()
+    {
+        var clock = new TickingClock();
+        using (new Recorder(new NodeId("n1"), File, clock))
+            clock.Tick(null);
+        clock.Second++;
+        clock.Tick(null);
+
+        Assert.Single(SampleFile.Read(File, 0, clock.Second));
+    }
+
+    [Fact]
     public void A_chain_that_loses_its_middle_is_told()
     {
         var story = Story.Of([("n1", Role(1, "head", 1, "n1", "n1 n2 n3")), ("n3", Role(1, "tail", 1, "n1", "n1 n2 n3")), ("n1", Role(9_000, "sealed", 2, "n1", "n1 n3")), ("n1", Role(9_001, "head", 2, "n1", "n1 n3"))]);

@@ -1,4 +1,5 @@
 using Actors.Broadcast;
+using Actors.Cluster.Tests;
 using Actors.Membership;
 using Actors.TestKit;
 using Actors.Tests.SimulationTests;
@@ -12,7 +13,7 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
 {
     private static readonly BroadcastSpec Spec = new(dissemination: Dissemination.Plumtree);
 
-    [Theory, Seeds(1)]
+    [LongTheory, Seeds(1)]
     public void When_a_tenth_of_1000_members_crash_at_once_the_others_miss_nothing_and_repair_their_trees(int seed)
     {
         var (wiring, recording) = (new SimBroadcastOptions(), new RunRecording());

@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Cluster.Tests;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Membership;
@@ -100,7 +101,7 @@ public sealed class DeletedDataTests
         Assert.Empty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Four_fifths_of_the_folder_are_free_after_all_keys_were_deleted_although_the_node_was_restarted()
     {
         await using var nodes = await new EmbeddedNodes(1).StartAsync();

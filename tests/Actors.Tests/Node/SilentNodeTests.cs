@@ -1,3 +1,4 @@
+using Actors.Cluster.Tests;
 using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;
@@ -7,7 +8,7 @@ public sealed class SilentNodeTests : CommandTest
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(40);
 
-    [Fact]
+    [LongFact]
     public async Task When_a_node_hangs_a_watch_continues_at_the_next_node_and_a_backup_fails()
     {
         using var events = new CannedServer("200 OK\r\nContent-Type: text/event-stream", hangsAfter: "id: 1\n\nid: 2\nevent: put\nda");

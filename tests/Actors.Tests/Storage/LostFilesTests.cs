@@ -1,3 +1,4 @@
+using Actors.Cluster.Tests;
 using Actors.Replication;
 using Actors.Storage;
 
@@ -12,8 +13,11 @@ public sealed class LostFilesTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [LongFact]
+    public Task A_store_of_an_earlier_format_also_reports_each_lost_file() =>
+        Each_file_that_is_missing_empty_or_cut_is_reported_or_not_needed(IdentityFile.FormatWithLog);
+
     [Theory]
-    [InlineData(IdentityFile.FormatWithLog)]
     [InlineData(IdentityFile.FormatWithLast)]
     public async Task Each_file_that_is_missing_empty_or_cut_is_reported_or_not_needed(int format)
     {

@@ -20,8 +20,8 @@ internal static class Program
             case ["counting", .. var arguments]:
                 await CountingProgram.RunAsync(arguments);
                 return 0;
-            case ["shop", var node, var folder]:
-                await ShopProgram.RunAsync(node, folder);
+            case ["shop", var node, var folder, var settings]:
+                await ShopProgram.RunAsync(node, folder, settings);
                 return 0;
             case ["growing-shop", var node, var port, .. var seeds]:
                 await GrowingShop.RunAsync(node, Number(port)!.Value, seeds);

@@ -29,6 +29,8 @@ internal static class AlarmCauses
         {
             "ActorsOutOfService" when isHit && fault.Kind == FaultKind.FullDisk => TimeSpan.Zero,
             "ActorsNoPrimary" or "ActorsReadsWithoutLease" or "ActorsMemberLags" => TimeSpan.Zero,
+            "ActorsGroupStuck" => TimeSpan.FromSeconds(20),     // the age of the last examination
+            "ActorsClusterWaits" when fault.Kind == FaultKind.Start => TimeSpan.FromMinutes(5),     // the root waits for all upgrades
             "ActorsBroadcastMissed" when alarm.Group == "news" => TimeSpan.FromMinutes(5),
             "ActorsSlowDisk" when isHit => TimeSpan.FromMinutes(5),
             "ActorsKicks" or "ActorsSlowCommits" or "ActorsSilence" => TimeSpan.FromMinutes(5),

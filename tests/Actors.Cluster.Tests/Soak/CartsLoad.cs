@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 
 namespace Actors.Cluster.Tests.Soak;
 
@@ -10,30 +11,56 @@ internal sealed class CartsLoad : Load
 
     private readonly ConcurrentQueue<(string Cart, string Item, int Place)> _confirmed = [];
     private readonly Machine[] _shops;
+    private readonly Dictionary<string, string[]> _atEnd = [];
     private int _items;
+    private int _confirmedBeforeBackup;
+    private int _itemsAfterBackup;
 
     public CartsLoad(Machine[] shops)
         : base("carts")
     {
         _shops = shops;
-        foreach (var shop in shops)
-            Repeat(500, _ => AddAsync(shop));
+        foreach (var number in Enumerable.Range(0, shops.Length))
+            Repeat(500, _ => AddAsync(shops[number]));
     }
 
     public override Task ProgressAsync() => Task.WhenAll(_shops.Select(shop => Patiently.UntilAsync(
         $"all carts take an item at {shop}", async () => !(await Task.WhenAll(Enumerable.Range(0, CartsAtATime).Select(_ => AddAsync(shop)))).Contains(false))));
 
+    public override void BackupBegins() => _confirmedBeforeBackup = _confirmed.Count;
+
+    public override void BackupHasEnded() => _itemsAfterBackup = _items;
+
+    public override async Task CheckRestoredAsync()
+    {
+        var restored = new List<string>();
+        foreach (var (cart, atEnd) in _atEnd)
+        {
+            var items = await ItemsAsync(cart);
+            Assert.Equal(atEnd.Take(items.Length), items);
+            restored.AddRange(items);
+        }
+
+        Assert.Empty(_confirmed.Take(_confirmedBeforeBackup).Select(write => write.Item).Except(restored));
+        Assert.DoesNotContain(restored, item => int.Parse(item, CultureInfo.InvariantCulture) > _itemsAfterBackup);
+        Report.WriteLine($"restored: {restored.Count} items; {_confirmedBeforeBackup} were confirmed before the backup");
+        await ProgressAsync();
+    }
+
     protected override async Task CheckAsync()
     {
         foreach (var cart in _confirmed.GroupBy(write => write.Cart))
         {
-            var items = (await Patiently.AskAsync(_shops[0].Http, HttpMethod.Get, cart.Key)).Body.Split(' ');
+            var items = _atEnd[cart.Key] = await ItemsAsync(cart.Key);
             Assert.Distinct(items);
             Assert.DoesNotContain(cart, write => items.ElementAtOrDefault(write.Place) != write.Item);
         }
 
         Report.WriteLine($"{_confirmed.Count} items confirmed of {_items}");
     }
+
+    private async Task<string[]> ItemsAsync(string cart) =>
+        (await Patiently.AskAsync(_shops[0].Http, HttpMethod.Get, cart)).Body.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private async Task<bool> AddAsync(Machine shop)
     {

@@ -3,8 +3,9 @@ namespace Actors.Cluster.Tests.Soak;
 /// <summary>The machines of the run: a cluster of six nodes and four edges, and a cluster of three <see cref="ShopProgram"/>s.</summary>
 internal sealed class Deployment : IDisposable
 {
-    public static readonly string[] ShopNames = ["s1", "s2", "s3"];
-    public static readonly string[][] Regions = [["n1", "n2", "n3", "e1", "e2", "s1", "s2"], ["n4", "n5", "n6", "e3", "e4", "s3"]];
+    public static readonly string[] ShopNames = ["s1", "s2", "s3", "s4", "s5"];
+    public static readonly string[][] Regions =
+        [["n1", "n2", "n3", "e1", "e2", "s1", "s2", "s4"], ["n4", "n5", "n6", "e3", "e4", "s3", "s5"]];
 
     private static readonly string[] Names = ["n1", "n2", "n3", "n4", "n5", "n6", "e1", "e2", "e3", "e4", .. ShopNames];
     private static readonly Report Report = new("machines");
@@ -17,14 +18,18 @@ internal sealed class Deployment : IDisposable
     public IReadOnlyList<Machine> All => _machines;
     public Machine[] Nodes => _machines[..6];
     public Machine[] Edges => _machines[6..10];
-    public Machine[] Shops => _machines[10..];
     public Machine[] Installed => [.. All.Where(machine => machine.IsInstalled)];
+
+    /// <summary>The three that serve. A successor is written into this array.</summary>
+    public Machine[] Shops => field ??= _machines[10..13];
+
+    public Machine this[string name] => _machines[NumberOf(name) - 1];
 
     /// <summary>The last part of a machine's address.</summary>
     public static int NumberOf(string name) => Array.IndexOf(Names, name) + 1;
 
     /// <summary>Starts <c>actors node</c> with a file of this folder.</summary>
-    public static void Install(Machine machine, NodeBuild build, string settings)
+    public static void Install(Machine machine, NodeBuild build, string settings, string more = "")
     {
         var config = machine.DataFolder + ".conf";
         File.WriteAllText(config, $"""
@@ -33,9 +38,17 @@ internal sealed class Deployment : IDisposable
             actors.data-directory = "{machine.DataFolder}"
             actors.http.host = "{Network.Address(machine.Number)}"
             actors.http.port = {Machine.HttpPort}
+            {more}
             """);
         machine.Install([.. build.CommandLine, "node", "--supervised", "--config", config]);
     }
+
+    public static void InstallShop(Machine shop, string settings = "initial-nodes = [s1, s2, s3]") =>
+        shop.Install([.. Program.CommandLine, "shop", shop.Name, shop.DataFolder, settings]);
+
+    /// <summary>Starts the present version on a node or an edge.</summary>
+    public void InstallCurrent(Machine machine, string more = "") =>
+        Install(machine, NodeBuild.Current, Edges.Contains(machine) ? "edge.conf" : "current.conf", more);
 
     /// <summary>Waits until each process is a member of its groups.</summary>
     public async Task ReadyAsync()
@@ -45,7 +58,7 @@ internal sealed class Deployment : IDisposable
         foreach (var machine in Installed)
         {
             await (isUpgraded
-                ? Patiently.AskAsync(machine.Http, HttpMethod.Get, "/healthz/ready")
+                ? machine.ReadyAsync()
                 : Patiently.UntilAsync($"{machine} sees whole groups", async () => await machine.Http.StatusAsync() is { } status && status.Groups.Count(IsWholeSinceRelease) == 3));
         }
     }
@@ -68,7 +81,8 @@ internal sealed class Deployment : IDisposable
     /// <summary>Saves each machine's status and data beside its log, and ends the processes.</summary>
     public async Task KeepEvidenceAsync()
     {
-        await Task.WhenAll(Installed.Select(async machine => await File.WriteAllTextAsync(machine.DataFolder + ".status", (await machine.Http.SendAsync(HttpMethod.Get, "/v1/status")).Body)));
+        await Task.WhenAll(Installed.Select(async machine => await File.WriteAllTextAsync(
+            machine.DataFolder + ".status", (await machine.Http.SendAsync(HttpMethod.Get, $"{machine.Api}/v1/status")).Body)));
         Array.ForEach(Installed, machine => machine.Kill());
         Array.ForEach(Installed, machine => machine.Disk.MoveBack());
     }

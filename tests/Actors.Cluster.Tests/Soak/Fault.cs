@@ -9,8 +9,11 @@ internal enum FaultKind
     Pause,
     Kill,
 
-    /// <summary>The first start, or an upgrade.</summary>
+    /// <summary>The first start, an upgrade, or a planned replacement. From here on, the kinds are in no round.</summary>
     Start,
+
+    /// <summary>A machine is gone with its disk.</summary>
+    Loss,
 }
 
 /// <summary>A disturbance of some machines.</summary>

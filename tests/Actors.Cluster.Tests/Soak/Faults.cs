@@ -26,7 +26,8 @@ internal sealed class Faults(Deployment machines, int seed)
     public async Task RoundAsync(CancellationToken cancel)
     {
         var round = new List<Fault>();
-        foreach (var kind in Enum.GetValues<FaultKind>().Except([FaultKind.Start]).OrderBy(_ => _random.Next()).Take(_random.Next(1, 4)).Order())
+        var kinds = Enum.GetValues<FaultKind>().Where(kind => kind < FaultKind.Start);
+        foreach (var kind in kinds.OrderBy(_ => _random.Next()).Take(_random.Next(1, 4)).Order())
         {
             round.Add(Note(kind, Choose(kind)));
             await BeginAsync(round[^1]);
@@ -48,6 +49,8 @@ internal sealed class Faults(Deployment machines, int seed)
 
         Machine[] Hit(FaultKind kind) => round.Find(fault => fault.Kind == kind)?.Machines ?? [];
     }
+
+    public Task CorrectClocksAsync() => Task.WhenAll(machines.Installed.Select(machine => SetClockAsync(machine, 0)));
 
     public override string ToString() => string.Join(", ", _history.CountBy(fault => fault.Kind).OrderBy(kind => kind.Key).Select(kind => $"{kind.Value} {kind.Key}"));
 

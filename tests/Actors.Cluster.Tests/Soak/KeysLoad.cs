@@ -6,6 +6,8 @@ internal sealed class KeysLoad : Load, IDisposable
     private readonly Workload _work;
     private readonly HttpNode _node;
     private readonly string _name;
+    private Workload.Moment? _beforeBackup;
+    private Workload.Moment? _afterBackup;
     private int _moves;
 
     /// <param name="kind"><c>groups</c> or <c>keyspaces</c>.</param>
@@ -22,6 +24,12 @@ internal sealed class KeysLoad : Load, IDisposable
     }
 
     public override Task ProgressAsync() => _work.ProgressAsync(steps: 3);
+
+    public override void BackupBegins() => _beforeBackup = _work.Now();
+
+    public override void BackupHasEnded() => _afterBackup = _work.Now();
+
+    public override Task CheckRestoredAsync() => _work.RequireMomentBetweenAsync(_beforeBackup!, _afterBackup!);
 
     public void Dispose() => _work.Dispose();
 

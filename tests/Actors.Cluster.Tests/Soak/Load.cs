@@ -19,6 +19,17 @@ internal abstract class Load(string name)
         await CheckAsync();
     }
 
+    public virtual void BackupBegins()
+    {
+    }
+
+    public virtual void BackupHasEnded()
+    {
+    }
+
+    /// <summary>Checks a new cluster that has begun from the backup. The clients have stopped.</summary>
+    public virtual Task CheckRestoredAsync() => Task.CompletedTask;
+
     protected abstract Task CheckAsync();
 
     /// <summary>Starts a client that repeats a step. The step gets its number.</summary>

@@ -31,6 +31,7 @@ internal sealed class Machine : IDisposable
     public SmallDisk Disk { get; } = new(megabytes: 768);
     public bool IsShop => Deployment.ShopNames.Contains(Name);
     public string Cluster => IsShop ? "shop" : "soak";
+    public string Api => IsShop ? ShopProgram.Api : "";
     public bool IsInstalled => _process.CommandLine.Count > 0;
     public bool IsRunning => _process.IsRunning;
     public string Log => _process.Log;
@@ -49,6 +50,17 @@ internal sealed class Machine : IDisposable
         Kill();
         _process.CommandLine = ["setsid", "ip", "netns", "exec", _namespace, .. Clock.Launcher, .. commandLine];
         _process.Start();
+    }
+
+    public Task ReadyAsync() => Patiently.AskAsync(Http, HttpMethod.Get, $"{Api}/healthz/ready");
+
+    /// <summary>Ends the process, and removes its program and all its data.</summary>
+    public void Erase()
+    {
+        Kill();
+        _process.CommandLine = [];
+        Array.ForEach(Directory.GetDirectories(DataFolder), folder => Directory.Delete(folder, recursive: true));
+        Array.ForEach(Directory.GetFiles(DataFolder), File.Delete);
     }
 
     public void Restart()

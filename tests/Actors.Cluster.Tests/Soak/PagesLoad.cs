@@ -34,6 +34,9 @@ internal sealed class PagesLoad : Load
         let before = _site.ConfirmedBy(edge)
         select Patiently.UntilAsync($"{edge} confirms an invalidation and serves a page", async () => _site.ConfirmedBy(edge) > before && await ReadAsync(edge, "/0") is not null));
 
+    public override Task CheckRestoredAsync() => Task.WhenAll(_viewers.Keys.Select(edge =>
+        Patiently.UntilAsync($"{edge} serves the restored distribution", async () => await ReadAsync(edge, "/0") is not null)));
+
     protected override Task CheckAsync()
     {
         Report.WriteLine($"{_site}");

@@ -17,6 +17,14 @@ internal static class Patiently
         return answer!;
     }
 
+    /// <summary>Reads a document until it fits.</summary>
+    public static async Task<Answer> WatchAsync(HttpNode node, string path, Func<Answer, bool> fits)
+    {
+        Answer? answer = null;
+        await UntilAsync(() => $"{path} still says {answer}", async () => fits(answer = await AskAsync(node, HttpMethod.Get, path)));
+        return answer!;
+    }
+
     private static async Task UntilAsync(Func<string> what, Func<Task<bool>> isTrue)
     {
         for (var clock = Stopwatch.StartNew(); !await isTrue(); await Task.Delay(500))

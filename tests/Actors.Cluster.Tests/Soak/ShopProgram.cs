@@ -1,5 +1,6 @@
 using Actors.Carts;
 using Actors.Hosting;
+using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Persistence;
 using Actors.Replication;
@@ -17,37 +18,42 @@ using OpenTelemetry.Metrics;
 
 namespace Actors.Cluster.Tests.Soak;
 
-/// <summary>A web application with the sample's persistent carts under sharding, a health check and metrics.</summary>
+/// <summary>A web application with the sample's persistent carts under sharding, the HTTP API and metrics.</summary>
 internal static class ShopProgram
 {
+    public const string Api = "/actors";
+
     private const int Port = 4051;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    public static async Task RunAsync(string node, string folder)
+    public static async Task RunAsync(string node, string folder, string settings)
     {
         var hosts = Deployment.ShopNames.ToDictionary(name => name, name => Network.Address(Deployment.NumberOf(name)));
+        var hocon = $$"""
+            akka { log-dead-letters = off, cluster.retry-unsuccessful-join-after = 1 s }
+            actors {
+              cluster = shop, node = {{node}}, data-directory = "{{folder}}", insecure = on
+              groups.default.log-limit-bytes = 8 MiB
+              backup { to = shop-backups, hold-limit = 3 s }
+              {{settings}}
+            }
+            """;
         using var metrics = Sdk.CreateMeterProviderBuilder().AddMeter("Actors").AddPrometheusExporter().Build();
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
-        builder.Services.AddSingleton(metrics).AddReplication().AddHealthChecks();
+        builder.Services.AddSingleton(metrics).AddReplication().AddReplicationApi(api => api.AllowUnauthenticated = true);
         builder.Services.AddAkka("shop", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
-            .AddHocon("akka { log-dead-letters = off, cluster.retry-unsuccessful-join-after = 1 s }", HoconAddMode.Prepend)
+            .AddHocon(hocon, HoconAddMode.Prepend)
             .WithRemoting(hosts[node], Port)
             .WithClustering(new ClusterOptions { SeedNodes = [.. hosts.Values.Select(host => $"akka.tcp://shop@{host}:{Port}")] })
-            .WithReplication(options =>
-            {
-                (options.Cluster, options.Node, options.DataDirectory, options.Insecure) = ("shop", node, folder, true);
-                foreach (var (name, host) in hosts)
-                    options.Nodes[name] = $"{host}:{Port}";
-                options.AddGroup("default", () => new KeyValueMachine(), group => group with { LogLimitBytes = 8 << 20 });
-            })
+            .WithReplication()
             .WithReplicatedPersistence()
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), new ShardOptions { RememberEntities = true }));
 
         await using var shop = builder.Build();
         shop.UseOpenTelemetryPrometheusScrapingEndpoint();
-        shop.MapHealthChecks("/healthz/ready");
+        shop.MapReplication(Api);
         shop.MapGet("/carts/{id}", (IRequiredActor<Cart> carts, string id) => AskAsync(carts, new Cart.Show(id)));
         shop.MapPost("/carts/{id}/{item}", (IRequiredActor<Cart> carts, string id, string item) => AskAsync(carts, new Cart.Add(id, item)));
         shop.MapPut(Faults.BallastPath, async (IReplication replication) =>

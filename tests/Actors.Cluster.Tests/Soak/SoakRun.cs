@@ -6,14 +6,16 @@ namespace Actors.Cluster.Tests.Soak;
 /// <summary>Runs all features together under random faults, and upgrades the nodes from the first release on the way. See docs/testing.md.</summary>
 internal sealed class SoakRun(Deployment machines, Prometheus prometheus, ChangingSite site, int seed, CancellationToken cancel)
 {
-    /// <summary>In a shorter run, faults during the upgrade would leave too little time for the new features.</summary>
-    private const int MinutesForFaultsInUpgrade = 15;
+    /// <summary>In a shorter run, there is no time for faults between the steps of the upgrade and the maintenance.</summary>
+    private const int MinutesForMoreFaults = 15;
 
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(5);
     private static readonly Report Report = new("run");
 
     private readonly Faults _faults = new(machines, seed);
     private readonly List<Load> _loads = [];
+
+    private Maintenance Maintenance => field ??= new(machines, _faults, seed, cancel);
 
     /// <summary>True when all checks have passed.</summary>
     public static async Task<bool> RunAsync(int minutes, int seed)
@@ -38,7 +40,12 @@ internal sealed class SoakRun(Deployment machines, Prometheus prometheus, Changi
         var hasPassed = await PassesAsync(Report, run.DisturbAsync(released, minutes));
         if (cancel.IsCancellationRequested)
             return false;
-        hasPassed &= await run.CheckAsync(folder);
+        hasPassed &= await run.CheckAsync(load => load.FinishAsync());
+        var areAlarmsExplained = await PassesAsync(Report, run.CheckAlarmsAsync(folder));
+
+        // The restore erases the disks, which would show the cause of an earlier failure.
+        hasPassed = hasPassed && await PassesAsync(Report, run.Maintenance.RestoreAsync())
+            && await run.CheckAsync(load => load.CheckRestoredAsync()) && areAlarmsExplained;
         if (!hasPassed)
             await machines.KeepEvidenceAsync();
         Report.WriteLine(hasPassed ? "passed" : $"FAILED with seed {seed}; logs and data are in {folder}");
@@ -57,15 +64,16 @@ internal sealed class SoakRun(Deployment machines, Prometheus prometheus, Changi
         var clock = Stopwatch.StartNew();
         foreach (var node in machines.Nodes)
         {
-            if (minutes >= MinutesForFaultsInUpgrade)
+            if (minutes >= MinutesForMoreFaults)
                 await RoundAsync();
             _faults.Note(FaultKind.Start, node);
             Assert.Equal(0, await node.StopAsync());
-            Deployment.Install(node, NodeBuild.Current, "current.conf");
+            machines.InstallCurrent(node);
             await RecoverAsync();
         }
 
         await StartNewFeaturesAsync();
+        await MaintainAsync(hasFaults: minutes >= MinutesForMoreFaults);
         while (clock.Elapsed.TotalMinutes < minutes)
             await RoundAsync();
 
@@ -96,15 +104,33 @@ internal sealed class SoakRun(Deployment machines, Prometheus prometheus, Changi
         var nodes = machines.Nodes;
         _faults.Note(FaultKind.Start, [.. machines.Edges, .. machines.Shops]);
         foreach (var edge in machines.Edges)
-            Deployment.Install(edge, NodeBuild.Current, "edge.conf");
+            machines.InstallCurrent(edge);
         foreach (var shop in machines.Shops)
-            shop.Install([.. Program.CommandLine, "shop", shop.Name, shop.DataFolder]);
+            Deployment.InstallShop(shop);
         await machines.ReadyAsync().WaitAsync(cancel);
         _loads.Add(new KeysLoad("keyspaces", "orders", [nodes[0], nodes[3], nodes[5]], seed + 4));
         _loads.Add(new KeysLoad("keyspaces", "articles", [nodes[0], nodes[1], nodes[3]], seed + 5));
         _loads.Add(new CartsLoad(machines.Shops));
         _loads.Add(await PagesLoad.StartAsync(machines, site));
         await RecoverAsync();
+    }
+
+    private async Task MaintainAsync(bool hasFaults)
+    {
+        Func<Task>[] steps =
+        [
+            () => Maintenance.ReplaceShopAsync("s2", "s4", isLost: false),
+            () => Maintenance.ReplaceShopAsync("s3", "s5", isLost: true),
+            Maintenance.LoseNodeAndEdgeAsync,
+            () => Maintenance.BackUpAsync(_loads),
+        ];
+        foreach (var step in steps)
+        {
+            if (hasFaults)
+                await RoundAsync();
+            await step().WaitAsync(cancel);
+            await RecoverAsync();
+        }
     }
 
     private async Task RoundAsync()
@@ -130,14 +156,13 @@ internal sealed class SoakRun(Deployment machines, Prometheus prometheus, Changi
         }
     }
 
-    private async Task<bool> CheckAsync(string folder)
+    private async Task<bool> CheckAsync(Func<Load, Task> check) =>
+        !(await Task.WhenAll(_loads.Select(load => PassesAsync(load.Report, check(load))))).Contains(false);
+
+    private async Task CheckAlarmsAsync(string folder)
     {
         Report.WriteLine($"faults: {_faults}");
-        var alarms = new Report("alarms");
-        var checks = await Task.WhenAll(_loads.Select(load => PassesAsync(load.Report, load.FinishAsync())));
-        return await PassesAsync(alarms, CheckAlarmsAsync()) && !checks.Contains(false);
-
-        async Task CheckAlarmsAsync() => AlarmCauses.Check(await prometheus.AlarmsAsync(), _faults.History, Path.Combine(folder, "alarms.txt"), alarms);
+        AlarmCauses.Check(await prometheus.AlarmsAsync(), _faults.History, Path.Combine(folder, "alarms.txt"), new Report("alarms"));
     }
 
     /// <summary>Reports a failure, so that the other checks still run.</summary>

@@ -127,11 +127,36 @@ internal sealed class Workload : IDisposable
         Assert.True(result.IsLinearizable, $"{result.Verdict}: {result.Explanation}");
     }
 
+    public Moment Now() => new([.. _written.Keys], [.. _attempted.Keys], _sums.Count);
+
+    /// <summary>Checks that the nodes have the data of one moment between two others, as after the restore of a backup.</summary>
+    public async Task RequireMomentBetweenAsync(Moment first, Moment last)
+    {
+        var there = await _nodes[0].ScanAsync(KeyPrefix);
+        Assert.Empty(first.Written.Except(there.Keys));
+        Assert.Empty(there.Keys.Except(last.Attempted));
+        Assert.DoesNotContain(there, key => _attempted[key.Key] != key.Value);
+
+        // Each client writes one key after the other, in any shard. So no key may come after an acknowledged one that is missing.
+        foreach (var client in _attempted.Keys.GroupBy(key => key.Split('-')[1]))
+        {
+            var keys = client.OrderBy(key => int.Parse(key.Split('-')[2], CultureInfo.InvariantCulture));
+            Assert.DoesNotContain(keys.SkipWhile(key => there.ContainsKey(key) || !_written.ContainsKey(key)), there.ContainsKey);
+        }
+
+        var steps = int.Parse((await TotalAsync()).Body, CultureInfo.InvariantCulture);
+        Assert.InRange(steps, first.Steps, last.Steps + _nodes.Count);      // each client may have had a step under way
+        _output.WriteLine($"restored: {there.Count} keys of {_written.Count}, and {steps} steps of {_sums.Count}");
+    }
+
+    private Task<Answer> TotalAsync() =>
+        RealCluster.UntilAsync("the counter", async () => await _nodes[0].GetAsync(Counter) is { Status: 200 } answer ? answer : null);
+
     private RegisterClient ClientAt(HttpNode node) => new(Interlocked.Increment(ref _nextClient), node, History, new Random(0));
 
     private async Task RequireCountedOnceAsync()
     {
-        var total = await RealCluster.UntilAsync("the counter", async () => await _nodes[0].GetAsync(Counter) is { Status: 200 } answer ? answer : null);
+        var total = await TotalAsync();
         var expected = _sums.Count.ToString(CultureInfo.InvariantCulture);
         Assert.True(total.Body == expected, $"{expected} steps were acknowledged, the counter is at {total}");
         Assert.Equal(Enumerable.Range(1, _sums.Count).Select(sum => (long)sum), _sums.Values.Order());
@@ -183,4 +208,7 @@ internal sealed class Workload : IDisposable
             await Task.Delay(_pause);
         }
     }
+
+    /// <summary>The acknowledged keys, all keys that were sent, and the number of acknowledged steps.</summary>
+    internal sealed record Moment(string[] Written, string[] Attempted, int Steps);
 }

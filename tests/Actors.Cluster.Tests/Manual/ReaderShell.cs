@@ -31,7 +31,8 @@ internal sealed class ReaderShell : IDisposable
         {
             // Ctrl-C reaches all processes of the last command, and they must end in order.
             HasCluster = true;
-            line = $"[ -z $! ] || {{ kill -INT -$! && wait $!; }} && {{ {UntilReady($"setsid env --default-signal=INT {line}")}; }}";
+            var start = UntilReady($"setsid setpriv --pdeathsig TERM env --default-signal=INT {line}");
+            line = $"[ -z $! ] || {{ kill -INT -$! && wait $!; }} && {{ {start}; }}";
         }
         else if (line.Split(' ') is ["actors", "up", ..])
         {

@@ -190,6 +190,8 @@ public sealed class Simulation : IDisposable
         if (condition() || Run(until, condition, steps: long.MaxValue))
             return;
         World.AdvanceTo(until);
+        if (condition())
+            return;     // it waits for a time, and no step came after that time
         throw Fail(new Violation("The Run Finishes", $"the condition of RunUntil did not hold within {atMost.TotalSeconds} s of virtual time"));
     }
 

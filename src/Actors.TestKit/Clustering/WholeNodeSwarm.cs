@@ -83,6 +83,10 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
         {
             await admin.MoveAsync(shard, from, to).ConfigureAwait(false);
         }
+        catch (KeyNotFoundException)
+        {
+            // the shard was merged meanwhile
+        }
         finally
         {
             await admin.SetBalanceAsync(isOn: true).ConfigureAwait(false);

@@ -14,6 +14,7 @@ public sealed class FailedSeedsTests
     [InlineData("broadcast", 6610195)]      // a removal ended while the final check asked the nodes for their views
     [InlineData("chain", 820493)]           // a link lent its state before the store had it
     [InlineData("chain", 820890)]           // the check took the time-out of a stop for the effect of an old message
+    [InlineData("chain", 1201090)]          // a wait for a time failed because no step came
     [InlineData("cluster", 11142)]          // the swarm did not listen again after the restart of a participant
     [InlineData("cluster", 11934)]          // the head of a chain missed the removal of a node outside its view
     [InlineData("cluster", 22655)]          // a node kept a copy of which the root had never heard

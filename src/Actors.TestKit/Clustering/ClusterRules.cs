@@ -57,10 +57,12 @@ internal sealed class ClusterRules
     {
         if (message is not Replies { Items: [{ Result.Outcome: Outcome.Ok }, ..], Group: var group } || group == Greeting.Group)
             return;
-        if (Acting is { } member && new LogOnDisk(member.Machine, new GroupKeys(group)).Genesis is { } first)
+        if (Acting is { } member && new LogOnDisk(member.Machine, new GroupKeys(group)) is { Genesis: { } first } log)
         {
-            _firstEntries.TryAdd(group, first);
-            World.Require(_firstEntries[group].AsSpan().SequenceEqual(first), "One History", $"{member} serves a second {group}");
+            // Before its first sync, a node answers only stale reads of the empty state. After a crash, it may begin the group again.
+            if (!_firstEntries.ContainsKey(group) && log.IsGenesisDurable)
+                _firstEntries.Add(group, first);
+            World.Require(_firstEntries.GetValueOrDefault(group, first).SequenceEqual(first), "One History", $"{member} serves a second {group}");
         }
     }
 

@@ -61,6 +61,8 @@ internal sealed class LogOnDisk(SimNode node, GroupKeys keys)
     /// <summary>The group's first entry. Null when the disk has no group.</summary>
     public byte[]? Genesis => node.Disk.Get(Table.Meta, keys.Genesis);
 
+    public bool IsGenesisDurable => node.Disk.GetDurable(Table.Meta, keys.Genesis) is not null;
+
     /// <summary>The member id that the replica would have after a crash at this instant. None without a membership.</summary>
     public MemberId Member => Membership.Id;
 

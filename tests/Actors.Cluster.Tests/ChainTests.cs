@@ -42,7 +42,7 @@ public class ChainTests(ITestOutputHelper output)
         await cluster.WholeAsync();
     });
 
-    [Fact]
+    [LongFact]
     public Task Kill_9_of_all_nodes_at_once_loses_nothing_and_applies_nothing_twice() => RunAsync(async (cluster, work) =>
     {
         Parallel.ForEach(cluster.Nodes, node => node.Kill());

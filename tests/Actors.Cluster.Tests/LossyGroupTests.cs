@@ -44,7 +44,7 @@ public class LossyGroupTests(ITestOutputHelper output)
         await cluster.WholeAsync();
     }, settings: Settings);
 
-    [Fact]
+    [LongFact]
     public Task A_lossy_group_keeps_the_state_of_its_last_node_and_starts_empty_after_kill_9_of_all() => RealCluster.WithAsync(output, async cluster =>
     {
         var primary = await cluster.WholeAsync();

@@ -18,7 +18,7 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    [SkippableTheory]
+    [LongTheory]
     [InlineData("")]
     [InlineData("gzip on; gzip_types *; gzip_min_length 0;")]
     public async Task Behind_a_proxy_a_watch_shows_changes_at_once_and_known_values_are_not_sent_again(string settings)

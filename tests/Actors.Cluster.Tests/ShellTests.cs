@@ -11,7 +11,7 @@ public class ShellTests(ITestOutputHelper output)
     private const string ShowCursor = "\u001b[?25h";
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    [SkippableFact]
+    [LongFact]
     public Task A_command_ends_when_its_pipe_closes_and_names_a_full_disk_in_one_line() => RealUp.WithAsync(output, async (up, folder) =>
     {
         Needs.GnuTools();

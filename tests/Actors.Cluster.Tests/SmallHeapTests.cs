@@ -14,7 +14,7 @@ public sealed class SmallHeapTests : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    [Fact]
+    [LongFact]
     public async Task With_default_settings_a_key_can_be_overwritten_with_twice_the_bytes_of_the_heap()
     {
         using var node = Started("");

@@ -39,7 +39,7 @@ public class UpTests(ITestOutputHelper output)
         await up.CommandAsync("verify").SucceedsAsync();
     });
 
-    [SkippableFact]
+    [LongFact]
     public Task Ctrl_C_ends_all_nodes_and_exits_with_0() => WithUpAsync(async up =>
     {
         var status = await up.WholeAsync();

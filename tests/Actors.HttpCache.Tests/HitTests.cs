@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Text.RegularExpressions;
 using Actors.HttpCache.Fetching;
 using CsCheck;
 using Microsoft.AspNetCore.Builder;
@@ -121,7 +122,10 @@ public sealed class HitTests : IAsyncLifetime
         {
             using var client = await ConnectAsync(port);
             await client.AskAsync(Get("/text"));
-            heads.Add((await client.AskAsync(request)).Head);
+            var head = (await client.AskAsync(request)).Head;
+
+            // Kestrel dates its own refusals by the real clock, and a second may end between the two.
+            heads.Add(head.Contains("400 Bad Request", StringComparison.Ordinal) ? Regex.Replace(head, "Date: .*", "Date: now") : head);
         }
 
         Assert.Equal(heads[0], heads[1]);

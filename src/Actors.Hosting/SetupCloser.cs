@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Actors.Hosting;
 
-/// <summary>Releases the port and the data folder when a host is disposed whose actor system could not start.</summary>
+/// <summary>Releases the port and the data folder at the disposal of a host, if its actor system could not start.</summary>
 /// <remarks>It is a hosted service because a host creates all of those before it starts the first.</remarks>
 internal sealed class SetupCloser(AkkaConfigurationBuilder? akka = null) : IHostedService, IDisposable
 {

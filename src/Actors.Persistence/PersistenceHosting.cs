@@ -27,7 +27,8 @@ public static class PersistenceHosting
         akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.replicated"
         """;
 
-    internal static readonly Config Defaults = ConfigurationFactory.FromResource("Actors.Persistence.reference.conf", typeof(PersistenceHosting).Assembly);
+    internal static readonly Config Defaults =
+        ConfigurationFactory.FromResource("Actors.Persistence.reference.conf", typeof(PersistenceHosting).Assembly);
 
     /// <summary>
     /// Makes a replicated group the journal and the snapshot store of all persistent actors. Sharding then stores remembered entities there too, because they are otherwise forgotten when all nodes stop.

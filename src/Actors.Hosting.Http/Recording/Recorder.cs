@@ -47,7 +47,8 @@ internal sealed class Recorder : IDisposable
         _listener.SetMeasurementEventCallback<long>(OnCount);
         _listener.Start();
         Standing.Changed += OnStanding;
-        _timer = time.CreateTimer(_ => OnTick(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
+        _timer = time.CreateTimer(
+            _ => OnTick(), null, TimeSpan.FromMilliseconds(1000 - time.GetUtcNow().Millisecond), TimeSpan.FromSeconds(1));
     }
 
     /// <summary>The file with the samples.</summary>

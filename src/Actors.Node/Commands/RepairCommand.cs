@@ -8,7 +8,8 @@ using Actors.Storage;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors repair NODE</c>: brings a node that is out of service back as an empty node, which gets the state from the others. Its data is set aside, never deleted.</summary>
+/// <summary><c>actors repair NODE</c>: brings a node that is out of service back as an empty node.</summary>
+/// <remarks>The node gets the state from the others. Its data is set aside, never deleted.</remarks>
 internal static class RepairCommand
 {
     private static readonly TimeSpan ViewPatience = TimeSpan.FromSeconds(10);       // if the node was the primary and has just crashed, the others need this time to elect another one
@@ -18,7 +19,9 @@ internal static class RepairCommand
         var node = new Argument<string?>("NODE") { Description = "The name of a node of 'actors up', such as n2", Arity = ArgumentArity.ZeroOrOne };
         var config = new Option<string?>("--config") { Description = "Instead of NODE: the HOCON file of a stopped node on this machine", HelpName = "FILE" };
         var at = UpNodeCommand.AtOption();
-        var command = new Command("repair", "Brings a node back that is out of service. Sets its data aside, so that it joins as an empty node and gets the state from the others") { node, config, at };
+        var command = new Command("repair", "Brings a node back that is out of service. "
+            + "Sets its data aside, so that it joins as an empty node and gets the state from the others")
+        { node, config, at };
         command.SetAction(async parsed =>
         {
             var (name, file) = (parsed.GetValue(node), parsed.GetValue(config));

@@ -54,6 +54,7 @@ internal static class UpNodeCommand
 
     /// <summary>A node of a run by its name.</summary>
     public static RunNode Find(ClusterRun cluster, string name) => cluster.Nodes.FirstOrDefault(node => node.Name == name)
-        ?? throw new CommandException(ExitCode.Usage, $"there is no node '{name}': there are {string.Join(", ", cluster.Nodes.Select(node => node.Name))}"
+        ?? throw new CommandException(ExitCode.Usage, $"there is no node '{name}': there are "
+            + string.Join(", ", cluster.Nodes.Select(node => node.Name))
             + (cluster.Next is { } next ? $", and 'start' can add {next.Name}" : ""));
 }

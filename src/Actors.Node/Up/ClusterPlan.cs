@@ -66,7 +66,8 @@ internal sealed record ClusterPlan(string? ConfigFile, IReadOnlyList<PlannedNode
     /// <param name="isInsecure">True to allow an address that other machines can reach, without protection.</param>
     /// <exception cref="ConfigurationException">The file cannot be read.</exception>
     /// <exception cref="ArgumentException">The ports overlap or run out of range.</exception>
-    public static ClusterPlan Create(string? configFile, int? count, int port, int httpPort, string folder, string host = Loopback, bool isInsecure = false)
+    public static ClusterPlan Create(
+        string? configFile, int? count, int port, int httpPort, string folder, string host = Loopback, bool isInsecure = false)
     {
         var config = configFile is null ? Config.Empty : Hosting.Configuration.ConfigFile.Load(configFile);
         var listed = Keys(config, "actors.nodes");
@@ -158,7 +159,7 @@ internal sealed record ClusterPlan(string? ConfigFile, IReadOnlyList<PlannedNode
     private StringBuilder SettingsOf(PlannedNode node)
     {
         var text = new StringBuilder();
-        text.AppendLine(CultureInfo.InvariantCulture, $"# 'actors up' writes this file at each start. Change settings in the file of --config.");
+        text.AppendLine("# 'actors up' writes this file at each start. Change settings in the file of --config.");
         if (ConfigFile is not null)
             text.AppendLine(CultureInfo.InvariantCulture, $"include {HoconLexer.Quote(ConfigFile)}");
         text.AppendLine(CultureInfo.InvariantCulture, $"actors.node = {node.Name}");

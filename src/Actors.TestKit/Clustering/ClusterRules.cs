@@ -62,7 +62,8 @@ internal sealed class ClusterRules
             // Before its first sync, a node answers only stale reads of the empty state. After a crash, it may begin the group again.
             if (!_firstEntries.ContainsKey(group) && log.IsGenesisDurable)
                 _firstEntries.Add(group, first);
-            World.Require(_firstEntries.GetValueOrDefault(group, first).SequenceEqual(first), "One History", $"{member} serves a second {group}");
+            World.Require(
+                _firstEntries.GetValueOrDefault(group, first).SequenceEqual(first), "One History", $"{member} serves a second {group}");
         }
     }
 

@@ -21,7 +21,8 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
     public async Task<TReply> SubmitAsync(TCommand command, string? token = null, TimeSpan? timeout = null)
     {
         var reply = await group.SubmitAsync(Encode(command), Encoding.UTF8.GetBytes(token ?? ""), timeout).ConfigureAwait(false);
-        return Decode<TReply>(reply, reply.NotApplied ? "the command was not applied" : reply.Outcome is Outcome.Ok ? "the command was applied" : "the command may have been applied");
+        return Decode<TReply>(reply, reply.NotApplied ? "the command was not applied"
+            : reply.Outcome is Outcome.Ok ? "the command was applied" : "the command may have been applied");
     }
 
     /// <summary>Answers a command that changes nothing, without an entry in the log.</summary>

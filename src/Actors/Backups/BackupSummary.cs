@@ -3,7 +3,7 @@ namespace Actors.Backups;
 /// <summary>The description of a backup in a <see cref="BackupRepository"/>.</summary>
 /// <param name="Id">Its time in UTC, and a random part.</param>
 /// <param name="ClusterId">The id of the cluster, which is also the name of its folder.</param>
-/// <param name="Time">The moment of the backup, by the clock of the node that made it.</param>
+/// <param name="Time">The moment of the backup, by the clocks of most nodes.</param>
 public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset Time)
 {
     /// <summary>What was asked for.</summary>

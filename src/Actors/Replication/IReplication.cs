@@ -110,6 +110,9 @@ public sealed record ReplicaStatus(
     /// <summary>The messages and timers that wait. Null when there are none, and from a replica that does not lead.</summary>
     public BacklogStatus? Backlog { get; init; }
 
+    /// <summary>The node's wall clock at this answer. Reported together with <see cref="Purge"/>.</summary>
+    internal DateTimeOffset? WallClock { get; init; }
+
     /// <summary>The time from the question to this answer, at the node that asked.</summary>
     internal TimeSpan RoundTrip { get; init; }
 

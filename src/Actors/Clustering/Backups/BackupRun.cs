@@ -58,13 +58,17 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         var (clients, keeping, reader) = (new BackupClients(self, parts), jobs.Part(), (CutReader?)null);
         try
         {
+            var skew = await ClusterClock.SkewAsync(self, Stop).ConfigureAwait(false);
             var cut = await new Cutter(self, clients, options, parts.Backups.HoldLimit, parts.Random).CutAsync(Stop).ConfigureAwait(false);
+            var time = cut.Time - skew;
+            if (skew != TimeSpan.Zero)
+                _warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {time:u}: correct it");
             foreach (var name in cut.Unused.Select(group => group.Name.Value).Concat(cut.Layout.Unused))
                 _warnings.Add($"'{name}' is not saved, because no node has it in its settings any more");
             reader = new CutReader(self, clients, cut, Stop);
             keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
-            var id = Manifest.IdOf(cut.Time, (int)(cut.Id & 0xffff));
-            var begun = new Manifest(id, cluster, cut.Time, held.Record.Generation, repository.Cipher.KeyId);
+            var id = Manifest.IdOf(time, (int)(cut.Id & 0xffff));
+            var begun = new Manifest(id, cluster, time, held.Record.Generation, repository.Cipher.KeyId);
             var writer = new ChunkWriter(repository, begun with { Selection = options.Selection, LeftOut = [.. cut.LeftOut] }, Stop);
             var meter = new StepMeter("saving", progress is null ? 0 : await EstimateAsync(cut).ConfigureAwait(false), progress, self.Time);
             foreach (var set in cut.Layout.Sets.Where(set => set.Owners.Any(cut.Marks.ContainsKey)))

@@ -11,8 +11,6 @@ internal sealed class RestoreRun(
     ClusterNode self, Random random, BackupLock held, BackupRepository repository, IProgress<BackupProgress>? progress,
         CancellationToken stop)
 {
-    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
-
     private readonly List<string> _warnings = [];
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
@@ -93,7 +91,7 @@ internal sealed class RestoreRun(
 
     private async Task PrepareAsync()
     {
-        if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClockTolerance)
+        if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClusterClock.Tolerance)
             throw Refused($"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions");
         var missing = _targets.FindAll(target => !target.Exists);
         var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, target.Part, target.Name));

@@ -55,6 +55,7 @@ internal static class StatusCodec
         w.Bool(purge.HasData);
         w.Int64(purge.Aside);
         w.Byte((byte)status.MachineLevel);
+        w.Int64(status.WallClock?.UtcTicks ?? 0);
         if (status.Backlog is not { } backlog)
             return;
         foreach (var number in (ReadOnlySpan<long>)[backlog.Messages, backlog.Timers, backlog.Paused, backlog.Parked, backlog.Age.Ticks])
@@ -104,6 +105,8 @@ internal static class StatusCodec
         if (r.Remaining == 0 || !r.Bool())
             return status;
         status = status with { Purge = new PurgeStatus(r.Int64(), r.Text(), r.Bool(), r.Int64()), MachineLevel = r.Byte() };
+        if (r.Int64() is var wall and > 0 && wall <= DateTimeOffset.MaxValue.UtcTicks)
+            status = status with { WallClock = new DateTimeOffset(wall, TimeSpan.Zero) };
         return r.Remaining >= 5 * sizeof(long)
             ? status with { Backlog = new BacklogStatus(r.Int64(), r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) }
             : status;

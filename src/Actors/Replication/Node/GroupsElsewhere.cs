@@ -64,6 +64,7 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<G
         new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], environment.DiskFault, environment.Labels)
         {
             MachineLevel = machineLevel(group),
+            WallClock = environment.Clock.UtcNow,
             Purge = new PurgeStatus(0, "", HasData: environment.Store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null, 0),
         };
 

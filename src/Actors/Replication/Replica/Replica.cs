@@ -361,6 +361,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Nodes = View?.Nodes ?? [],
         StateBytes = StateBytes,
         Purge = PurgeStatus,
+        WallClock = _environment.Clock.UtcNow,
         Backlog = BacklogStatus,
         MachineLevel = _applier.MachineLevel,
         EntriesPerSecond = _rate.Measure(_commit, Now),

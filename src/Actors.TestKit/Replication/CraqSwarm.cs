@@ -9,7 +9,8 @@ namespace Actors.TestKit;
 /// <summary>Tests a chain with <c>reads = any</c>. Most seeds are short runs that cut links off while clients read. The others are full runs of <see cref="GroupSwarm"/>.</summary>
 internal static class CraqSwarm
 {
-    private const int FullRunEvery = 25;
+    public const int FullRunEvery = 25;
+
     private const int Users = 4;
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(2.5);
 

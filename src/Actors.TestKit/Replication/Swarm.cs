@@ -16,7 +16,7 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
         "chain", (seed, options, plan, simulation) => GroupSwarm.Run(seed, options with { Protocol = Replication.Protocol.Chain }, plan, simulation));
 
     /// <summary>A chain in which all links answer reads: <c>reads = any</c>.</summary>
-    public static readonly Swarm Craq = new("craq", CraqSwarm.Run) { HasMembers = false };
+    public static readonly Swarm Craq = new("craq", CraqSwarm.Run) { HasMembers = false, FullRunEvery = CraqSwarm.FullRunEvery };
 
     /// <summary>A group that changes its protocol, commit rule, authority and reads while clients write.</summary>
     public static readonly Swarm Change = new("change", ChangeSwarm.Run) { HasMembers = false };
@@ -54,6 +54,9 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>
     public bool HasMembers { get; init; } = true;
+
+    /// <summary>One in so many seeds is a run that can reach all events. The others are shorter.</summary>
+    internal int FullRunEvery { get; init; } = 1;
 
     /// <summary>The protocol with this name. Null when there is none.</summary>
     public static Swarm? Find(string protocol) => All.FirstOrDefault(swarm => swarm.Protocol == protocol);

@@ -78,7 +78,7 @@ public sealed class SwarmSweep
 
     /// <summary>The events that a sweep of this size should have seen, but did not. Their cases are not tested.</summary>
     public IReadOnlyList<string> NeverSeen
-        => Done < SeedsToSeeEverything ? [] : [.. _sometimes.Where(s => s.Value == 0).Select(s => s.Key)];
+        => Done < SeedsToSeeEverything * Swarm.FullRunEvery ? [] : [.. _sometimes.Where(s => s.Value == 0).Select(s => s.Key)];
 
     /// <summary>The same for the same seeds, in any order.</summary>
     public ulong TraceHash { get; private set; }

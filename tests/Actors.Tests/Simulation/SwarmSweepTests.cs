@@ -54,6 +54,19 @@ public sealed class SwarmSweepTests
         Assert.Empty(sweep.NeverSeen);
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(25, 0)]
+    public async Task A_sweep_misses_a_rare_event_only_after_enough_full_runs(int fullRunEvery, int missed)
+    {
+        var swarm = SwarmOf(simulation => simulation.Sometimes("something rare")) with { FullRunEvery = fullRunEvery };
+        var sweep = new SwarmSweep(1, SwarmSweep.SeedsToSeeEverything) { Swarm = swarm };
+
+        await sweep.RunAsync();
+
+        Assert.Equal(missed, sweep.NeverSeen.Count);
+    }
+
     private static Swarm SwarmOf(Action<Simulation> play) => new("sample", (seed, _, _, options) =>
     {
         using var simulation = new Simulation(seed, options);

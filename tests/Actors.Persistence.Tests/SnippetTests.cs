@@ -14,7 +14,8 @@ public sealed partial class SnippetTests
 {
     private const string Implicit = "System System.Collections.Generic System.IO System.Linq System.Threading System.Threading.Tasks";
 
-    private const string Web = "Microsoft.AspNetCore.Builder";
+    private const string Web =
+        "Microsoft.AspNetCore.Builder Microsoft.AspNetCore.Hosting Microsoft.AspNetCore.Http Microsoft.Extensions.DependencyInjection";
 
     private const string Usual = """
         System.Buffers System.Text System.Text.Json.Serialization Microsoft.Extensions.DependencyInjection Microsoft.Extensions.Hosting
@@ -52,6 +53,16 @@ public sealed partial class SnippetTests
         class Board;
         """;
 
+    private const string GivenForCache = """
+        partial class Program
+        {
+            static WebApplicationBuilder builder;
+            static WebApplication app;
+            static HttpCacheOptions options;
+            static string ListNews() => "";
+        }
+        """;
+
     private static readonly MetadataReference[] References =
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(file => MetadataReference.CreateFromFile(file))];
 
@@ -80,7 +91,7 @@ public sealed partial class SnippetTests
                 && Result().IsMatch($"{snippet.GetTypeInfo(statement.Expression).Type}")
             select statement.ToString()));
 
-    // Left out are three pages with fragments that never compiled by themselves: chain.md, and the two of the HTTP cache.
+    // chain.md is left out, because its only snippet is a member without a class.
     [LongTheory]
     [InlineData("docs/broadcast.md", "Actors.Broadcast")]
     [InlineData("docs/changing-protocols.md")]
@@ -98,22 +109,24 @@ public sealed partial class SnippetTests
     [InlineData("src/Actors.Hosting/README.md")]
     [InlineData("src/Actors.Persistence/README.md")]
     [InlineData("src/Actors.TestKit/README.md", "Actors.TestKit")]
-    public void The_snippets_of_a_released_page_compile_without_a_warning(string page, string ownNamespace = "")
+    [InlineData("src/Actors.HttpCache/README.md", "Actors.HttpCache", GivenForCache)]
+    [InlineData("src/Actors.HttpCache/migration.md", "Actors.HttpCache", GivenForCache)]
+    public void The_snippets_of_a_released_page_compile_without_a_warning(string page, string ownNamespace = "", string given = Given)
     {
         string[] arguments = ["-C", ManualPage.FileOf("."), "show", $"8a3f2af:{page}"];
         using var git = Process.Start(new ProcessStartInfo("git", arguments) { RedirectStandardOutput = true })!;
-        Assert.All(Compiled(git.StandardOutput.ReadToEnd(), ownNamespace), snippet =>
+        Assert.All(Compiled(git.StandardOutput.ReadToEnd(), ownNamespace, given), snippet =>
             RequireNone(snippet.GetDiagnostics(), DiagnosticSeverity.Warning));
     }
 
-    private static List<SemanticModel> Compiled(string text, string ownNamespace)
+    private static List<SemanticModel> Compiled(string text, string ownNamespace, string given = Given)
     {
         var snippets = Snippet().Matches(text).Select(match => SyntaxFactory.ParseCompilationUnit(match.Groups[1].Value)).ToList();
         Assert.NotEmpty(snippets);
         return snippets.ConvertAll(snippet =>
         {
             var types = snippets.Where(other => other != snippet).SelectMany(other => other.Members.OfType<BaseTypeDeclarationSyntax>());
-            var around = snippet.Usings.Any() ? "" : Usings($"{Usual} {ownNamespace}") + Given + string.Concat(types);
+            var around = snippet.Usings.Any() ? "" : Usings($"{Usual} {ownNamespace}") + given + string.Concat(types);
             var kind = snippet.Members.Any(SyntaxKind.GlobalStatement) ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
             var compilation = CSharpCompilation.Create(
                 "snippet",

@@ -86,6 +86,7 @@ public sealed class BroadcastNode : UntypedActor
 internal sealed class Lives(BroadcastEnvironment environment)
 {
     private readonly Lock _gate = new();        // participants of several groups start at the same time
+    private readonly Random _random = new(environment.Seed);
     private long _last = environment.Start - 1;
 
     public long Next()
@@ -95,10 +96,11 @@ internal sealed class Lives(BroadcastEnvironment environment)
     }
 
     /// <summary>Another member has seen this incarnation. A node whose disk was wiped does not remember it.</summary>
+    /// <remarks>An earlier start may have heard the same number. A random step keeps the two from using the same message ids.</remarks>
     public void Heard(long life)
     {
         lock (_gate)
-            _last = Math.Max(_last, life);
+            _last = Math.Max(_last, life) + _random.NextInt64(TimeSpan.TicksPerSecond);
     }
 }
 

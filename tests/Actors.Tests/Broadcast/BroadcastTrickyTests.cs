@@ -35,7 +35,7 @@ public sealed class BroadcastTrickyTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_wiped_member_whose_clock_went_back_still_gets_a_higher_incarnation(string kind)
+    public void A_wiped_member_with_a_clock_behind_gets_a_new_incarnation_at_each_start(string kind)
     {
         var spec = kind switch { "fifo" => Fifo, "sequenced" => LooseTotal, _ => new BroadcastSpec(Reliability.UniformReliable, Ordering.Total, FaultModel.Omission, orderedBy: Orderer.Log) };
         using var story = new BroadcastStory(spec);
@@ -43,15 +43,41 @@ public sealed class BroadcastTrickyTests
         story.Run(2);
         var node = story.Simulation.Node(N(1));
         node.Crash();
+        node.Disk.Wipe();
         node.Clock.WallOffset = TimeSpan.FromHours(-1);
-        story.Run(1);
-        node.Restart();
-        story.Run(5);
 
-        var text = story.Broadcast(1);
-        story.Run(5);
-        foreach (var each in new[] { 1, 2, 3 })
-            Assert.Contains(text, story.DeliveredBy(each));
+        for (var start = 0; start < 5; start++)
+        {
+            story.Run(1);
+            node.Restart();
+            story.Run(5);
+            var text = story.Broadcast(1);
+            story.Run(5);
+            foreach (var each in new[] { 1, 2, 3 })
+                Assert.Contains(text, story.DeliveredBy(each));
+            node.Crash();
+        }
+    }
+
+    [Fact]
+    public void Two_starts_that_hear_of_the_same_incarnation_continue_with_different_ones()
+    {
+        var heard = SimClock.Start.AddHours(1).UtcTicks;
+        using var simulation = new Simulation(1);
+        var next = new List<long>();
+        var node = simulation.AddNode("n1", context =>
+        {
+            var lives = new Lives(new() { Node = N(1), Peers = context.Peers, Clock = context.Clock, Seed = context.Random.Next() });
+            lives.Heard(heard);
+            next.Add(lives.Next());
+        });
+
+        node.Crash();
+        node.Restart();
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.NotEqual(next[0], next[1]);
+        Assert.All(next, life => Assert.True(life > heard));
     }
 
     [Fact]

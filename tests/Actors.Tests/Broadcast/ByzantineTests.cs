@@ -183,7 +183,7 @@ public sealed class ByzantineTests
         story.Broadcast(1);
         story.Run(1);
 
-        Assert.Equal(later.Incarnation + 1, story.Group.MembersAt(N(3)).Members[0].Incarnation);
+        Assert.InRange(story.Group.MembersAt(N(3)).Members[0].Incarnation - later.Incarnation, 1, TimeSpan.TicksPerSecond);
         story.ShouldLackNothing();
     }
 

@@ -59,7 +59,7 @@ internal sealed class WriteAheadLog : IDisposable
 
     /// <summary>Reads the log of earlier runs.</summary>
     /// <param name="start">Where it begins.</param>
-    /// <param name="visit">Gets each record in order. It must not keep the bytes.</param>
+    /// <param name="visit">Gets each record in order, once it is durable. It must not keep the bytes.</param>
     /// <exception cref="InvalidDataException">The log is damaged. The message says where.</exception>
     public void Recover(LogStart start, Action<ReadOnlyMemory<byte>> visit)
     {
@@ -83,10 +83,15 @@ internal sealed class WriteAheadLog : IDisposable
         for (var next = End; files.Remove(next.Segment, out var file) || Corrected(unreadable, next, out file); next = new LogPlace(next.Segment + 1, 0))
         {
             _segments[next.Segment] = file;
-            ReadSegment(file, next.Segment, record => visit(last = record));
+            ReadSegment(file, next.Segment, record =>
+            {
+                if (!last.IsEmpty)
+                    visit(last);
+                last = record;
+            });
+            last = last.ToArray();      // the next file takes the buffer
         }
 
-        last = last.ToArray();
         if (files.Count > 0)
             throw new InvalidDataException($"{files.MinBy(file => file.Key).Value.Name} continues a log that ends before it, at {End}");
         foreach (var file in unreadable)
@@ -105,10 +110,12 @@ internal sealed class WriteAheadLog : IDisposable
             return;
 
         // After a failed write, the operating system may show a record that the disk lacks. Later records must not follow such a hole.
+        // Nor may the tables get that record first, because a power failure would leave only their part of it.
         _segments[End.Segment].Extend(_segmentBytes);
         _segments[End.Segment].Write(LogRecord.PlaceOf(last.Span).Offset, last.Span);
         if (noted != End.Segment)
             _files.SetLast(End.Segment);
+        visit(last);
         DeleteUnused(MostFiles);
     }
 

@@ -29,6 +29,27 @@ public class LoggedStoreCrashTests
         }
     }
 
+    [Fact]
+    public void The_tables_get_a_failed_write_only_after_its_record_is_durable()
+    {
+        var (disk, writes) = (new SimulatedDisk(new Random(1)), new WriteSet());
+        writes.Put(Table.State, "key"u8.ToArray(), "value"u8.ToArray());
+        LoggedStore.Create(disk, Limits.SegmentBytes);
+        var store = Open();
+        disk.FailAfter(0);
+        Assert.Throws<DiskFailure>(() => store.Write(writes, sync: true));
+        disk.Restart(lostPower: false);
+
+        disk.FailAfter(0);
+        Assert.Throws<DiskFailure>(Open);
+
+        Assert.Null(disk.Tables.Get(Table.State, "key"u8));
+        disk.Restart(lostPower: false);
+        Assert.Equal("value"u8.ToArray(), Open().Get(Table.State, "key"u8));
+
+        LoggedStore Open() => LoggedStore.Open(disk.Tables, disk, _ => Task.CompletedTask, Limits);
+    }
+
     private static void Run(Random random)
     {
         var disk = new SimulatedDisk(random);

@@ -60,12 +60,12 @@ internal sealed class GrowingEtcd(Site site) : IGrowingSystem
         return RestartAsync(server, cancellation);
     }
 
-    // etcd refuses a change of members for some seconds after the last one.
+    // etcd refuses a change of members for some seconds after the last one. It may also never answer one after its leader has left.
     private Task<T> CallAsync<T>(int server, Func<GrpcChannel, Task<T>> call, CancellationToken cancellation)
         where T : class => Wait.ForAsync<T>("etcd does not answer", [_servers[server]], async () =>
         {
             using var channel = GrpcChannel.ForAddress(ClientUrl(server));
-            return await call(channel);
+            return await call(channel).WaitAsync(LoadClients.Timeout, cancellation);
         }, cancellation);
 
     private string ClientUrl(int server) => $"http://127.0.0.1:{_ports[server]}";

@@ -21,9 +21,12 @@ internal static class ProcessCpu
     /// <remarks>proc(5), first line of /proc/stat: cpu user nice system idle iowait irq softirq steal.</remarks>
     public static double MachineSeconds()
     {
-        var fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var fields = MachineTicks();
         return SumOfTicks([.. fields[1..4], .. fields[6..9]]);
     }
+
+    /// <summary>The part of <see cref="MachineSeconds"/> that the host took away.</summary>
+    public static double StolenSeconds() => SumOfTicks(MachineTicks()[8..9]);
 
     /// <summary>Resident memory in bytes; /proc/PID/statm, second field.</summary>
     /// <exception cref="BenchmarkException">There is no such process.</exception>
@@ -53,6 +56,8 @@ internal static class ProcessCpu
             return 0;
         }
     }
+
+    private static string[] MachineTicks() => File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private static double SumOfTicks(string[] ticks) => ticks.Sum(t => long.Parse(t, CultureInfo.InvariantCulture)) / TicksPerSecond;
 

@@ -13,6 +13,8 @@ internal sealed class Report : IDisposable
     private readonly IReadOnlyList<string> _arguments;
     private readonly string? _jsonFile;
     private readonly SortedSet<string> _versions = [];
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly double _stolenBefore = ProcessCpu.StolenSeconds();
 
     /// <param name="arguments">The program's own arguments.</param>
     /// <param name="dataParent">The servers' data goes to a new folder in here, which is removed at the end.</param>
@@ -75,7 +77,9 @@ internal sealed class Report : IDisposable
         var processor = File.ReadLines("/proc/cpuinfo").FirstOrDefault(l => l.StartsWith("model name", StringComparison.Ordinal))?.Split(':')[1].Trim()
             ?? RuntimeInformation.ProcessArchitecture.ToString();
         var memory = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1024.0 * 1024 * 1024);
-        return $"{Environment.ProcessorCount} x {processor}, {memory:f0} GB, Linux {Environment.OSVersion.Version}, data on {new DriveInfo(DataFolder).DriveFormat} "
+        var stolen = 100 * (ProcessCpu.StolenSeconds() - _stolenBefore) / _clock.Elapsed.TotalSeconds / Environment.ProcessorCount;
+        return $"{Environment.ProcessorCount} x {processor} ({stolen:f0} % steal time), "
+            + $"{memory:f0} GB, Linux {Environment.OSVersion.Version}, data on {new DriveInfo(DataFolder).DriveFormat} "
             + $"(fsync of 100 bytes: median {FsyncMicros():f0} µs), .NET {Environment.Version}";
     }
 

@@ -111,7 +111,8 @@ internal sealed class OrderLog
     private void Truncate(long index, long final)
     {
         if (index <= final)
-            throw new InvalidOperationException($"the sequencer gives place {index} of the order to another message, but this member has delivered the first {final} places");
+            throw new InvalidOperationException(
+                $"the sequencer gives index {index} of the order to another message, but this member has delivered up to index {final}");
         var kept = (int)(index - _base.Index - 1);
         foreach (var place in _places.Skip(kept))
             Bytes -= place.Item?.Payload.Length ?? 0;

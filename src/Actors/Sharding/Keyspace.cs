@@ -153,7 +153,8 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         while (map.Moves.FirstOrDefault(move => move.Number == number) is not { State: MoveState.Taken or MoveState.Ended })
         {
             if (!map.Moves.Any(move => move.Number == number && move.State is MoveState.Open))
-                throw new OperationFailedException(Outcome.Unavailable, $"{shard} keeps its places, because the hand-over had no success in time: see the log of the node that leads '{ShardMaps.Group}'");
+                throw new OperationFailedException(Outcome.Unavailable, $"{shard} keeps its range, because the hand-over "
+                    + $"did not succeed in time: see the log of the node that leads '{ShardMaps.Group}'");
             await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false);
             map = await Table.ReadAsync().ConfigureAwait(false);
         }

@@ -18,7 +18,9 @@ internal static class RecoveredMap
         var shards = new List<Shard>();
         foreach (var from in ranges.SelectMany(range => (IEnumerable<byte[]?>)[range.From, range.To]).OfType<byte[]>().Append([]).Distinct(BytesComparer.Instance).Order(BytesComparer.Instance))
         {
-            var holder = HolderOf(from, groups) ?? throw new OperationFailedException(Outcome.Failed, $"the places from {(from.Length > 0 ? Convert.ToHexString(from) : "0")} on belong to a shard that the map does not know, because the group that holds the map has lost its latest entries");
+            var holder = HolderOf(from, groups) ?? throw new OperationFailedException(Outcome.Failed,
+                $"the range from {(from.Length > 0 ? Convert.ToHexString(from) : "0")} on belongs to a shard that the map does not know, "
+                + "because the group that holds the map has lost its latest entries");
             if (shards.Count == 0 || shards[^1].Group != holder)
                 shards.Add(map.Groups.First(shard => shard.Group == holder) with { From = from });
         }

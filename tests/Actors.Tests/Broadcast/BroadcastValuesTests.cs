@@ -97,7 +97,8 @@ public sealed class BroadcastValuesTests
 
         Assert.Equal(new LogPosition(new Epoch(2), 2), log.Last);
         Assert.Equal((1, 1), (log.OrderedOf(A), log.OrderedOf(B)));
-        Assert.Contains("has delivered the first 2 places", Assert.Throws<InvalidOperationException>(() => log.Merge(new LogPosition(new Epoch(1), 1), [Place(3, A, 2)], final: 2)).Message, StringComparison.Ordinal);
+        var e = Assert.Throws<InvalidOperationException>(() => log.Merge(new LogPosition(new Epoch(1), 1), [Place(3, A, 2)], final: 2));
+        Assert.Contains("has delivered up to index 2", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]

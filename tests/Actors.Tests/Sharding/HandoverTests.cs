@@ -67,7 +67,9 @@ public sealed class HandoverTests
         await orders.ReshapeAsync(isSplit: true, 0);
         await orders.Table.ChangeAsync(_ => early);
         var e = await Assert.ThrowsAsync<OperationFailedException>(() => orders.Mover.RecoverAsync(loss: 1, early));
-        Assert.Equal("the places from 4000000000000000 on belong to a shard that the map does not know, because the group that holds the map has lost its latest entries", e.Message);
+        Assert.Equal(
+            "the range from 4000000000000000 on belongs to a shard that the map does not know, "
+            + "because the group that holds the map has lost its latest entries", e.Message);
         Assert.Equal(0, (await orders.Table.ReadAsync()).LossAt);
     }
 

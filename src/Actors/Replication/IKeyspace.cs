@@ -41,6 +41,10 @@ public interface IKeyspace
     Task<string> PositionAsync(ReadOnlyMemory<byte> prefix, CancellationToken cancellation = default);
 
     /// <summary>Watches the changes of all keys that begin with <paramref name="prefix"/>. Changes of one shard key come in their order. The keyspace must have the state machine <c>key-value</c>.</summary>
+    /// <remarks>
+    /// Items with <see cref="KeyValueChange.IsPosition"/> may come at any time, such as after an election. They have no key, and only
+    /// move the position on.
+    /// </remarks>
     /// <param name="prefix">The beginning of the keys. Empty for all keys.</param>
     /// <param name="after">Only changes after this <see cref="KeyspaceChange.Position"/> are returned. With null the watch begins with the next change.</param>
     /// <param name="cancellation">Ends the watch.</param>

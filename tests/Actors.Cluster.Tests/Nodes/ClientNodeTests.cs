@@ -32,7 +32,7 @@ public sealed class ClientNodeTests(ITestOutputHelper output)
         await first.AwaitHealthAsync(HealthStatus.Healthy);
         await using var second = await ClientApplication.StartAsync(cluster.ClientSettings, WithJournal);
         var orders = second.System.GetReplication().Keyspace("orders");
-        var watched = orders.WatchAsync(default, await orders.PositionAsync(default)).FirstAsync().AsTask();
+        var watched = orders.WatchAsync(default, await orders.PositionAsync(default)).FirstAsync(each => !each.Change.IsPosition).AsTask();
         var events = PersistenceQuery.Get(second.System).ReadJournalFor<ReplicatedReadJournal>(ReplicatedReadJournal.Identifier)
             .EventsByPersistenceId("cart-ann", 0, long.MaxValue).Take(2).RunWith(Sink.Seq<EventEnvelope>(), second.System.Materializer());
         foreach (var map in maps)

@@ -67,6 +67,7 @@ internal sealed class BroadcastChecker
             member.Leave();
     }
 
+    /// <summary>A node starts, or its participant restarts with a higher incarnation.</summary>
     public Member Begin(NodeId node, int life)
     {
         var member = new Member(this, node, life);
@@ -79,11 +80,11 @@ internal sealed class BroadcastChecker
     {
         // The message depends on everything that the node had delivered by then. It does not depend on messages that the node missed, because the node does not know them.
         var past = IsCausal ? new Dictionary<ParticipantId, long>(MemberOf(node, life).DeliveredUpTo) : null;
-        _messages.Add(text, new Message(node, life, past, _simulation.Now));
+        _messages.Add(text, new Message(node, MemberOf(node, life), past, _simulation.Now));
     }
 
     /// <summary>A liar has sent a text in its own name. Members may deliver the text, but need not.</summary>
-    public void OnLie(NodeId node, string text) => _messages.Add(text, new Message(node, 0, null, _simulation.Now));
+    public void OnLie(NodeId node, string text) => _messages.Add(text, new Message(node, null, null, _simulation.Now));
 
     public void OnResult(string text, BroadcastResult result, MessageId id)
     {
@@ -91,6 +92,8 @@ internal sealed class BroadcastChecker
         message.WasRefused = result is BroadcastResult.Overloaded or BroadcastResult.TooLong or BroadcastResult.NotAMember;
         if (result is BroadcastResult.Delivered)
             message.Id ??= id;
+        if (result is BroadcastResult.Unknown && message.Sender is { Life: > 1, Texts: [] })
+            message.Sender = null;      // the participant has restarted before its first delivery, so its listener has not noticed
     }
 
     public IReadOnlyList<string> DeliveredBy(NodeId node, int life) => MemberOf(node, life).Texts;
@@ -119,7 +122,8 @@ internal sealed class BroadcastChecker
 
         foreach (var (text, message) in _messages)
         {
-            if (message.WasRefused || message.SentAt <= _left.GetValueOrDefault(message.Node, TimeSpan.MinValue) || !there.Exists(member => member.Node == message.Node && member.Life == message.Life))
+            var hasLeft = message.SentAt <= _left.GetValueOrDefault(message.Node, TimeSpan.MinValue);
+            if (message.WasRefused || hasLeft || message.Sender is not { } sender || !there.Contains(sender))
                 continue;
             // Best effort requires the sender to reach all members that were there when it sent. From reliable on, agreement covers the others.
             if (there.Find(member => !member.Has(text) && !member.IsExcused(message)) is { } without)
@@ -149,12 +153,13 @@ internal sealed class BroadcastChecker
     /// <summary>True for a message whose delivery by one member requires all others to deliver it.</summary>
     private bool BindsOthers(string text) => _members.Exists(member => _spec.IsUniform ? member.Has(text) : IsThere(member) && member.TextsAsMember.Contains(text));
 
-    private bool IsThere(Member member) => Members.Contains(member.Node) && _simulation.Node(member.Node).CurrentLife?.Number == member.Life;
+    private bool IsThere(Member member) => Members.Contains(member.Node)
+        && _simulation.Node(member.Node).CurrentLife?.Number == member.Life && MemberOf(member.Node, member.Life) == member;
 
     /// <summary>True for an incarnation that has been a member from the beginning without a break.</summary>
     private bool IsFirst(NodeId node, int life) => life == 1 && _founders.Contains(node) && !_left.ContainsKey(node);
 
-    private Member MemberOf(NodeId node, int life) => _members.First(member => member.Node == node && member.Life == life);
+    private Member MemberOf(NodeId node, int life) => _members.Last(member => member.Node == node && member.Life == life);
 
     private void Fail(string property, string detail) => _simulation.World.Fail(property, detail);
 
@@ -269,11 +274,12 @@ internal sealed class BroadcastChecker
     }
 
     /// <summary>A message that was broadcast.</summary>
-    internal sealed class Message(NodeId node, int life, Dictionary<ParticipantId, long>? past, TimeSpan sentAt)
+    internal sealed class Message(NodeId node, Member? sender, Dictionary<ParticipantId, long>? past, TimeSpan sentAt)
     {
         public NodeId Node => node;
 
-        public int Life => life;
+        /// <summary>While this incarnation runs, all members must deliver the message. Null when they need not.</summary>
+        public Member? Sender { get; set; } = sender;
 
         public Dictionary<ParticipantId, long>? Past => past;
 

@@ -32,7 +32,7 @@ public static class BroadcastSwarm
     {
         options ??= new SwarmOptions();
         options.Check();
-        var wiring = new SimBroadcastOptions();
+        var wiring = new SimBroadcastOptions { HasWrongClocks = true };
         using var run = new Simulation(seed, wiring.Apply(simulation));
         return Run(run, wiring, options, plan);
     }

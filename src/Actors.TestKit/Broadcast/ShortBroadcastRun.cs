@@ -16,7 +16,7 @@ internal sealed class ShortBroadcastRun : IDisposable
             Simulation.Sometimes(name);
     }
 
-    public SimBroadcastOptions Wiring { get; } = new();
+    public SimBroadcastOptions Wiring { get; } = new() { HasWrongClocks = true };
 
     public Simulation Simulation { get; }
 

@@ -16,6 +16,7 @@ public sealed class SimBroadcast
     private readonly BroadcastSettings _settings;
     private readonly Action<SimBroadcast, SimNodeContext>? _started;
     private readonly Conspiracy? _liars;
+    private readonly SeededRandom? _wrongClocks;
     private readonly Dictionary<NodeId, int> _sent = [];
     private readonly Dictionary<NodeId, ListState> _states = [];
 
@@ -35,6 +36,7 @@ public sealed class SimBroadcast
         ArgumentNullException.ThrowIfNull(options);
         (_simulation, _settings, _started) = (simulation, WithKeys(settings, default, 0).Validated(), started);
         _liars = options.Liars;
+        _wrongClocks = options.HasWrongClocks ? simulation.RandomFor("wrong clocks") : null;
         KeepsState = settings.State is not null;
         Checker = new BroadcastChecker(simulation, settings.Spec, settings.Members);
         options.Observer = m => Sent?.Invoke(m);
@@ -123,6 +125,8 @@ public sealed class SimBroadcast
             return;
         }
 
+        if (context.Life > 1 && _wrongClocks is { } random && random.Chance(0.5))
+            context.Node.Clock.WallOffset = TimeSpan.FromSeconds(random.Chance(0.5) ? 20 : 100_000) * ((random.NextDouble() * 2) - 1.5);
         var replicated = ReplicatedGroup();
         var disk = replicated is null ? null : SimParts.DiskOf(_simulation, context);
         var cluster = new ClusterNode(SimParts.Of(context, Nodes) with { Disk = disk }, replicated is null ? [] : [replicated]);
@@ -138,6 +142,12 @@ public sealed class SimBroadcast
     private void Listen(IActorRef node, BroadcastChecker.Member member, long after) => node.Tell(
         new ForParticipant(_settings.Id, new Listen(after, member.OnDelivered, (completeAfter, _) =>
         {
+            if (completeAfter == 0)     // the participant has restarted, because another member knows a later incarnation
+            {
+                Listen(node, Checker.Begin(member.Node, member.Life), 0);
+                return;
+            }
+
             member.OnDelivered(new Delivered(completeAfter, default, default) { Missed = completeAfter - after });
             Listen(node, member, completeAfter);
         })),
@@ -155,6 +165,9 @@ public sealed class SimBroadcastOptions
 {
     /// <summary>The members that lie instead of running a participant. Null for none.</summary>
     internal Conspiracy? Liars { get; set; }
+
+    /// <summary>True when every second restart has a wall clock that is wrong by up to two days. Most of these clocks are behind.</summary>
+    internal bool HasWrongClocks { get; init; }
 
     internal Action<BroadcastMessage> Observer { get; set; } = _ => { };
 

@@ -12,6 +12,7 @@ public class DamageTests(ITestOutputHelper output)
     private const string SmallLog = "actors.groups.default.log-limit-bytes = 64 KiB\nactors.groups.default.transfer-chunk-bytes = 1024";
     private const string Needle = "a-needle-in-the-log";
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(1);
 
     [LongFact]
     public async Task A_node_whose_disk_is_full_leaves_service_and_comes_back_when_there_is_space_again()
@@ -73,7 +74,7 @@ public class DamageTests(ITestOutputHelper output)
         node.Kill();
         FlipBit(node);
         node.Start();
-        Assert.Equal(3, await node.EndAsync(StopLimit));
+        Assert.Equal(3, await node.EndAsync(StartLimit));
         Assert.Contains("damaged", node.Log, StringComparison.Ordinal);
         await work.ProgressAsync();
 

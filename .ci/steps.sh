@@ -72,6 +72,7 @@ install_tools() {
   [ "$(git rev-parse --is-shallow-repository)" != true ] || git fetch --quiet --unshallow
 }
 
+# prepare [ARGUMENT...]: the arguments are those of the build.
 prepare() {
-  step "install" install_tools && step "build" dotnet build Actors.sln --nologo -v minimal || finish
+  step "install" install_tools && step "build" dotnet build Actors.sln --nologo -v minimal "$@" || finish
 }

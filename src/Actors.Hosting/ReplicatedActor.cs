@@ -27,7 +27,10 @@ public abstract class ReplicatedActor<TCommand, TReply, TEffect>(IReplicatedGrou
     /// <summary>Carries out an effect of a committed command. One of the group's actors gets each effect, in the order of the commands.</summary>
     /// <remarks>An effect is repeated only if the group has not heard of its success within <see cref="EffectTimeout"/>, for example after an exception or a crash.</remarks>
     /// <param name="effect">The value that the state machine emitted.</param>
-    /// <param name="number">Counts the effects of the group from 1. A repetition has the same number, so that its receiver can ignore it.</param>
+    /// <param name="number">
+    /// Counts the effects of the group from 1, and jumps after a restore or a loss. A repetition has the same number, so that its receiver
+    /// can ignore it.
+    /// </param>
     protected abstract Task OnEffectAsync(TEffect effect, long number);
 
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
@@ -21,11 +22,14 @@ internal static class ReplicationHealth
         var (replication, root) = (extension.Replication, extension.Node.Root?.Local);
         if ((root?.Refusal ?? extension.Probes.WhyNotRestored) is { } refusal)
             return HealthCheckResult.Unhealthy(refusal);
+        var copies = RestoredCopy.UnfinishedIn(root?.Copy);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
-        var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards);
-        var troubles = replication.Groups.Select(OfAny)
+        copies.AddRange(RestoredCopy.UnfinishedIn(root?.Copy));     // a restore may begin or end while the replicas answer
+        var keyspaces = replication.AllKeyspaces().Where(keyspace => Counts(new GroupId(keyspace.Name))).ToList();
+        var shards = keyspaces.SelectMany(keyspace => keyspace.Shards);
+        var troubles = replication.Groups.Where(Counts).Select(OfAny)
             .Concat(shards.Select(Of))
-            .Concat(replication.AllKeyspaces().OfType<Keyspace>().Select(OfKeyspace))
+            .Concat(keyspaces.OfType<Keyspace>().Select(OfKeyspace))
             .Where(result => result.Status is not HealthStatus.Healthy)
             .ToList();
         var areNew = troubles.TrueForAll(IsNew);
@@ -36,6 +40,8 @@ internal static class ReplicationHealth
         return troubles.Count == 0 ? HealthCheckResult.Healthy()
             : areNew ? NewGroups.Degraded(lines)
             : new HealthCheckResult(troubles.Min(result => result.Status), lines);
+
+        bool Counts(GroupId group) => !copies.Exists(copy => copy.Has(group));
 
         static bool IsNew(HealthCheckResult result) => result.Data.ContainsKey(NewGroups.OnlyNew);
 

@@ -17,6 +17,10 @@ internal sealed record NewRun(string Kind)
 
     public string? As { get; init; }
 
+    /// <summary>Left out when it is null, because older nodes refuse the member.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Replace { get; init; }
+
     public bool? SkipUnavailable { get; init; }
 
     public long? BytesPerSecond { get; init; }

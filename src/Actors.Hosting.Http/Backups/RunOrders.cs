@@ -16,6 +16,7 @@ internal static class RunOrders
         Require(order.Kind is "backup" or "restore" or "check", "kind", "must be backup, restore or check");
         Require(order.Kind is not "check" || order is { Scope: null, Name: null }, "scope", "and name are not for a check");
         Require(order.Kind is "restore" || order.As is null, "as", "is only for a restore");
+        Require(order.Kind is "restore" || order.Replace is not true, "replace", "is only for a restore");
         Require(order.Kind is not "backup" || order.Backup is null, "backup", "is only for a restore or a check");
         Require(
             order is { Kind: "backup" } or { KeepSeconds: null, BytesPerSecond: null, SkipUnavailable: null or false },
@@ -38,7 +39,13 @@ internal static class RunOrders
         var selection = new BackupSelection(Enum.Parse<BackupScope>(order.Scope!, ignoreCase: true), order.Name ?? "");
         if (order.Kind is "restore")
         {
-            var restore = new RestoreOptions { Selection = selection, Backup = order.Backup, As = order.As };
+            var restore = new RestoreOptions
+            {
+                Selection = selection,
+                Backup = order.Backup,
+                As = order.As,
+                Replace = order.Replace is true,
+            };
             return async (repository, progress, stop) => [await admin.RestoreAsync(repository, restore, progress, stop)];
         }
 

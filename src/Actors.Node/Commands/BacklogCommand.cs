@@ -32,6 +32,13 @@ internal static class BacklogCommand
         return ExitCode.Ok;
     }
 
+    private static async Task WarnAsync(ClientContext context, string query)
+    {
+        var items = (await context.ReadAsync($"{context.Path}/backlog?{query}&limit=1")).As<BacklogDocument>().Items;
+        if (items is [{ Warning: [_, ..] warning }])
+            await context.Terminal.Error.WriteLineAsync($"warning: {warning}");
+    }
+
     private static Command Change(Terminal terminal, string name, string description)
     {
         var list = new Argument<string>("LIST") { Description = "The list, such as paused or parked" };
@@ -39,7 +46,10 @@ internal static class BacklogCommand
         return ClientCommand.Create(terminal, name, description, [list, id], async context =>
         {
             var one = context.Parsed.GetValue(id) is { } text ? $"&id={Uri.EscapeDataString(text)}" : "";
-            var path = $"{context.Path}/backlog/{name}?list={Uri.EscapeDataString(context.Parsed.GetValue(list)!)}{one}";
+            var query = $"list={Uri.EscapeDataString(context.Parsed.GetValue(list)!)}";
+            if (name is "run")
+                await WarnAsync(context, query);
+            var path = $"{context.Path}/backlog/{name}?{query}{one}";
             await terminal.Text.WriteLineAsync($"{(await context.WriteAsync(HttpMethod.Post, path)).As<BacklogChange>().Count}");
             return ExitCode.Ok;
         }, hasKeyspace: true, timeoutSeconds: ChangeSeconds);

@@ -18,7 +18,12 @@ internal static class RestoreCommand
         };
         var backup = new Option<string?>("--backup") { Description = "The backup to restore [default: the newest]", HelpName = "ID" };
         var name = new Option<string?>("--as") { Description = "Another name for the keyspace, group or journal", HelpName = "NAME" };
-        var options = new RunOptions("restore", "--from", backup, name);
+        var replace = new Option<bool>("--replace")
+        {
+            Description = "Deletes all keys that the keyspace has now; needs --keyspace and --backup",
+            Arity = ArgumentArity.Zero,
+        };
+        var options = new RunOptions("restore", "--from", backup, name, replace);
         var description = "Loads a backup into groups and keyspaces without keys. They serve no requests until the restore is complete. "
             + "If it was interrupted, run it again";
         return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
@@ -34,6 +39,8 @@ internal static class RestoreCommand
             }
 
             var order = options.OrderOf(parsed) with { Backup = parsed.GetValue(backup), As = parsed.GetValue(name) };
+            if (parsed.GetValue(replace))
+                order = order with { Replace = true };
             var restored = await (paths.Length > 0 ? ShardRestore.RunAsync(context, order, paths) : options.RunAsync(context, order));
             await terminal.Error.WriteLineAsync($"restored {BackupLines.Content(restored)} from {restored.Id}, as of {restored.Time:u}");
             return ExitCode.Ok;

@@ -64,4 +64,7 @@ public sealed record RestoreOptions
 
     /// <summary>Another name for the selected group, keyspace or journal.</summary>
     public string? As { get; init; }
+
+    /// <summary>True to delete all keys that the selected keyspace has now. It needs <see cref="Backup"/>.</summary>
+    public bool Replace { get; init; }
 }

@@ -20,6 +20,9 @@ internal sealed record SavedPart(string Name, string StateMachine, int MachineLe
     /// <summary>The regions in which keys are at home.</summary>
     public IReadOnlyList<string> Homes { get; init; } = [];
 
+    /// <summary>Only for a keyspace by range, and not in the backups of every version.</summary>
+    public SavedBoundaries? Boundaries { get; init; }
+
     /// <summary>As <c>actors create</c> takes them.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 

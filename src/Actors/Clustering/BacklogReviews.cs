@@ -24,7 +24,10 @@ internal sealed class BacklogReviews(ClusterNode node, string name, BacklogList 
             }
         }
 
-        return [.. items.OrderBy(item => item.Time).Take(limit)];
+        var root = node.Root?.Local.Copy ?? RootCopy.Empty;
+        var copy = RestoredCopy.In(root, name) ?? RestoredCopy.In(root, ShardNames.OwnerOf(new GroupId(name)).Keyspace);
+        var warning = list is BacklogList.Paused or BacklogList.Parked ? copy?.BacklogWarning : null;
+        return [.. items.OrderBy(item => item.Time).Take(limit).Select(item => item with { Warning = warning ?? "" })];
     }
 
     public async Task<long> ChangeAsync(StepKind step, string? id, CancellationToken cancellation)

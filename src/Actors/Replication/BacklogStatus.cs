@@ -28,4 +28,8 @@ public sealed record BacklogStatus(long Messages, long Timers, long Paused, long
 /// <param name="Id">Names the item in an operator's request.</param>
 /// <param name="Time">When the message was sent, or when the timer is due. Null for effects.</param>
 /// <param name="Text">One line for a person, with the reason if the item is parked.</param>
-public sealed record BacklogItem(string Id, DateTimeOffset? Time, string Text);
+public sealed record BacklogItem(string Id, DateTimeOffset? Time, string Text)
+{
+    /// <summary>What an operator should know before the item runs, in one line; usually empty.</summary>
+    public string Warning { get; init; } = "";
+}

@@ -15,6 +15,10 @@ namespace Actors.Replication;
 /// that the directory has recorded; the group can be deleted; a client can end its session; a cluster can be backed up;
 /// entries can carry a wall time, for messages and timers.
 /// </item>
+/// <item>
+/// 5: a restore follows a <see cref="Operations.RestorePlan"/>; the revisions of a typed state machine jump after a loss; the numbers of
+/// effects follow the jumps of revisions.
+/// </item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -30,8 +34,10 @@ internal static class GroupLevel
     public const int SessionEnds = 4;
     public const int Backups = 4;
     public const int Backlogs = 4;
+    public const int RestorePlans = 5;
+    public const int EffectJumps = 5;
 
-    public const int Newest = Purges;
+    public const int Newest = RestorePlans;
 
     /// <exception cref="InvariantViolation">This program does not know <paramref name="level"/>.</exception>
     public static void Require(int level, int known)

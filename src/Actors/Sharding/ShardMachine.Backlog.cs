@@ -1,6 +1,7 @@
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 
 namespace Actors.Sharding;
 
@@ -12,6 +13,8 @@ internal sealed partial class ShardMachine : IHasBacklog
     /// <summary>Shows each row of the backlog to the user's state machine within its shard key.</summary>
     private sealed class ShardRows(IBacklogRows rows, RangeKeeper range, PlaceOrder order, bool hasKeys) : IBacklogRows
     {
+        public bool MayHaveEffects => rows.MayHaveEffects;
+
         public bool NeedsWallTime(ReadOnlySpan<byte> command) => TrySplit(command, out _, out var request) && rows.NeedsWallTime(request);
 
         public bool MayHaveMark(ReadOnlySpan<byte> key) => SpaceLength(key) is >= 0 and var length && rows.MayHaveMark(key[length..]);
@@ -20,10 +23,10 @@ internal sealed partial class ShardMachine : IHasBacklog
 
         public bool Serves(ReadOnlySpan<byte> key, IStateReader state) => range.OwnerIn(state).Served?.Contains(key) is true;
 
-        public void Pause(byte[] key, byte[] value, ApplyContext context)
+        public void Pause(byte[] key, byte[] value, RestorePlan? plan, ApplyContext context)
         {
             if (SpaceLength(key) >= 0)
-                rows.Pause(Inner(key), value, new SpaceContext(context, SpaceOf(key), order, null));
+                rows.Pause(Inner(key), value, plan, new SpaceContext(context, SpaceOf(key), order, null));
         }
 
         public string? Take(BacklogStep step, ApplyContext context)

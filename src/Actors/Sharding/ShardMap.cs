@@ -157,6 +157,30 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         return Begin(range with { From = middle }, group, home, keyspace, nodes);
     }
 
+    /// <summary>Lets a new shard begin at each place, without a hand-over. The same map when nothing is to add.</summary>
+    /// <remarks>Only for empty shards that a restore has closed. They take their ranges from the map when it ends.</remarks>
+    public ShardMap Presplit(IEnumerable<byte[]> places, KeyspaceSettings settings)
+    {
+        var number = Groups.Max(shard => NumberOf(shard.Group));
+        var added = new List<Shard>();
+        foreach (var place in places.Except(Shards.Select(shard => shard.From), BytesComparer.Instance))
+        {
+            var home = Shards[Find(place)].Home;
+            var hasRoom = Groups.Count() + added.Count < KeyspaceSettings.MaxShards;
+            if (!hasRoom || settings.NodesOf(home).Count == 0)
+                continue;
+            added.Add(new Shard(place, GroupOf(settings.Name, number + 1), HoldersOf(home, number, settings)) { Home = home });
+            number++;
+        }
+
+        return added.Count == 0 ? this : this with
+        {
+            Shards = [.. Shards.Concat(added).OrderBy(shard => shard.From, BytesComparer.Instance)],
+            Version = Version + 1,
+            Forgotten = Version + 1,
+        };
+    }
+
     /// <summary>Begins to hand all places of a shard to the shard before it, or to the next if it is the first.</summary>
     /// <exception cref="OperationFailedException">The shard cannot be merged now.</exception>
     public ShardMap Merge(GroupId group)

@@ -14,8 +14,11 @@ internal sealed class EffectOutbox(MachineCall call)
     private readonly Cells _waiting = new(call, CellKind.Effects, "waiting");
     private readonly Cells _done = new(call, CellKind.Effects, "done");
     private readonly Cells _attempts = new(call, CellKind.Effects, "attempts");
+    private readonly EffectNumbers _numbers = new(call);
 
-    private EffectAttempt First => new(_done.Count + 1, _attempts.Count);
+    private long FirstPosition => _done.Count + 1;
+
+    private EffectAttempt First => new(_numbers.NumberAt(FirstPosition), _attempts.Count);
 
     private bool IsPaused => call.State.Get(RowKeys.PausedEffects) is not null;
 
@@ -32,15 +35,18 @@ internal sealed class EffectOutbox(MachineCall call)
     /// <summary>Gives up the first effects.</summary>
     public void Drop(long count)
     {
-        for (; count > 0 && _waiting.Remove(Cells.BytesOf(First.Number)); count--)
-            (_done.Count, _attempts.Count) = (First.Number, 0);
+        for (; count > 0 && _waiting.Remove(Cells.BytesOf(FirstPosition)); count--)
+            (_done.Count, _attempts.Count) = (FirstPosition, 0);
     }
 
     public void Add(byte[] effect)
     {
         if (effect.Length > MaxEffectBytes)
             throw new CommandRejectedException($"an effect of {effect.Length} bytes is over the limit of {MaxEffectBytes}");
-        _waiting.Put(Cells.BytesOf(First.Number + _waiting.Count), effect);
+        var first = FirstPosition;
+        var position = first + _waiting.Count;
+        _numbers.Assign(position, first);
+        _waiting.Put(Cells.BytesOf(position), effect);
     }
 
     /// <summary>The first effect and its attempts; nothing when no effect waits.</summary>
@@ -54,7 +60,7 @@ internal sealed class EffectOutbox(MachineCall call)
             return [];
         if (seen.Number == First.Number + 1)
             Drop(1);
-        if (seen != First || _waiting.Get(Cells.BytesOf(seen.Number)) is not { } effect)
+        if (seen != First || _waiting.Get(Cells.BytesOf(FirstPosition)) is not { } effect)
             return [];
         _attempts.Count++;
         return [1, .. effect];

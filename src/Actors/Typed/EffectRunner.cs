@@ -52,7 +52,10 @@ internal sealed class EffectRunner(IReplicatedGroup group, TimeProvider time, Ti
     private async Task DrainAsync(EffectAttempt next)
     {
         while (await ClaimAsync(next).ConfigureAwait(false) is { } effect && !_isStopped && await carryOut(effect).ConfigureAwait(false))
+        {
             next = new EffectAttempt(effect.Number + 1, 0);
+            Wake();     // after a jump of the numbers, only a new look finds the next effect
+        }
     }
 
     // The claim is repeated until the group answers, because it reports the success of the effect before it.

@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -12,6 +13,8 @@ namespace Actors.Tests.BacklogTests;
 /// <summary>Diaries in a keyspace, and in the groups <c>near</c>, <c>chain</c> and <c>far</c>. Only n4 holds the last one.</summary>
 public abstract class DiaryStory : BackupStory
 {
+    private protected static readonly RestoreOptions OnlyDiaries = new() { Selection = new(BackupScope.Keyspace, "diaries") };
+
     private protected IClusterAdmin Admin => Cluster["n1"].Admin;
 
     private protected static SimSettings Diaries(byte level = 1)

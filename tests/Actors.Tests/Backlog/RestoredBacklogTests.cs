@@ -8,8 +8,6 @@ namespace Actors.Tests.BacklogTests;
 
 public sealed class RestoredBacklogTests : DiaryStory
 {
-    private static readonly RestoreOptions OnlyDiaries = new() { Selection = new(BackupScope.Keyspace, "diaries") };
-
     public RestoredBacklogTests()
     {
         Begin(Diaries());
@@ -41,7 +39,8 @@ public sealed class RestoredBacklogTests : DiaryStory
 
         var change = runs ? Admin.RunBacklogAsync("diaries", BacklogList.Paused) : Admin.DropBacklogAsync("diaries", BacklogList.Paused);
         Assert.Equal(3, Cluster.Await(change));
-        Assert.Equal(runs ? ("new later", "timer", 1) : ("later", "", 2), (Notes("near", after: 5), Notes("ann"), NextEffect()));
+        Assert.Equal(runs ? ("new later", "timer") : ("later", ""), (Notes("near", after: 5), Notes("ann")));
+        Assert.True(runs ? NextEffect() == 1 : NextEffect() > uint.MaxValue);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;
@@ -28,6 +29,10 @@ public abstract class BackupStory : IDisposable
     }
 
     private protected static bool IsChunk(string path) => path.Contains("/chunks/", StringComparison.Ordinal);
+
+    /// <summary>The nodes know only this <see cref="GroupLevel"/>.</summary>
+    private protected static SimSettings AtLevel(int level, SimSettings settings) =>
+        settings with { Parts = parts => parts with { Environment = shipped => shipped with { LevelKnown = level } } };
 
     /// <summary>Begins a new cluster, a day after the last one.</summary>
     private protected void Begin(SimSettings? settings = null, Func<BackupRepository, BackupPlan>? plan = null, Action? before = null)
@@ -85,6 +90,34 @@ public abstract class BackupStory : IDisposable
 
     private protected void ShouldHaveWholeBackups(int count) =>
         Assert.Equal(Enumerable.Repeat("", count), Cluster.Await(Bucket.Direct.CheckAsync()).Select(backup => backup.Damage));
+
+    /// <summary>Cancels a restore when it has closed its groups, and has read all chunks but the last one for the second time.</summary>
+    private protected void Interrupt(RestoreOptions options)
+    {
+        using var cancellation = new CancellationTokenSource();
+        var source = Bucket.From(Cluster.Simulation, Cluster["n1"].Node.Time);
+        var restore = Cluster["n1"].Admin.RestoreAsync(source, options, null, cancellation.Token);
+        var reads = new List<string>();
+        RunUntilRequest(IsLastRead, seconds: 3);
+        Cluster.Wait(1);
+        Cluster.Simulation.After(TimeSpan.Zero, cancellation.Cancel);
+        Assert.ThrowsAny<OperationCanceledException>(() => Cluster.Await(restore));
+
+        bool IsLastRead(string verb, string path)
+        {
+            if (!IsChunk(path))
+                return false;
+            reads.Add(path);
+            return reads.Count == 2 * reads.Distinct().Count();
+        }
+    }
+
+    private protected void Lead(string group, string node)
+    {
+        var replicas = Cluster.Await(Cluster["n1"].Admin.StatusAsync(new GroupId(group)));
+        if (replicas.Single(ReplicaStatus.Leads).Node.Value != node)
+            Cluster.Await(Cluster["n1"].Admin.HandOverAsync(new GroupId(group), new NodeId(node)));
+    }
 
     /// <summary>Runs until the target gets such a request. That one takes effect after <paramref name="seconds"/>.</summary>
     private protected void RunUntilRequest(Func<string, string, bool> isWanted, double seconds = 0)

@@ -38,11 +38,15 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
     /// <summary>The keyspaces that were taken from all configurations.</summary>
     public IReadOnlyList<string> Unused { get; private init; } = [];
 
+    /// <summary>A backup of everything is whole without these copies.</summary>
+    public IReadOnlyList<RestoredCopy> Unfinished { get; private init; } = [];
+
     public static async Task<BackupLayout> ReadAsync(ClusterNode self, BackupSelection selection)
     {
         var root = await self.Root!.Table.ReadAsync().ConfigureAwait(false);
         Catalog.RequireSettled(root, self.Root.Local);
         var keyspaces = KeyspacesIn(root);
+        var unfinished = selection.Scope is BackupScope.All ? RestoredCopy.UnfinishedIn(root) : [];
         List<DataSet> sets =
         [
             .. from record in root.Groups.Values
@@ -69,10 +73,11 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
 
         return sets.Count + unknown.Count == 0 && selection.Scope is not BackupScope.All
             ? throw GroupOperator.Refused($"the cluster has no durable {selection}: see 'actors status'")
-            : new BackupLayout(root, sets, unknown) { Unused = unused };
+            : new BackupLayout(root, sets, unknown) { Unused = unused, Unfinished = unfinished };
 
         bool IsWanted(string name, bool isKeyspace) =>
-            selection.Includes(name, isKeyspace) && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live };
+            selection.Includes(name, isKeyspace) && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live }
+            && !unfinished.Exists(copy => copy.Name == name);
     }
 
     /// <summary>The keyspaces of which a shard has begun.</summary>

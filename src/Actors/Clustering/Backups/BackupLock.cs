@@ -56,6 +56,13 @@ internal sealed class BackupLock(ClusterNode self, long holder)
     /// <summary>Throws unless this is still the holder.</summary>
     public Task ConfirmAsync() => ChangeAsync(same => same);
 
+    /// <summary>As <see cref="ConfirmAsync"/>, but without a renewal. So many calls at once do not compete.</summary>
+    public async Task RequireHeldAsync()
+    {
+        if (BackupRecord.In(await Table.ReadAsync().ConfigureAwait(false)).Holder != holder)
+            throw Lost;
+    }
+
     /// <summary>Changes the record and writes further rows, but only while this is the holder.</summary>
     public async Task ChangeAsync(Func<BackupRecord, BackupRecord> change, params RootRow[] rows)
     {

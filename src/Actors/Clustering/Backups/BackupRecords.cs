@@ -89,8 +89,14 @@ internal sealed record RestoreRecord(string Key, RestorePhase Phase = RestorePha
 
     public const string Awaited = "the cluster serves nothing until the backup of actors.restore-from is restored";
 
+    /// <summary>True when it may have removed keys or added shards. Only a complete restore may then open the groups.</summary>
+    public bool IsIrreversible { get; init; }
+
     public static RestoreRecord? In(RootCopy copy, string key) => copy.Rows.TryGetValue(key, out var row)
-        ? RootFields.Decode(row.Value, (ref r) => new RestoreRecord(key, r.Word<RestorePhase>(), r.Text(), r.UInt128()))
+        ? RootFields.Decode(row.Value, (ref r) => new RestoreRecord(key, r.Word<RestorePhase>(), r.Text(), r.UInt128())
+        {
+            IsIrreversible = r.Remaining > 0 && r.Bool(),
+        })
         : null;
 
     /// <summary>The row that closes the groups of a new cluster, if a node asks for that. It comes before the first group.</summary>
@@ -105,5 +111,6 @@ internal sealed record RestoreRecord(string Key, RestorePhase Phase = RestorePha
         w.Byte((byte)Phase);
         w.Text(Backup);
         w.UInt128(Id);
+        w.Bool(IsIrreversible);
     }));
 }

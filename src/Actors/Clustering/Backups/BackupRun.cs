@@ -65,6 +65,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
                 _warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {time:u}: correct it");
             foreach (var name in cut.Unused.Select(group => group.Name.Value).Concat(cut.Layout.Unused))
                 _warnings.Add($"'{name}' is not saved, because no node has it in its settings any more");
+            _warnings.AddRange(cut.Layout.Unfinished.Select(copy => $"{copy} is not saved, because its restore is not complete"));
             reader = new CutReader(self, clients, cut, Stop);
             keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
             var id = Manifest.IdOf(time, (int)(cut.Id & 0xffff));
@@ -75,7 +76,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
             {
                 foreach (var (number, group) in set.Owners.Index().Where(each => cut.Marks.GetValueOrDefault(each.Item)?.SavesKeys is true))
                     await reader.ReadAsync(group, set.Map?.RangeOf(number) ?? PlaceRange.All, AddAsync).ConfigureAwait(false);
-                await writer.EndPartAsync(SavedDefinitions.PartOf(self, cut, set)).ConfigureAwait(false);
+                await writer.EndPartAsync(SavedDefinitions.PartOf(self, cut, set, repository.Cipher)).ConfigureAwait(false);
             }
 
             return await writer.EndAsync().ConfigureAwait(false);

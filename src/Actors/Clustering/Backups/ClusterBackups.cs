@@ -59,6 +59,8 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
         RequireValid(options.Selection);
         var isAll = options.Selection.Scope is BackupScope.All;
         Require(options.As is null || !isAll, "only a group, keyspace or journal can get another name");
+        Require(!options.Replace || options.Selection.Scope is BackupScope.Keyspace, "only a keyspace can be replaced: select one");
+        Require(!options.Replace || options.Backup is not null, "the newest backup may have the damage too: name the one that replaces");
         if (options.As is not null)
             RequireValid(options.Selection with { Name = options.As });
         return LockedAsync(

@@ -15,6 +15,8 @@ internal sealed class RestoreRun(
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
 
+    private RootCopy Root => self.Root!.Local.Copy;
+
     /// <param name="key">The key of its <see cref="RestoreRecord"/>.</param>
     public async Task<BackupSummary> RunAsync(RestoreOptions options, string key)
     {
@@ -25,11 +27,13 @@ internal sealed class RestoreRun(
             throw Refused($"the cluster has the data of backup {record.Backup} already: name that one");
         Select(options);
         var earlier = record;
-        if (record.Backup != _manifest.Id)
+        var wasDropped = record.Phase is RestorePhase.Ending && _targets.Exists(target => !target.Exists);
+        if (record.Backup != _manifest.Id || wasDropped)
             record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value);
         if (record.Phase is RestorePhase.Filling)
         {
-            await PrepareAsync(earlier).ConfigureAwait(false);
+            await PrepareAsync(options, earlier).ConfigureAwait(false);
+            record = record with { IsIrreversible = options.Replace || earlier is { Phase: RestorePhase.Filling, IsIrreversible: true } };
             await RecordAsync(record).ConfigureAwait(false);
             await BeginAsync(record).ConfigureAwait(false);
         }
@@ -62,7 +66,7 @@ internal sealed class RestoreRun(
             .. from part in _manifest.Parts
                where options.Selection.Includes(part.Name, part.IsKeyspace)
                let name = options.As is null ? part.Name : options.As + part.Name[options.Selection.Name.Length..]
-               select new RestoreTarget(self, part, name, stop) { IsOfWholeCluster = isWhole },
+               select new RestoreTarget(self, held, part, name, stop) { IsOfWholeCluster = isWhole, Replaces = options.Replace },
         ];
         foreach (var order in _targets.FindAll(target => ReservedGroups.Contains(new GroupId(target.Part.Name)) && !target.Exists))
         {
@@ -70,26 +74,30 @@ internal sealed class RestoreRun(
             _warnings.Add($"group '{order.Name}' is not restored, because the cluster lacks its broadcast group");
         }
 
+        if (options.Replace && _manifest.LeftOut.FirstOrDefault(name => ShardNames.IsKeptFor(options.Selection.Name, name)) is { } shard)
+            throw Refused($"backup {_manifest.Id} lacks {shard}, whose keys would be lost: name another backup, or use --as");
         if (_manifest.LeftOut.Count > 0)
             _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
     }
 
     // An earlier try may have closed only some groups, and clients may have written to the others.
-    private async Task PrepareAsync(RestoreRecord earlier)
+    private async Task PrepareAsync(RestoreOptions options, RestoreRecord earlier)
     {
         try
         {
-            await PrepareAsync().ConfigureAwait(false);
+            await CheckAndCreateAsync(options, earlier).ConfigureAwait(false);
         }
-        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed && earlier.Phase is RestorePhase.Filling && earlier.Id != 0)
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
         {
-            if (!await HasDataAsync().ConfigureAwait(false))
+            var hasBegun = earlier.Id != 0 || UnfinishedCopiesOf(earlier).Count > 0;
+            var mayGiveUp = hasBegun && earlier is { Phase: RestorePhase.Filling, IsIrreversible: false };
+            if (mayGiveUp && !await HasDataAsync().ConfigureAwait(false))
                 await GiveUpAsync(earlier).ConfigureAwait(false);
             throw;
         }
     }
 
-    private async Task PrepareAsync()
+    private async Task CheckAndCreateAsync(RestoreOptions options, RestoreRecord earlier)
     {
         if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClusterClock.Tolerance)
             throw Refused($"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions");
@@ -98,6 +106,13 @@ internal sealed class RestoreRun(
         missing.ForEach(target => target.RequireHomes(self.Root!.Local.Copy.Usable.Select(node => node.Zone.Split('/')[0])));
         await Task.WhenAll(_targets.Except(missing).Select(target => target.CheckAsync())).ConfigureAwait(false);
         await ReaderFor("checking").ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
+        if (_targets.Exists(target => target.IsCopy))
+        {
+            // The record comes before the copy, which would otherwise count for readiness at first.
+            var begun = earlier.Phase is RestorePhase.Filling ? earlier : new RestoreRecord(earlier.Key);
+            await RecordAsync(begun, _targets.Select(target => CopyOf(target, options, earlier.Key).ToRow())).ConfigureAwait(false);
+        }
+
         foreach (var (target, definition) in missing.Zip(definitions))
         {
             await self.Catalog!.Creations.CreateAsync(definition).WaitAsync(stop).ConfigureAwait(false);
@@ -107,17 +122,71 @@ internal sealed class RestoreRun(
         }
     }
 
+    private RestoredCopy CopyOf(RestoreTarget target, RestoreOptions options, string key)
+    {
+        var isKeyspace = target.Part.IsKeyspace;
+        var generation = target.Exists
+            ? RestoredCopy.GenerationIn(Root, target.Name, isKeyspace)
+            : (Root.DefinitionOf(target.Name, isKeyspace)?.Generation ?? 0) + 1;
+        var (scope, name) = options.Selection;
+        var command = $"actors restore --{scope.ToString().ToLowerInvariant()} {name} --as {options.As} --backup {_manifest.Id}";
+        if (options.Replace)
+            command += " --replace";
+        if (repository.Name != self.Admin.Backups?.Name)
+            command += " --from TARGET";
+        return new RestoredCopy(target.Name, isKeyspace, generation, key, command);
+    }
+
+    private List<RestoredCopy> UnfinishedCopiesOf(RestoreRecord record) =>
+        RestoredCopy.UnfinishedIn(Root).FindAll(copy => copy.RestoreKey == record.Key);
+
+    private Task CloseAllAsync(RestoreRecord record)
+    {
+        var ownNames = _targets.Where(target => !target.IsCopy && !target.IsOfWholeCluster).Select(target => target.Name);
+        var plan = new RestorePlan(record.Id).WithTargets(ownNames);
+        return Task.WhenAll(_targets.Select(target => target.BeginAsync(plan)));
+    }
+
     private async Task BeginAsync(RestoreRecord record)
     {
-        var begun = Task.WhenAll(_targets.Select(target => target.BeginAsync(record.Id)));
+        var begun = CloseAllAsync(record);
         await begun.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (begun.Exception?.InnerException is OperationFailedException { Outcome: Outcome.Failed } refusal)
+        if (!record.IsIrreversible && begun.Exception?.InnerException is OperationFailedException { Outcome: Outcome.Failed } refusal)
         {
             await GiveUpAsync(record).ConfigureAwait(false);        // a client has written since the check
             throw refusal;
         }
 
         await ResumablyAsync(begun).ConfigureAwait(false);
+        if (_targets.Find(target => target.LacksPlan) is { } old)
+        {
+            _warnings.Add($"not all nodes of '{old.Name}' have been up with this version: numbers of effects may repeat until they have"
+                + (old.IsOfWholeCluster ? "" : ", and a paused message may have been applied already"));
+        }
+    }
+
+    private async Task<RestoreRecord> RestoreBoundariesAsync(RestoreRecord record)
+    {
+        var boundaries = new RestoredBoundaries(self, repository, _manifest, stop);
+        foreach (var target in _targets)
+        {
+            while (target.Map is { Order.IsSorted: true } map && _targets.TrueForAll(each => each.BeganEmpty))
+            {
+                var next = await boundaries.AddToAsync(map, target.Part, target.Name).ConfigureAwait(false);
+                if (next is null)
+                    _warnings.Add($"keyspace '{target.Name}' could not take the boundaries of the backup: its shards are split afterwards");
+                if (next is null || next.Version == map.Version)
+                    break;
+
+                // A late chunk of an earlier try was cut for the earlier ranges. The new id keeps it out.
+                record = record with { Id = Incarnation.Draw(random).Value, IsIrreversible = true };
+                await RecordAsync(record).ConfigureAwait(false);
+                await target.ReplaceMapAsync(next).ConfigureAwait(false);
+                await CloseAllAsync(record).ConfigureAwait(false);
+            }
+        }
+
+        return record;
     }
 
     private async Task<bool> HasDataAsync() =>
@@ -126,19 +195,27 @@ internal sealed class RestoreRun(
     /// <summary>Opens the groups that have got no data. The record comes first, so that no node fills them under the same id.</summary>
     private async Task GiveUpAsync(RestoreRecord record)
     {
-        await RecordAsync(record with { Backup = "" }).ConfigureAwait(false);
+        var tombstones = UnfinishedCopiesOf(record).Select(copy => RestoredCopy.TombstoneOf(copy.Name));
+        await RecordAsync(record with { Backup = "" }, tombstones).ConfigureAwait(false);
         await Task.WhenAll(_targets.Where(each => each.Exists).Select(each => each.EndAsync(record.Id, isFilled: false)))
             .ConfigureAwait(false);
     }
 
     private async Task CompleteAsync(RestoreRecord record)
     {
-        var reader = ReaderFor("restoring");
-        foreach (var target in record.Phase is RestorePhase.Filling ? _targets : [])
-            await target.FillAsync(reader, record.Id).ConfigureAwait(false);
+        if (record.Phase is RestorePhase.Filling)
+        {
+            record = await RestoreBoundariesAsync(record).ConfigureAwait(false);
+            var reader = ReaderFor("restoring");
+            foreach (var target in _targets)
+                await target.FillAsync(reader, record.Id).ConfigureAwait(false);
+        }
+
         await RecordAsync(record with { Phase = RestorePhase.Ending }).ConfigureAwait(false);
         await Task.WhenAll(_targets.Select(target => target.EndAsync(record.Id, isFilled: true))).ConfigureAwait(false);
-        await RecordAsync(record with { Phase = RestorePhase.Done }).ConfigureAwait(false);
+        var formerCopies = _targets.Where(target => !target.IsCopy && RestoredCopy.In(Root, target.Name) is not null);
+        await RecordAsync(record with { Phase = RestorePhase.Done }, formerCopies.Select(target => RestoredCopy.TombstoneOf(target.Name)))
+            .ConfigureAwait(false);
     }
 
     private async Task WarnOfPausedAsync()
@@ -152,7 +229,8 @@ internal sealed class RestoreRun(
     private ChunkReader ReaderFor(string step) =>
         new(repository, _manifest, new StepMeter(step, _targets.Sum(target => target.Part.Bytes), progress, self.Time), stop);
 
-    private Task RecordAsync(RestoreRecord record) => held.ChangeAsync(same => same, record.ToRow());
+    private Task RecordAsync(RestoreRecord record, params IEnumerable<RootRow> rows) =>
+        held.ChangeAsync(same => same, [record.ToRow(), .. rows]);
 
     private string WarningOf(RestoreTarget target) =>
         (self.SettingsOf(new GroupId(target.Name))?.StateMachine() as IBackupAware)?.RestoreWarning ?? "";

@@ -11,7 +11,7 @@ using static Actors.Replication.Operations.GroupOperator;
 namespace Actors.Clustering;
 
 /// <summary>The group or keyspace that gets one part of a backup. Each step may be repeated.</summary>
-internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string name, CancellationToken stop)
+internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart part, string name, CancellationToken stop)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -26,6 +26,20 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
     /// <summary>See <see cref="Restore.OfWholeCluster"/>.</summary>
     public bool IsOfWholeCluster { get; init; }
 
+    /// <summary>See <see cref="RestoreOptions.Replace"/>.</summary>
+    public bool Replaces { get; init; }
+
+    public bool IsCopy => name != part.Name;
+
+    /// <summary>True when an owner was closed below <see cref="GroupLevel.RestorePlans"/>.</summary>
+    public bool LacksPlan { get; private set; }
+
+    /// <summary>True when no owner had a chunk of this restore when it was closed.</summary>
+    public bool BeganEmpty => Array.TrueForAll(_next, next => next == 0);
+
+    /// <summary>The map of the closed keyspace; null for a group.</summary>
+    public ShardMap? Map => _set.Map;
+
     public bool Exists => Root.DefinitionOf(name, part.IsKeyspace) is { IsDeleted: false } || (part.IsKeyspace
         ? BackupLayout.KeyspacesIn(Root).Contains(name) || self.Replication.Keyspaces.Contains(name)
         : Root.Group(Id) is not null || self.SettingsOf(Id) is not null);
@@ -37,7 +51,7 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
     private ShardMapTable Table => DataSet.TableOf(self, Id);
 
     /// <summary>Above all revisions of the backup's cluster, also those after the backup.</summary>
-    private long Revision => Math.Max(GroupOperations.RevisionAt(self.Time.GetUtcNow()), part.Revision + 1);
+    private long Revision => RevisionJumps.AfterRestore(part.Revision, self.Time.GetUtcNow());
 
     /// <summary>Throws unless the part fits. Changes nothing.</summary>
     public async Task CheckAsync()
@@ -56,8 +70,14 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
                 throw Refused($"{set} has the state machine {set.MachineOf(facts)}, and the backup needs {part.StateMachine}");
             if (facts.MachineLevel < part.MachineLevel)
                 throw Refused($"the state machine of {set} is at level {facts.MachineLevel}, and the backup needs {part.MachineLevel}");
-            if (facts is { SavesKeys: true, IsEmpty: false, Restoring: null })
-                throw Refused($"{set} has keys: restore it under another name with --as, or into a new cluster with actors.restore-from");
+            if (Replaces && !facts.TakesPlans)
+                throw Refused($"{set} can be replaced when all its nodes have been up with this version: finish the upgrade first");
+            if (!Replaces && facts is { SavesKeys: true, IsEmpty: false, Restoring: null })
+            {
+                throw Refused($"{set} has keys: restore it under another name with --as, "
+                    + $"{(part.IsKeyspace ? "over its keys with --keyspace and --replace, " : "")}"
+                    + "or into a new cluster with actors.restore-from");
+            }
         }
     }
 
@@ -75,17 +95,27 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
     }
 
     /// <summary>Closes all owners. A closed shard takes no step of a hand-over, so the ranges stay from then on.</summary>
-    public async Task BeginAsync(UInt128 id)
+    public async Task BeginAsync(RestorePlan plan)
     {
-        do
+        for (var isStable = false; !isStable;)
         {
-            _set = await FindAsync().ConfigureAwait(false);
-            _next = await Task.WhenAll(_set.Owners.Select(group => BeginAsync(group, id))).ConfigureAwait(false);
+            var set = await FindAsync().ConfigureAwait(false);
+            var facts = await PlanAsync(set.Owners, plan with { Replaces = Replaces }).ConfigureAwait(false);
+            LacksPlan = Array.Exists(facts, each => !each.TakesPlans);
+            _next = await Task.WhenAll(set.Owners.Zip(facts, (group, own) => BeginAsync(group, own, plan.Id))).ConfigureAwait(false);
+            _set = part.IsKeyspace ? set with { Map = await Table.ChangeAsync(Frozen).ConfigureAwait(false) } : set;
+            isStable = _set.IsUnchangedSince(set);
         }
-        while (part.IsKeyspace && !(_set with { Map = await Table.ChangeAsync(GivenUp).ConfigureAwait(false) }).IsUnchangedSince(_set));
 
-        static ShardMap GivenUp(ShardMap map) => map.Moves.Aggregate(map, (next, move) => next.Decide(move.Number, isTaken: false));
+        if (Replaces)
+            await FenceBacklogAsync().ConfigureAwait(false);
+
+        // The new version stops a late change by an earlier holder of the lock.
+        static ShardMap Frozen(ShardMap map) => map.Moves.Aggregate(map.Next(), (next, move) => next.Decide(move.Number, isTaken: false));
     }
+
+    /// <summary>Stores the successor of <see cref="Map"/>, unless the map has changed. The new shards must be closed next.</summary>
+    public Task ReplaceMapAsync(ShardMap next) => Table.ChangeAsync(map => map.Version == _set.Map!.Version ? next : map);
 
     /// <summary>Sends each key to its owner. Each try cuts the same chunks, so a group gets only those that it lacks.</summary>
     public async Task FillAsync(ChunkReader reader, UInt128 id)
@@ -117,15 +147,25 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
 
         // A shard may have lost its range just after it was closed. Other spare groups may not even have begun.
         var givers = set.Map?.Moves.Where(move => move.State is MoveState.Taken or MoveState.Ended).Select(move => move.Source) ?? [];
-        await Task.WhenAll(set.Owners.Union(givers).Select(OpenAsync)).ConfigureAwait(false);
+        var groups = set.Owners.Union(givers).ToList();
+
+        // A late step must not close a group that this restore does not fill.
+        await PlanAsync([.. groups.Except(isFilled ? set.Owners : [])], new RestorePlan(0)).ConfigureAwait(false);
+        await Task.WhenAll(groups.Select(OpenAsync)).ConfigureAwait(false);
         foreach (var shard in part.IsKeyspace && isFilled ? set.Owners : [])
             await RepeatAsync(() => new RangeMover(Table, self.ClientOf, self.Time, _ => { }).ConfirmAsync(shard)).ConfigureAwait(false);
+        if (IsCopy && isFilled)
+            await Task.WhenAll(set.Owners.Select(AwaitFollowersAsync)).ConfigureAwait(false);
 
         async Task OpenAsync(GroupId group)
         {
-            if ((await DescribeAsync(group).ConfigureAwait(false)).Restoring is { } own && own.Backup == id && (isFilled || own.Next == 0))
-                await OperateAsync(group, new(OperationKind.EndRestore, id, own.Next, BitConverter.GetBytes(Revision)))
-                    .ConfigureAwait(false);
+            if ((await DescribeAsync(group).ConfigureAwait(false)).Restoring is not { } own)
+                return;
+            var isReady = own.Backup == id && (isFilled || own.Next == 0);
+            var isSpare = !set.Owners.Contains(group);      // an earlier try may have closed it under another id
+            var end = new Operation(OperationKind.EndRestore, own.Backup, own.Next, BitConverter.GetBytes(Revision));
+            if (isReady || isSpare)
+                await OperateAsync(group, end).ConfigureAwait(false);
         }
     }
 
@@ -153,19 +193,52 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
         }
     }
 
-    private async Task<long> BeginAsync(GroupId group, UInt128 id)
+    // The lock is checked after the revisions are read. So each later holder has higher fencing tokens.
+    private async Task<StateFacts[]> PlanAsync(IReadOnlyList<GroupId> groups, RestorePlan plan)
     {
-        if (!(await DescribeAsync(group).ConfigureAwait(false)).SavesKeys)
+        var facts = await Task.WhenAll(groups.Select(DescribeAsync)).ConfigureAwait(false);
+        await held.RequireHeldAsync().WaitAsync(stop).ConfigureAwait(false);
+        await Task.WhenAll(groups.Zip(facts, SendPlanAsync)).ConfigureAwait(false);
+        return facts;
+
+        Task SendPlanAsync(GroupId group, StateFacts own) =>
+            own.TakesPlans ? OperateAsync(group, (plan with { Fence = own.Revision }).ToOperation()) : Task.CompletedTask;
+    }
+
+    private async Task<long> BeginAsync(GroupId group, StateFacts facts, UInt128 id)
+    {
+        if (!facts.SavesKeys)
         {
             await OperateAsync(group, new Operation(OperationKind.Advance, id, Revision, default)).ConfigureAwait(false);
             return 0;
         }
 
         var begin = new Operation(OperationKind.BeginRestore, id, IsOfWholeCluster ? Restore.OfWholeCluster : 0, default);
-        var next = Restore.Clearing;
-        while (next == Restore.Clearing)
-            next = Operation.ReadNumber((await OperateAsync(group, begin).ConfigureAwait(false)).Payload);
+        var begun = OperationsOf(group).BeginRestoreAsync(begin, stop);
+        await NamedAsync(group, begun).ConfigureAwait(false);
+        var (next, _) = await begun.ConfigureAwait(false);
         return next >= 0 ? next : throw Refused($"another node has ended the restore of group '{group.Name}'");
+    }
+
+    // A message between two replaced keys may still be on its way, although the command that has sent it is undone.
+    private async Task FenceBacklogAsync()
+    {
+        var facts = await Task.WhenAll(_set.Owners.Select(DescribeAsync)).ConfigureAwait(false);
+        await held.RequireHeldAsync().WaitAsync(stop).ConfigureAwait(false);
+        var fence = new Operation(OperationKind.FenceBacklog, 0, facts.Max(each => each.Revision), default);
+        await Task.WhenAll(_set.Owners.Select(group => OperateAsync(group, fence))).ConfigureAwait(false);
+    }
+
+    // A complete copy counts for readiness, and a follower hears of the end only with the next heartbeat.
+    private async Task AwaitFollowersAsync(GroupId group)
+    {
+        for (var start = self.Time.GetTimestamp(); self.Time.GetElapsedTime(start) < GroupOperations.AbsenceLimit;)
+        {
+            var replicas = await self.ClientOf(group).StatusAsync(ClusterAdmin.StatusLimit).ConfigureAwait(false);
+            if (replicas.All(replica => replica.Condition.Length == 0))
+                return;
+            await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false);
+        }
     }
 
     private async Task<DataSet> FindAsync()
@@ -193,12 +266,7 @@ internal sealed class RestoreTarget(ClusterNode self, SavedPart part, string nam
         }
     }
 
-    private async Task<GroupReply> OperateAsync(GroupId group, Operation operation)
-    {
-        var reply = OperationsOf(group).OperateAsync(operation, stop);
-        await NamedAsync(group, reply).ConfigureAwait(false);
-        return await reply.ConfigureAwait(false);
-    }
+    private Task OperateAsync(GroupId group, Operation operation) => NamedAsync(group, OperationsOf(group).OperateAsync(operation, stop));
 
     private Task<StateFacts> DescribeAsync(GroupId group) => OperationsOf(group).DescribeAsync(looksForKeys: true, stop);
 

@@ -9,7 +9,7 @@ namespace Actors.Clustering;
 /// <summary>Writes the definitions of groups and keyspaces into a backup, and fits them to the cluster of a restore.</summary>
 internal static class SavedDefinitions
 {
-    public static SavedPart PartOf(ClusterNode self, Cut cut, DataSet set)
+    public static SavedPart PartOf(ClusterNode self, Cut cut, DataSet set, BackupCipher cipher)
     {
         var marks = set.Owners.Where(cut.Marks.ContainsKey).Select(group => cut.Marks[group]).ToList();
         var created = cut.Layout.Root.DefinitionOf(set.Name, set.Map is not null);
@@ -17,6 +17,7 @@ internal static class SavedDefinitions
         {
             Order = set.Map?.Order,
             Homes = [.. set.Map?.Shards.Select(shard => shard.Home).Where(home => home.Length > 0).Distinct() ?? []],
+            Boundaries = set.Map is { Order.IsSorted: true } map ? SavedBoundaries.Seal(map.Shards.Select(s => s.From), cipher) : null,
             Settings = created?.Settings ?? MainSettingsOf(set.Map is null ? self.SettingsOf(set.Id) : null),
             IsCreated = created is not null,
         };

@@ -29,6 +29,9 @@ public enum TroubleKind
 
     /// <summary>A decommission cannot end, usually because it needs a new node.</summary>
     Decommission = 7,
+
+    /// <summary>The restore of a group or keyspace under another name still runs, or was interrupted.</summary>
+    Restore = 8,
 }
 
 /// <summary>Something that is stuck.</summary>
@@ -50,7 +53,7 @@ public sealed record GroupHealth(GroupId Group, int Survives, int Copies);
 /// <summary>The cluster at about one moment, as one node sees it.</summary>
 /// <param name="Nodes">The present nodes.</param>
 /// <param name="Replicas">The replicas that have answered, with those of the system groups.</param>
-/// <param name="Groups">The groups that have begun.</param>
+/// <param name="Groups">The groups that have begun, without the copies whose restore is not complete.</param>
 /// <param name="Troubles">What is stuck. What others depend on comes first.</param>
 public sealed record ClusterReport(
     IReadOnlyList<NodeStatus> Nodes, IReadOnlyList<ReplicaStatus> Replicas, IReadOnlyList<GroupHealth> Groups,

@@ -24,12 +24,17 @@ internal sealed class Examination(ClusterNode self)
         var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(ReplicaStatus.Leads);
         var diagnoses = groups.Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
             .Select(group => new GroupDiagnosis(group, self.Root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
+        var copies = RestoredCopy.UnfinishedIn(self.Root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
         List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>()];
+        stuck.RemoveAll(trouble => trouble.Kind is TroubleKind.Waiting && IsOfCopy(trouble.Group));
+        stuck.AddRange(copies.Select(copy => copy.Trouble));
         return new ClusterReport(
             await NodesAsync([self.Id, .. answers.Select(replica => replica.Node)]).ConfigureAwait(false),
             answers,
-            [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>()],
+            [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>().Where(health => !IsOfCopy(health.Group))],
             only is null ? [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))] : stuck);
+
+        bool IsOfCopy(GroupId group) => copies.Exists(copy => copy.Has(group));
 
         // In a large cluster, only the holders of a group are asked. So the root shows which nodes are up.
         Task<IReadOnlyList<ReplicaStatus>> AskAsync(GroupHandle group) =>

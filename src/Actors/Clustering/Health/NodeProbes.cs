@@ -31,10 +31,12 @@ internal sealed class NodeProbes(ClusterNode self)
             return [$"{self.Id} still starts its groups"];
         if (self.Nodes.Count > 1 && report.Replicas.All(replica => replica.Node == self.Id))
             return [$"{self.Id} reaches no other node"];
-        var groups = report.Replicas.ToLookup(replica => replica.Group);
+        var copies = RestoredCopy.UnfinishedIn(local?.Copy);
+        var groups = report.Replicas.Where(replica => Counts(replica.Group)).ToLookup(replica => replica.Group);
         if (local is { IsRegistered: false } && IsLed(ReservedGroups.Root))
             return [$"{ReservedGroups.Root} has not recorded this start of {self.Id}"];
-        var withoutMap = self.Balancers.Where(each => IsLed(ShardMaps.Group) && local?.Copy.MayBegin(each.Settings.FirstShard) is false);
+        var withoutMap = self.Balancers.Where(each => IsLed(ShardMaps.Group) && local?.Copy.MayBegin(each.Settings.FirstShard) is false)
+            .Where(each => Counts(each.Settings.FirstShard));
         List<string> reasons =
         [
             .. groups.Select(group => WhyNotServed(group.Key, [.. group], IsLed(GroupSettings.Directory)))
@@ -42,6 +44,8 @@ internal sealed class NodeProbes(ClusterNode self)
         ];
         _hasServed |= reasons.Count == 0;
         return reasons;
+
+        bool Counts(GroupId group) => !copies.Exists(copy => copy.Has(group));
 
         bool IsLed(GroupId group) => groups[group].Any(ReplicaStatus.Leads);
     }

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication.Operations;
 
 namespace Actors.Replication.Backlog;
 
@@ -12,6 +13,9 @@ internal interface IHasBacklog
 /// <remarks>They are ordinary rows, so they commit with their command, move with their shard key, and are in each backup.</remarks>
 internal interface IBacklogRows
 {
+    /// <summary>True for each typed state machine, because its next version may emit effects.</summary>
+    bool MayHaveEffects => false;
+
     /// <summary>True when the entry of this command must carry a wall time. It must not throw.</summary>
     bool NeedsWallTime(ReadOnlySpan<byte> command);
 
@@ -22,7 +26,7 @@ internal interface IBacklogRows
     BacklogMark? MarkOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
     /// <summary>Called for each restored row, unless the whole cluster is restored.</summary>
-    void Pause(byte[] key, byte[] value, ApplyContext context);
+    void Pause(byte[] key, byte[] value, RestorePlan? plan, ApplyContext context);
 
     /// <summary>Carries out a step, which may be a late copy. Returns null, or the stored refusal of a delivered message.</summary>
     /// <exception cref="NotNowException">The step must be repeated later.</exception>

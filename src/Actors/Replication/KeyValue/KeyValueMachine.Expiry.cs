@@ -1,4 +1,5 @@
 using Actors.Replication.Backlog;
+using Actors.Replication.Operations;
 
 namespace Actors.Replication.KeyValue;
 
@@ -40,7 +41,7 @@ public sealed partial class KeyValueMachine : IHasBacklog
         public BacklogMark? MarkOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
             KeyValueCodec.ExpiryOf(value) is var (due, isPaused) ? new(isPaused ? BacklogList.Paused : BacklogList.Timers, due) : null;
 
-        public void Pause(byte[] key, byte[] value, ApplyContext context)
+        public void Pause(byte[] key, byte[] value, RestorePlan? plan, ApplyContext context)
         {
             if (KeyValueCodec.ExpiryOf(value) is { } expiry)
                 context.State.Put(key, KeyValueCodec.WithExpiry(value, expiry with { IsPaused = true }));

@@ -44,10 +44,10 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         var start = from.Position;
         var (info, id) = await BackupFile.ReadAsync(from, null, cancellation).ConfigureAwait(false);
         var revision = RevisionAfter(info);
-        long next;
-        do
-            next = await StepAsync(OperationKind.BeginRestore, revision, System.Text.Encoding.UTF8.GetBytes(info.StateMachine)).ConfigureAwait(false);
-        while (next == Restore.Clearing);
+        var begin = new Operation(OperationKind.BeginRestore, id, revision, System.Text.Encoding.UTF8.GetBytes(info.StateMachine));
+        var (next, begunAt) = await BeginRestoreAsync(begin, cancellation).ConfigureAwait(false);
+        if (info.Group.Name == group.Id.Name)
+            await KeepOwnChannelAsync(new RestorePlan(id, begunAt), cancellation).ConfigureAwait(false);
 
         from.Position = start;
         var feed = new RestoreFeed(this, id, next, cancellation);
@@ -61,13 +61,38 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             => Operation.ReadNumber((await OperateAsync(new Operation(kind, id, number, content), cancellation).ConfigureAwait(false)).Payload);
     }
 
+    /// <summary>Repeats the step until the earlier keys are removed. Returns the number of the next chunk, and the revision.</summary>
+    public async Task<(long Next, long Revision)> BeginRestoreAsync(Operation begin, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var reply = await OperateAsync(begin, cancellation).ConfigureAwait(false);
+            var next = Operation.ReadNumber(reply.Payload);
+            if (next != Restore.Clearing)
+                return (next, reply.Index);
+        }
+    }
+
+    // The file has both ends of the messages that the group sends to itself.
+    private async Task KeepOwnChannelAsync(RestorePlan plan, CancellationToken cancellation)
+    {
+        try
+        {
+            await OperateAsync(plan.WithTargets([group.Id.Name.Value]).ToOperation(), cancellation).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+        {
+            // The group is below the level of plans, and gives each channel a new id.
+        }
+    }
+
     /// <summary>The revision from which the group continues after a restore: the microseconds since 1970. The original group may have used the revisions that follow the backup's.</summary>
     /// <remarks>The first and the last entry of a restore both contain it. Groups at the first level read it from the first entry, all others from the last one.</remarks>
     private static long RevisionAfter(BackupInfo backup)
     {
         var now = TimeProvider.System.GetUtcNow();
         return now >= backup.Time
-            ? Math.Max(RevisionAt(now), backup.Index + 1)
+            ? RevisionJumps.AfterRestore(backup.Index, now)
             : throw new OperationFailedException(Outcome.Failed, $"the clock of this node says {now:u}, and the backup is of {backup.Time:u}: correct the clock first, because it sets the revisions of writes after the restore");
     }
 

@@ -47,10 +47,17 @@ internal enum OperationKind : byte
     Advance = 13,
 
     /// <summary>The content is a row of <see cref="Backlog.BacklogStep"/>s. The reply has the results of as many as fit.</summary>
+    /// <remarks>Within a keyspace, the number is the revision of the sender. Otherwise it is 0.</remarks>
     BacklogSteps = 14,
 
     /// <summary>The content is a <see cref="Backlog.BacklogReview"/>.</summary>
     BacklogReview = 15,
+
+    /// <summary>Stores a <see cref="RestorePlan"/>. This and the next kind need <see cref="GroupLevel.RestorePlans"/>.</summary>
+    PlanRestore = 16,
+
+    /// <summary>The shard refuses the steps that its own keyspace has sent up to this revision, and continues above it.</summary>
+    FenceBacklog = 17,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -89,7 +96,7 @@ internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, lo
     {
         var reader = new ByteReader(payload);
         var kind = (OperationKind)reader.Byte();
-        if (kind is < OperationKind.Point or > OperationKind.BacklogReview)
+        if (kind is < OperationKind.Point or > OperationKind.FenceBacklog)
             throw new MalformedException($"the operation {(byte)kind} is unknown");
         return new Operation(kind, reader.UInt128(), reader.Int64(), payload[^reader.Remaining..]);
     }

@@ -27,6 +27,11 @@ internal sealed record Restore(UInt128 Backup, long Next, long Revision)
     /// <summary>The beginning of <see cref="Line"/>.</summary>
     public const string Partial = "the group holds only a part of a backup";
 
+    /// <summary>The refusal of a late step.</summary>
+    public const string Superseded = "the restore was given up, or a later one has begun: run it again at a node with the newest version";
+
+    private static readonly byte[] ClearedKey = [StateSpace.CoreSpace, 8];
+
     /// <summary>True while the group holds only a part of the backup.</summary>
     public bool IsUnderWay => Next != Complete;
 
@@ -60,19 +65,34 @@ internal sealed record Restore(UInt128 Backup, long Next, long Revision)
         var isOfCluster = operation.Content.IsEmpty && space.LibraryLevel >= GroupLevel.Backups;
         if (isOfCluster && present is { IsUnderWay: false } && present.Backup == operation.Backup)
             return present;
+        var plan = isOfCluster ? RestorePlan.In(space) : null;
+        if (plan is not null && plan.Id != operation.Backup)
+            throw new CommandRejectedException(Superseded);
         var made = isOfCluster ? stateMachine : Encoding.UTF8.GetString(operation.Content.Span);
         if (made != stateMachine)
             throw new CommandRejectedException($"the backup is of the state machine {made}, the group has {stateMachine}");
-        var isClear = !Machine(space).Any();
-        if (present is not { IsUnderWay: true })
-            return isClear ? new Restore(operation.Backup, 0, operation.Number) : throw new CommandRejectedException("the group is not empty: a backup is restored into a group that holds no keys");
-        if (present.Backup == operation.Backup && present.Next != Clearing)
+        var mayClear = present is { IsUnderWay: true } || plan is { Replaces: true };
+        if (!mayClear && space.Scan([], null).Any())
+            throw new CommandRejectedException("the group is not empty: a backup is restored into a group that holds no keys");
+        if (present is { Next: >= 0 } && present.Backup == operation.Backup)
             return present;
 
-        // These keys came from another backup, whose restore cannot be completed any more.
-        foreach (var (key, _) in Machine(space).Take(KeysPerEntry).ToList())
-            space.Delete(key[1..]);
-        return new Restore(operation.Backup, Machine(space).Any() ? Clearing : 0, operation.Number);
+        // The keys are replaced, or they came from another backup, whose restore cannot be completed any more.
+        var isClear = !mayClear || ClearSome(space, continues: present is { Next: Clearing });
+        return new Restore(operation.Backup, isClear ? 0 : Clearing, operation.Number);
+    }
+
+    /// <summary>True when no key is left. A cursor spares each scan the store's marks for the keys that are deleted already.</summary>
+    private static bool ClearSome(StateSpace space, bool continues)
+    {
+        var from = continues ? space.GetFull(ClearedKey) : null;
+        var keys = space.Scan(from ?? [], null).Take(KeysPerEntry + 1).Select(pair => pair.Key).ToList();
+        foreach (var key in keys.Take(KeysPerEntry))
+            space.Delete(key);
+        var next = keys.ElementAtOrDefault(KeysPerEntry);
+        if (space.LibraryLevel >= GroupLevel.RestorePlans)
+            space.Set(ClearedKey, next);
+        return next is null;
     }
 
     private static Restore Continued(Restore? present, in Operation operation, StateSpace space, ApplyContext context)
@@ -81,15 +101,21 @@ internal sealed record Restore(UInt128 Backup, long Next, long Revision)
             throw new CommandRejectedException("no restore of this backup is under way");
         if (operation.Number != present.Next)
             return present;     // the chunk was added before, or an earlier one is missing; the reply names the next one
+        var plan = RestorePlan.In(space) is { } stored && stored.Id == present.Backup ? stored : null;
         if (operation.Kind is OperationKind.EndRestore)
+        {
+            if (plan is not null)
+                new RestorePlan(0, context.Index).SaveTo(space);
             return present with { Next = Complete };
+        }
+
         var reader = new ByteReader(operation.Content);
         foreach (var piece in StateRange.Read(ref reader))
         {
             var (key, value) = RowWith(piece, space);
             space.Put(key, value);
             if (piece.EndsValue && present.Revision != OfWholeCluster)
-                space.Backlog?.Rows.Pause(key, value, context);
+                space.Backlog?.Rows.Pause(key, value, plan, context);
         }
 
         return present with { Next = present.Next + 1 };
@@ -104,6 +130,4 @@ internal sealed record Restore(UInt128 Backup, long Next, long Revision)
             throw new MalformedException($"a value of a backup goes on at byte {piece.Offset} where it has {before.Length}");
         return (key.ToArray(), [.. before, .. piece.Bytes.Span]);
     }
-
-    private static IEnumerable<KeyValuePair<byte[], byte[]>> Machine(StateSpace space) => space.ScanFull([StateSpace.MachineSpace], [StateSpace.MachineSpace + 1]);
 }

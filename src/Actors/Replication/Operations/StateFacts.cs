@@ -10,12 +10,18 @@ internal sealed record StateFacts(string StateMachine, int MachineLevel, bool Is
     /// <summary>The index of the reply.</summary>
     public long Revision { get; private init; }
 
+    /// <summary>See <see cref="GroupLevel"/>.</summary>
+    public int Level { get; init; }
+
+    public bool TakesPlans => Level >= GroupLevel.RestorePlans;
+
     public static StateFacts Of(in GroupReply reply)
     {
         var r = new ByteReader(reply.Payload);
         return new(r.Text(), r.Byte(), r.Bool(), r.Bool(), r.Bool() ? new Restore(r.UInt128(), r.Int64(), 0) : null)
         {
             Revision = reply.Index,
+            Level = r.Remaining > 0 ? r.Byte() : GroupLevel.Backups,
         };
     }
 
@@ -26,10 +32,14 @@ internal sealed record StateFacts(string StateMachine, int MachineLevel, bool Is
         w.Bool(IsEmpty);
         w.Bool(SavesKeys);
         w.Bool(Restoring is not null);
-        if (Restoring is null)
-            return;
-        w.UInt128(Restoring.Backup);
-        w.Int64(Restoring.Next);
+        if (Restoring is not null)
+        {
+            w.UInt128(Restoring.Backup);
+            w.Int64(Restoring.Next);
+        }
+
+        if (Level > GroupLevel.Backups)
+            w.Byte((byte)Level);
     }
 }
 

@@ -15,12 +15,18 @@ internal sealed partial class Applier
     /// <summary>A reply takes more while it is shorter. The rest of its room is for one more text and a cursor.</summary>
     private const int OpenReplyBytes = 2 << 10;
 
+    private static readonly byte[] BacklogFenceKey = [StateSpace.CoreSpace, 9];
+
     private long _wallTime;
+    private long _backlogFence;     // see OperationKind.FenceBacklog
 
     /// <summary>Null when the state machine has no backlog.</summary>
     public BacklogIndex? Backlog => _space.Backlog;
 
     public bool TakesSteps => Level >= GroupLevel.Backlogs && Restoring is null && !_isDeleted;
+
+    /// <summary>Receivers may have seen the numbers of lost effects. New numbers follow the revisions, so these must jump.</summary>
+    private bool JumpsAfterLoss => Level >= GroupLevel.EffectJumps && Backlog is { Rows.MayHaveEffects: true };
 
     private UInt128 UniqueId => Hash ^ XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(Group.Value), Revision);
 
@@ -29,6 +35,22 @@ internal sealed partial class Applier
         entry.Kind is EntryKind.Operation && entry.Payload.Span is [(byte)OperationKind.BacklogReview, ..] && reply.Outcome is Outcome.Ok
             ? new Applied(Outcome.Unknown, default, 0, "the reply was lost: ask again")
             : reply;
+
+    private void JumpAfterLoss()
+    {
+        if (!JumpsAfterLoss)
+            return;
+        _context.ContinueFrom(RevisionJumps.AfterLoss(_context));
+        Events.StartAfter(Revision);        // a watch that has seen lost changes is no longer ahead of the group, and must still end
+    }
+
+    private void FenceBacklog(long revision)
+    {
+        RequireLevel(GroupLevel.RestorePlans);
+        _backlogFence = Math.Max(_backlogFence, revision);
+        _space.Set(BacklogFenceKey, BitConverter.GetBytes(_backlogFence));
+        _context.ContinueFrom(revision + RevisionJumps.Shortest);
+    }
 
     private void OperateOnBacklog(in Operation operation)
     {
@@ -40,6 +62,9 @@ internal sealed partial class Applier
             Review(BacklogReview.Decode(operation.Content)).Write(_reply);
             return;
         }
+
+        if (operation.Number > 0 && operation.Number <= _backlogFence)
+            throw new CommandRejectedException("the steps are from before the restore of the keyspace");
 
         // One reason to wait is enough for the courier's warning.
         var hasWaited = false;

@@ -46,7 +46,19 @@ internal sealed partial class Applier
     }
 
     private void Describe(bool isEmpty) =>
-        new StateFacts(StateMachine, MachineLevel, isEmpty, _machine is not IBackupAware { SavesKeys: false }, Restoring).Write(_reply);
+        new StateFacts(StateMachine, MachineLevel, isEmpty, _machine is not IBackupAware { SavesKeys: false }, Restoring)
+        {
+            Level = Level,
+        }.Write(_reply);
+
+    private void PlanRestore(in Operation operation)
+    {
+        RequireLevel(GroupLevel.RestorePlans);
+        var plan = RestorePlan.Of(operation);
+        if (plan.Fence < RestorePlan.In(_space)?.Fence)
+            throw new CommandRejectedException(Restore.Superseded);
+        (plan with { Fence = Math.Min(plan.Fence, Revision) }).SaveTo(_space);      // a loss may have set the revisions back
+    }
 
     private void EndHoldBefore(in LogEntry entry)
     {

@@ -154,6 +154,8 @@ internal sealed partial class Applier
 
         _isDeleted = Level >= GroupLevel.Deletions && _space.GetFull(DeletedKey) is not null;
         _hold = Level >= GroupLevel.Backups ? _space.GetFull(HoldKey) : null;
+        var fence = Level >= GroupLevel.RestorePlans ? _space.GetFull(BacklogFenceKey) : null;
+        _backlogFence = fence is null ? 0 : BitConverter.ToInt64(fence);
         Backlog?.Load();
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
@@ -191,17 +193,10 @@ internal sealed partial class Applier
         switch (entry.Kind)
         {
             case EntryKind.View:
-                (View, ViewIndex) = (ViewRecord.Decode(entry.Payload), entry.Index);
-                var isKnownToAll = Terms is not null || entry.Index == 1;       // no released version begins a durable group with a loss
-                if (_machine is ILossAware machine && (isKnownToAll || !machine.NeedsTerms)
-                    && View.Losses is [.., var loss] && loss.At == entry.Position)
-                    machine.OnAcceptedLoss(_context);
+                ApplyView(entry);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Terms:
-                var lostBefore = Terms?.LostAt ?? 0;
-                _space.Set(TermsKey, Adopt(entry.Payload).Encode());
-                if (Terms!.LostAt > lostBefore)
-                    (_machine as ILossAware)?.OnAcceptedLoss(_context);
+                ApplyTerms(entry);
                 return new Applied(Outcome.Ok, default, Revision, "");
             case EntryKind.Change:
                 _space.Set(ChangeKey, entry.Frame.ToArray());
@@ -273,6 +268,29 @@ internal sealed partial class Applier
         return _space.Freeze();
     }
 
+    private void ApplyView(in LogEntry entry)
+    {
+        (View, ViewIndex) = (ViewRecord.Decode(entry.Payload), entry.Index);
+        if (View.Losses is not [.., var loss] || loss.At != entry.Position)
+            return;
+        JumpAfterLoss();
+        var isKnownToAll = Terms is not null || entry.Index == 1;       // no released version begins a durable group with a loss
+        if (_machine is ILossAware machine && (isKnownToAll || !machine.NeedsTerms))
+            machine.OnAcceptedLoss(_context);
+    }
+
+    private void ApplyTerms(in LogEntry entry)
+    {
+        var lostBefore = Terms?.LostAt ?? 0;
+        var owesJump = !JumpsAfterLoss && View is { Losses.Count: > 0 };        // a lost group begins again at the first level
+        _space.Set(TermsKey, Adopt(entry.Payload).Encode());
+        var isNewLoss = Terms!.LostAt > lostBefore;
+        if (isNewLoss || owesJump)
+            JumpAfterLoss();
+        if (isNewLoss)
+            (_machine as ILossAware)?.OnAcceptedLoss(_context);
+    }
+
     private GroupTerms Adopt(ReadOnlyMemory<byte> bytes)
     {
         var terms = GroupTerms.Decode(bytes, _levelKnown);
@@ -284,7 +302,7 @@ internal sealed partial class Applier
     }
 
     /// <summary>True when the state machine must hear of an accepted loss.</summary>
-    public bool IsLossAware => _machine is ILossAware;
+    public bool IsLossAware => _machine is ILossAware || JumpsAfterLoss;
 
     private GroupLimits Limits => Terms?.Limits ?? View!.Limits;
 
@@ -382,6 +400,18 @@ internal sealed partial class Applier
         {
             if (Restoring is { } restoring)
                 throw new CommandRejectedException(restoring.Line);
+            return;
+        }
+
+        if (operation.Kind is OperationKind.PlanRestore)
+        {
+            PlanRestore(operation);
+            return;
+        }
+
+        if (operation.Kind is OperationKind.FenceBacklog)
+        {
+            FenceBacklog(operation.Number);
             return;
         }
 

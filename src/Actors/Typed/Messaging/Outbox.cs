@@ -6,7 +6,7 @@ using Actors.Wire;
 namespace Actors.Typed.Messaging;
 
 /// <summary>The messages from one shard key or group to one target.</summary>
-/// <param name="Id">The target knows the sender only by this. So a sender that is restored or created again counts as a new one.</param>
+/// <param name="Id">The target knows the sender only by this. A sender gets a new one when it is restored without the target.</param>
 /// <param name="Sent">The number of the last message.</param>
 /// <param name="Settled">All messages up to this number are confirmed, returned or dropped.</param>
 internal readonly record struct Channel(UInt128 Id, long Sent, long Settled)

@@ -53,9 +53,9 @@ internal static class RowKeys
 
     public static long NumberOf(byte[] message) => BinaryPrimitives.ReadInt64BigEndian(message.AsSpan(^sizeof(long)));
 
-    public static (string Target, string? ShardKey) TargetOf(byte[] message)
+    public static (string Target, string? ShardKey) TargetOf(byte[] messageOrChannel)
     {
-        var r = new ByteReader(message.AsMemory(Head));
+        var r = new ByteReader(messageOrChannel.AsMemory(Head));
         return (r.Text(), r.Bool() ? r.Text() : null);
     }
 

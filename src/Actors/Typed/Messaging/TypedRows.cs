@@ -2,6 +2,7 @@ using System.Text;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
 
 namespace Actors.Typed.Messaging;
 
@@ -12,6 +13,8 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>> a
 {
     private readonly EffectOutbox _effects = new(call);
 
+    public bool MayHaveEffects => true;
+
     public bool NeedsWallTime(ReadOnlySpan<byte> command) => onReturned is not null;
 
     public bool MayHaveMark(ReadOnlySpan<byte> key) => RowKeys.KindOf(key) >= RowKind.Message;
@@ -21,10 +24,10 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>> a
     public Envelope? EnvelopeOf(byte[] key, IStateReader state) =>
         WaitingRow.In(state, key) is { List: BacklogList.Messages } row ? Outbox.EnvelopeOf(key, row, state) : null;
 
-    public void Pause(byte[] key, byte[] value, ApplyContext context)
+    public void Pause(byte[] key, byte[] value, RestorePlan? plan, ApplyContext context)
     {
         var kind = RowKeys.KindOf(key);
-        if (kind is RowKind.Channel)
+        if (kind is RowKind.Channel && plan?.Restores(RowKeys.TargetOf(key).Target) is not true)
             Outbox.Renew(key, value, context);
         else if (kind is RowKind.Message or RowKind.Timer && WaitingRow.Decode(value) is { List: not BacklogList.Parked } row)
             Move(key, row, BacklogList.Paused, context);

@@ -1,0 +1,106 @@
+using System.Net;
+using Actors.Backups;
+using Actors.Hosting;
+using Actors.Hosting.Http;
+using Actors.Replication.KeyValue;
+using Actors.Tests.BacklogTests;
+using Actors.Tests.NodeTests;
+using Actors.Tests.StorageTests;
+using Actors.Typed;
+using Akka.Actor;
+using Akka.Hosting;
+
+namespace Actors.Tests.HttpHostingTests;
+
+/// <summary>The manual's restores into a node that serves clients.</summary>
+public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly WebNode _node;
+    private ActorSystem _system = null!;
+
+    public RestoreCommandTests() => _node = new WebNode
+    {
+        Replication = options =>
+        {
+            options.Backup = new() { To = $"{_folder.Root}/backups" };
+            options.AddKeyspace("orders", () => new KeyValueMachine(), keyspace => keyspace with { IsSorted = true });
+            options.AddKeyspace("diaries", () => new Diary());
+            options.AddKeyspace("old-diaries", () => new Diary());
+        },
+    };
+
+    public async Task InitializeAsync()
+    {
+        await _node.StartWorkerAsync(akka => akka.WithReplicationApi(_node.Port).WithActors((system, _) => { _system = system; }));
+        await _node.ReadyAsync("");
+        await RunAsync("put a saved --keyspace orders");
+    }
+
+    public Task DisposeAsync() => _node.DisposeAsync().AsTask();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_configured_keyspace_goes_back_to_a_backup_and_its_later_writes_stay_in_a_copy()
+    {
+        var good = (await RunAsync("backup --all")).Split('\n')[0];
+        await RunAsync("delete a --keyspace orders");
+        await RunAsync("put b later --keyspace orders");
+        Assert.Contains("--replace", await RunAsync("restore --keyspace orders", exitCode: 1));
+
+        await RunAsync("backup --keyspace orders");
+        await RunAsync($"restore --keyspace orders --backup {good} --replace");
+        await RunAsync("restore --keyspace orders --as orders-damaged");
+
+        Assert.Equal("saved", await RunAsync("get a --keyspace orders"));
+        await RunAsync("get b --keyspace orders", exitCode: 1);
+        Assert.Equal("later", await RunAsync("get b --keyspace orders-damaged"));
+    }
+
+    [Theory]
+    [InlineData("keyspace", "orders")]
+    [InlineData("group", "default")]
+    public async Task A_node_with_an_unfinished_copy_is_ready_and_the_command_in_the_status_finishes_it(string kind, string name)
+    {
+        await RunAsync("put a saved");
+        await RunAsync("backup --all");
+        var admin = _system.GetClusterAdmin();
+        var options = new RestoreOptions { Selection = BackupSelection.Of(name, kind is "keyspace"), As = "copy" };
+        await Assert.ThrowsAsync<IOException>(() => admin.RestoreAsync(admin.Backups!, options, new Interruption()));
+
+        Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync("GET /healthz/ready")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync("GET /healthz/serving")).StatusCode);
+        Assert.Contains("'copy' is not saved", await RunAsync("backup --all"));
+
+        await RunAsync((await RunAsync("status")).Split("finish it with 'actors ")[1].Split('\'')[0]);
+        Assert.Equal("saved", await RunAsync($"get a --{kind} copy"));
+        Assert.DoesNotContain("unfinished", await RunAsync("status"));
+    }
+
+    [Fact]
+    public async Task The_run_of_the_backlog_of_a_copy_warns_of_the_live_targets()
+    {
+        await new TypedKeyspace<string, string>(_system.GetReplication().Keyspace("diaries")).Of("ann").SubmitAsync("emit mail");
+        await RunAsync("backup --all");
+        await RunAsync("restore --keyspace diaries --as old-diaries");
+
+        Assert.Contains("go to the live targets", await RunAsync("backlog run paused --keyspace old-diaries"));
+    }
+
+    private async Task<string> RunAsync(string line, int exitCode = 0)
+    {
+        var (code, output, error) = await TestTerminal.RunAsync([.. line.Split(' '), "--at", _node.Url]);
+        Assert.True(code == exitCode, $"{line}: {code} {error}");
+        return (output + error).TrimEnd();
+    }
+
+    private sealed class Interruption : IProgress<BackupProgress>
+    {
+        public void Report(BackupProgress value)
+        {
+            if (value.Step is "restoring")
+                throw new IOException("the terminal is closed");
+        }
+    }
+}

@@ -35,6 +35,9 @@ internal sealed class BankAudit
 
     public int Messages => Waiting.Count(each => each.Row.List is BacklogList.Messages);
 
+    /// <summary>The messages that their targets have applied, and that still wait at their senders.</summary>
+    public int Unconfirmed => Waiting.Select(each => each.Command).Intersect(Of(BookingKind.Credit)).Count();
+
     /// <param name="applied">The bookings that were known before the backup began.</param>
     public void Check(IEnumerable<Booking> applied, IEnumerable<Booking> refused)
     {

@@ -15,6 +15,10 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
 
     private readonly SeededRandom _random = simulation.RandomFor("clients");
     private int _ids;
+    private int _undoneIds;     // a restore may have undone the bookings up to this id, even if their answers come later
+
+    /// <summary>True when no money passes between the keyspace and a group, so that each can be restored alone.</summary>
+    public bool KeepsPartsApart { get; init; }
 
     public int Answers { get; private set; }
 
@@ -23,10 +27,19 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
 
     public HashSet<Booking> Refused { get; } = [];
 
+    /// <summary>Called after a restore.</summary>
+    public void GoBackTo(BankAudit saved)
+    {
+        Applied.IntersectWith(saved.Books);
+        _undoneIds = _ids;
+    }
+
     /// <summary>Several transfers of one pair are under way together, so that their order matters.</summary>
     public Task TransferAsync(ClusterNode node)
     {
         var (from, to) = (AnyAccount(), AnyAccount());
+        if (KeepsPartsApart && (BankAccount.IsGroup(from) || BankAccount.IsGroup(to)))
+            to = from;
         return Task.WhenAll(Enumerable.Range(0, 1 + _random.Next(4))
             .Select(_ => SubmitAsync(node, new Booking(BookingKind.Transfer, ++_ids, from, AnyAmount(), to))));
     }
@@ -54,7 +67,10 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
             simulation.Reached(FullOutbox);
         if (reply.Outcome is not Outcome.Ok && !reply.NotApplied)
             return;
-        (reply.NotApplied ? Refused : Applied).Add(booking);
+        if (reply.NotApplied)
+            Refused.Add(booking);
+        else if (booking.Id > _undoneIds)
+            Applied.Add(booking);
         Answers++;
     }
 

@@ -8,7 +8,7 @@ namespace Actors.TestKit;
 
 /// <summary>
 /// <see cref="BankClients"/> move money while shards split, merge and move. Each backup gets a <see cref="BankAudit"/>.
-/// In some runs all disks are then lost, and a new cluster continues from a backup under the same faults.
+/// Some runs then go back to a backup, in one of the ways of <see cref="Recovery"/>, and continue under the same faults.
 /// </summary>
 internal sealed class BankSwarm : WholeNodeSwarm
 {
@@ -17,6 +17,11 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private const string Released = "a hold was released";
     private const string StepInMove = "a message or timer met a hand-over";
     private const string RestoredMessage = "a message under way was restored";
+    private const string RestoredAlone = "a part was restored alone with a message that had arrived";
+    private const string Replaced = "a backup replaced the keyspace";
+    private const string Vault = "vault";
+
+    private static readonly BackupSelection Accounts = new(BackupScope.Keyspace, BankAccount.Keyspace);
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(8);
 
@@ -27,6 +32,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private readonly List<BankAudit> _audits = [];
     private readonly BankClients _clients;
     private readonly NodeId _wrongClock;
+    private readonly Recovery _recovery;
     private ClusterNode? _coordinator;      // of the backup or restore that runs
     private string _trouble = "it has not ended";
     private (GroupId Group, Epoch Epoch, TimeSpan Until) _muted;
@@ -36,12 +42,29 @@ internal sealed class BankSwarm : WholeNodeSwarm
         : base(cluster)
     {
         cluster.Settings = DrawSettings();
-        _clients = new BankClients(_simulation, Any([3, 8, 8, 1_000]), cluster.Settings.Groups);
+        _recovery = (Recovery)Math.Min(_simulation.RandomFor("recovery").Next(4), (int)Recovery.WholeCluster);
+        _clients = new BankClients(_simulation, Any([3, 8, 8, 1_000]), cluster.Settings.Groups)
+        {
+            KeepsPartsApart = _recovery is not Recovery.WholeCluster,
+        };
         _wrongClock = Any(cluster.Settings.InitialNodes);
         _simulation.Network.Arrived += OnMessage;
         _simulation.Network.Drops = (_, message) => message is Append append && IsMuted(append);
-        foreach (var name in (string[])[Returned, Expired, Released, StepInMove, RestoredMessage, BankClients.FullOutbox])
+        string[] cases = [Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, Replaced, BankClients.FullOutbox];
+        foreach (var name in cases)
             _simulation.Sometimes(name);
+    }
+
+    private enum Recovery
+    {
+        /// <summary>The backup replaces the keyspace of the running cluster, while clients trade.</summary>
+        InPlace,
+
+        /// <summary>All disks are lost. The keyspace and the group each get a restore of their own.</summary>
+        EachPart,
+
+        /// <summary>All disks are lost, and one restore brings everything back.</summary>
+        WholeCluster,
     }
 
     protected override int Answers => _clients.Answers;
@@ -62,8 +85,10 @@ internal sealed class BankSwarm : WholeNodeSwarm
         var (commit, outbox) = (Any([CommitRule.All, CommitRule.Majority, CommitRule.Majority]), Any([1, 4, 10_000, 10_000]));
         var isChain = _random.Chance(0.25);
         var settings = SimSettings.Of(Any([3, 3, 4])).WithKeyspace(BankAccount.Keyspace, 1 + _random.Next(2), Change).WithCopies(
-            "vault", group => (isChain ? group with { Protocol = Protocol.Chain } : Change(group)) with { StateMachine = NewAccount });
+            Vault, group => (isChain ? group with { Protocol = Protocol.Chain } : Change(group)) with { StateMachine = NewAccount });
         var accounts = settings.Keyspaces[0] with { StateMachine = NewAccount };
+        if (accounts.Shards == 1 && _simulation.RandomFor("order").Chance(0.5))
+            accounts = accounts with { IsSorted = true };
         return settings with { Keyspaces = [accounts], Parts = SimSettings.WithPatientRoot };
 
         GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 8_000 };
@@ -87,7 +112,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
             _cluster.Add(name.Value);
         Begin(plan);
         Trade(Duration);
-        if (_audits.MaxBy(audit => audit.Messages) is { } saved && _random.Chance(saved.Messages > 0 ? 0.9 : 0.3))
+        var saved = _audits.MaxBy(audit => (audit.Unconfirmed > 0, audit.Messages));
+        if (saved is not null && _random.Chance(saved.Messages > 0 ? 0.9 : 0.3))
         {
             Restore(saved, plan);
             Trade(Duration / 2);
@@ -134,24 +160,75 @@ internal sealed class BankSwarm : WholeNodeSwarm
 
     private void Restore(BankAudit saved, FaultPlan plan)
     {
+        var options = new RestoreOptions { Backup = saved.Backup };
+        switch (_recovery)
+        {
+            case Recovery.InPlace:
+                _closesAt = _simulation.Now + Duration;
+                Restore(options with { Selection = Accounts, Replace = true });
+                _simulation.Reached(Replaced);
+                break;
+            case Recovery.EachPart:
+                LoseAllDisks(plan);
+                foreach (var part in _bucket.Backups.Single(backup => backup.Id == saved.Backup).Parts)
+                    Restore(options with { Selection = part });
+                break;
+            default:
+                LoseAllDisks(plan);
+                Restore(options);
+                break;
+        }
+
+        _clients.GoBackTo(saved);
+        if (saved.Messages > 0)
+            _simulation.Reached(RestoredMessage);
+        if (_recovery is Recovery.WholeCluster)
+            return;
+        Repeat("Paused Items Run", RunPausedAsync);
+        if (saved.Unconfirmed > 0)
+            _simulation.Reached(RestoredAlone);
+    }
+
+    private void LoseAllDisks(FaultPlan plan)
+    {
         Heal();
         _cluster.Members.ToList().ForEach(member => member.Stop());
         _simulation.RunFor(Seconds(4, 5));      // until the network is empty
-        _clients.Applied.IntersectWith(saved.Books);
         _cluster.Members.ToList().ForEach(member => member.StartEmpty());
         Begin(plan);
-        var (options, calm) = (new RestoreOptions { Backup = saved.Backup }, _simulation.Now + Duration);
-        RequireWithRepair("A Restore Ends", () =>
+    }
+
+    private void Restore(RestoreOptions options) => Repeat("A Restore Ends", async node =>
+    {
+        var root = await node.Root!.Table.ReadAsync().ConfigureAwait(false);
+        if (RestoreRecord.In(root, $"{RestoreRecord.Prefix}{options.Selection}/")?.Phase is not RestorePhase.Done)
+            await node.Admin.RestoreAsync(_bucket.From(_simulation, node.Time), options).ConfigureAwait(false);
+        return true;
+    });
+
+    // The command may miss the items of a range that moves, so a backup shows whether any are left.
+    private async Task<bool> RunPausedAsync(ClusterNode node)
+    {
+        foreach (var name in (string[])[BankAccount.Keyspace, Vault])
+            await node.Admin.RunBacklogAsync(name, BacklogList.Paused).ConfigureAwait(false);
+        var backup = await node.Admin.BackupAsync(_bucket.From(_simulation, node.Time), new BackupOptions()).ConfigureAwait(false);
+        return !new BankAudit(_simulation, _bucket, backup.Id).Waiting.Exists(each => each.Row.List is BacklogList.Paused);
+    }
+
+    /// <summary>Repeats an operator's work until it returns true. The faults end if that takes long.</summary>
+    private void Repeat(string property, Func<ClusterNode, Task<bool>> work)
+    {
+        var calm = _simulation.Now + Duration;
+        var isDone = false;
+        RequireWithRepair(property, () =>
         {
-            if (RestoreRecord.In(_cluster.Root, $"{RestoreRecord.Prefix}{options.Selection}/")?.Phase is RestorePhase.Done)
+            if (isDone)
                 return null;
             if (_simulation.Now > calm)
                 Heal();
-            Coordinate(node => node.Admin.RestoreAsync(_bucket.From(_simulation, node.Time), options));
+            Coordinate(async node => isDone = await work(node).ConfigureAwait(false));
             return _trouble;
         });
-        if (saved.Messages > 0)
-            _simulation.Reached(RestoredMessage);
     }
 
     // Of two clocks, the later one sets a timer. So a clock that was days ahead may leave timers for that day.

@@ -85,6 +85,7 @@ public partial class JoiningTests(ITestOutputHelper output)
     [LongTheory]
     [InlineData(ReleasedCommit.First)]
     [InlineData(ReleasedCommit.Second)]
+    [InlineData(ReleasedCommit.Third)]
     public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones(string release)
     {
         var released = await ReleasedCommit.BuildAsync(release);

@@ -27,6 +27,9 @@ internal sealed record Answer(int Status, string Body, string ETag, int? RetryAf
     /// <summary>How old the answer may be.</summary>
     public TimeSpan Age { get; init; }
 
+    /// <summary>When the key expires, as the header says it.</summary>
+    public string? Expires { get; init; }
+
     /// <summary>The wall clock of the node.</summary>
     public DateTimeOffset? Date { get; init; }
 
@@ -153,6 +156,7 @@ internal sealed class HttpNode : IDisposable
             return new Answer((int)response.StatusCode, text, response.Headers.ETag?.Tag ?? "", (int?)response.Headers.RetryAfter?.Delta?.TotalSeconds, Stopwatch.GetElapsedTime(sent))
             {
                 Date = response.Headers.Date,
+                Expires = response.Headers.TryGetValues("Actors-Expires", out var expires) ? expires.Single() : null,
                 Age = response.Headers.TryGetValues("Actors-Age-Ms", out var age) ? TimeSpan.FromMilliseconds(long.Parse(age.Single(), CultureInfo.InvariantCulture)) : default,
             };
         }

@@ -9,6 +9,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with keyspaces, an edge and a journal.</summary>
     public const string Second = $"data-{ReleasedCommit.Second}.tar.gz";
 
+    /// <summary>The archive with a root, backups of a cluster, and both samples.</summary>
+    public const string Third = $"data-{ReleasedCommit.Third}.tar.gz";
+
     public static string Folder => Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released");
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

@@ -13,6 +13,9 @@ internal static class ReleasedCommit
     /// <summary>The second release, with store formats 4 and 5. It added keyspaces, edges and the journal.</summary>
     public const string Second = "8a3f2af";
 
+    /// <summary>The third release, with store formats 6 to 8 and group level 4. It added the root and the backups of a cluster.</summary>
+    public const string Third = "b994a23";
+
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
     private static readonly string[] Sources = ["src", "config", "Directory.Build.props", "Directory.Packages.props", "README.md"];
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = [];
@@ -21,8 +24,11 @@ internal static class ReleasedCommit
     public static async Task<NodeBuild> BuildAsync(string commit) => new(await FolderAsync(commit, "src/Actors.Node", "actors"));
 
     /// <summary>The file of the sample with carts of a commit.</summary>
-    public static async Task<string> BuildCartsAsync(string commit) =>
-        Path.Combine(await FolderAsync(commit, "tests/Actors.Carts", "actors-carts"), "Actors.Carts.dll");
+    public static async Task<string> BuildCartsAsync(string commit)
+    {
+        var project = commit == Second ? "tests/Actors.Carts" : "docs/samples/Actors.Carts";
+        return Path.Combine(await FolderAsync(commit, project, "actors-carts"), "Actors.Carts.dll");
+    }
 
     /// <summary>The command line of <see cref="CountingProgram"/>, compiled against the assemblies of a commit.</summary>
     public static async Task<IReadOnlyList<string>> BuildCountingAsync(string commit)

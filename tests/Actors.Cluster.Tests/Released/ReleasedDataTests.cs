@@ -16,7 +16,7 @@ public class ReleasedDataTests(ITestOutputHelper output)
 
     [LongTheory]
     [MemberData(nameof(LaterArchives))]
-    public Task Data_of_a_format_without_a_release_is_read_completely(string archive) =>
+    public Task Data_of_each_later_format_is_read_completely(string archive) =>
         Data_and_backups_of_an_earlier_version_are_read_completely(archive);
 
     [Theory]

@@ -3,7 +3,7 @@ using Actors.Carts;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The sample with carts keeps its journal of the second release.</summary>
+/// <summary>The sample with carts keeps its journal of each release.</summary>
 [Collection(nameof(MostlyWaiting))]
 public sealed class ReleasedJournalTests : IDisposable
 {
@@ -14,10 +14,12 @@ public sealed class ReleasedJournalTests : IDisposable
     private readonly int[] _ports = Ports.Free(3);
     private readonly NodeProcess?[] _nodes = new NodeProcess?[3];
 
-    [Fact]
-    public async Task The_journal_of_the_second_release_has_all_carts_and_takes_new_events()
+    [Theory]
+    [InlineData(ReleasedArchive.Second)]
+    [InlineData(ReleasedArchive.Third)]
+    public async Task The_journal_of_a_release_has_all_carts_and_takes_new_events(string archive)
     {
-        var folder = await ReleasedArchive.UnpackAsync(ReleasedArchive.Second, _scratch);
+        var folder = await ReleasedArchive.UnpackAsync(archive, _scratch);
         var expected = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "expected.json")))!["carts"]!.AsArray();
         var nodes = StartAll(Current, Path.Combine(folder, "data", "carts"));
 
@@ -27,11 +29,13 @@ public sealed class ReleasedJournalTests : IDisposable
             Assert.Equal($"{expected[cart]} plums", await nodes[cart % 3].AskAsync($"add {cart} plums"));
     }
 
-    [LongFact]
-    public async Task A_rolling_upgrade_keeps_every_confirmed_event()
+    [LongTheory]
+    [InlineData(ReleasedCommit.Second)]
+    [InlineData(ReleasedCommit.Third)]
+    public async Task A_rolling_upgrade_keeps_every_confirmed_event(string release)
     {
         var items = new List<string>();
-        StartAll([NodeProgram.DotNet, "exec", await ReleasedCommit.BuildCartsAsync(ReleasedCommit.Second)], _scratch.Path);
+        StartAll([NodeProgram.DotNet, "exec", await ReleasedCommit.BuildCartsAsync(release)], _scratch.Path);
         await AddAtEachNodeAsync();
         for (var node = 0; node < _nodes.Length; node++)
         {

@@ -11,8 +11,10 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(40);
 
     /// <summary>Old and new nodes also move a range between them.</summary>
-    [LongFact]
-    public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing() => await RealCluster.WithAsync(
+    [LongTheory]
+    [InlineData(ReleasedCommit.Second)]
+    [InlineData(ReleasedCommit.Third)]
+    public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing(string release) => await RealCluster.WithAsync(
         output,
         async cluster =>
         {
@@ -37,7 +39,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             });
         },
         settings: Orders,
-        build: await ReleasedCommit.BuildAsync(ReleasedCommit.Second));
+        build: await ReleasedCommit.BuildAsync(release));
 
     /// <param name="release">The commit that the nodes run at first.</param>
     /// <param name="links">The length of the chain; 0 for primary and backups.</param>
@@ -46,6 +48,8 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.First, 5)]
     [InlineData(ReleasedCommit.Second, 0)]
     [InlineData(ReleasedCommit.Second, 5)]
+    [InlineData(ReleasedCommit.Third, 0)]
+    [InlineData(ReleasedCommit.Third, 5)]
     public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
     {
         var released = await ReleasedCommit.BuildAsync(release);

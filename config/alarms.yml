@@ -24,6 +24,10 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations: { summary: "The scheduled backups fail; 'actors status' says why" }
+      - alert: ActorsBackupTwin
+        expr: max by (job) (actors_backup_twin) > 0
+        labels: { severity: critical }
+        annotations: { summary: "A clone of the cluster saves into the same target; see 'actors status'" }
 
       # Service
       - alert: ActorsRestoreAwaited

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using Amazon;
 using Amazon.Runtime;
@@ -15,10 +14,14 @@ namespace Actors.Backups.S3;
 /// </param>
 public sealed class S3Target(string url, string? endpoint = null) : IBackupTarget, IDisposable
 {
+    /// <summary>A download without a byte for this time counts as broken.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
+
     private readonly S3Address _address = S3Address.Parse(url, endpoint);
     private readonly Lock _gate = new();
     private AmazonS3Client? _client;
     private bool _isDisposed;
+    private volatile bool _hasAnswered;
 
     /// <inheritdoc/>
     public string Name => $"s3://{_address.Bucket}/{_address.Prefix}".TrimEnd('/');
@@ -44,13 +47,20 @@ public sealed class S3Target(string url, string? endpoint = null) : IBackupTarge
 
         async Task<byte[]?> GetAsync(AmazonS3Client client, string key)
         {
+            using var idle = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            idle.CancelAfter(IdleTimeout);
             try
             {
-                using var response = await client.GetObjectAsync(_address.Bucket, key, cancellation).ConfigureAwait(false);
+                using var response = await client.GetObjectAsync(_address.Bucket, key, idle.Token).ConfigureAwait(false);
                 if (response.ContentLength < 0 || response.ContentLength > maxBytes)
-                    throw new IOException($"{path} has {response.ContentLength} bytes, but at most {maxBytes} are expected");
+                    throw new UnreadableFileException($"{path} has {response.ContentLength} bytes, but at most {maxBytes} are expected");
                 var content = new byte[response.ContentLength];
-                await response.ResponseStream.ReadExactlyAsync(content, cancellation).ConfigureAwait(false);
+                for (var rest = content.AsMemory(); !rest.IsEmpty; idle.CancelAfter(IdleTimeout))
+                {
+                    var count = await response.ResponseStream.ReadAtLeastAsync(rest, 1, true, idle.Token).ConfigureAwait(false);
+                    rest = rest[count..];
+                }
+
                 return content;
             }
             catch (AmazonS3Exception e) when (e.ErrorCode is "NoSuchKey")
@@ -61,17 +71,27 @@ public sealed class S3Target(string url, string? endpoint = null) : IBackupTarge
     }
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
+    public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+        [.. (await ListEntriesAsync(folder, cancellation).ConfigureAwait(false)).Select(entry => entry.Name)];
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation)
     {
         return RunAsync(folder, (client, key) => ListPagesAsync(client, folder.Length == 0 ? key : key + "/"), cancellation);
 
-        async Task<IReadOnlyList<string>> ListPagesAsync(AmazonS3Client client, string prefix)
+        async Task<IReadOnlyList<TargetEntry>> ListPagesAsync(AmazonS3Client client, string prefix)
         {
-            var keys = new List<string>();
+            var entries = new List<TargetEntry>();
             var pages = client.Paginators.ListObjectsV2(new() { BucketName = _address.Bucket, Prefix = prefix, Delimiter = "/" });
             await foreach (var page in pages.Responses.WithCancellation(cancellation).ConfigureAwait(false))
-                keys.AddRange([.. page.CommonPrefixes ?? [], .. page.S3Objects?.Select(file => file.Key) ?? []]);
-            return [.. keys.Select(key => key[prefix.Length..].TrimEnd('/')).Where(name => name.Length > 0).Distinct()];
+            {
+                entries.AddRange(page.S3Objects?.Select(file => new TargetEntry(NameOf(file.Key), file.Size, !IsArchived(file))) ?? []);
+                entries.AddRange(page.CommonPrefixes?.Select(key => new TargetEntry(NameOf(key))) ?? []);
+            }
+
+            return [.. entries.Where(entry => entry.Name.Length > 0).DistinctBy(entry => entry.Name)];
+
+            string NameOf(string key) => key[prefix.Length..].TrimEnd('/');
         }
     }
 
@@ -98,6 +118,9 @@ public sealed class S3Target(string url, string? endpoint = null) : IBackupTarge
         }
     }
 
+    private static bool IsArchived(S3Object file) =>
+        file.StorageClass == S3StorageClass.Glacier || file.StorageClass == S3StorageClass.DeepArchive;
+
     private PutObjectRequest PutOf(string key, byte[] content) => new()
     {
         BucketName = _address.Bucket,
@@ -115,30 +138,16 @@ public sealed class S3Target(string url, string? endpoint = null) : IBackupTarge
         try
         {
             // The SDK blocks while it looks for credentials.
-            return await Task.Run(() => request(Client(), _address.Prefix + path), cancellation).ConfigureAwait(false);
+            var result = await Task.Run(() => request(Client(), _address.Prefix + path), cancellation).ConfigureAwait(false);
+            _hasAnswered = true;
+            return result;
         }
-        catch (Exception e) when (e is not (OutOfMemoryException or ObjectDisposedException))
+        catch (Exception e) when (e is not (OutOfMemoryException or ObjectDisposedException or UnreadableFileException))
         {
             cancellation.ThrowIfCancellationRequested();
-            throw new IOException(Explain(e).ReplaceLineEndings(" "), e);
+            throw S3Failures.Translate(e, _address, path, _hasAnswered);
         }
     }
-
-    private string Explain(Exception e) => e switch
-    {
-        AmazonS3Exception { ErrorCode: "NoSuchBucket" } => $"the bucket '{_address.Bucket}' does not exist: check its name, or create it",
-        AmazonS3Exception { ErrorCode: "InvalidAccessKeyId" or "SignatureDoesNotMatch" } refusal =>
-            $"the credentials are wrong ({refusal.ErrorCode}): check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-        AmazonS3Exception { ErrorCode: "AccessDenied" } =>
-            "access is denied: backups need s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject",
-        AmazonS3Exception { StatusCode: HttpStatusCode.MovedPermanently } => "the bucket is in another region: set AWS_REGION",
-        HttpRequestException => $"{_address.Endpoint ?? "Amazon S3"} cannot be reached: {e.GetBaseException().Message}",
-        AmazonClientException when e.Message.Contains("No RegionEndpoint", StringComparison.Ordinal) =>
-            "the region is unknown: set AWS_REGION, or give an endpoint",
-        AmazonClientException when e.Message.Contains("resolve AWS credentials", StringComparison.Ordinal) =>
-            "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a profile or a role",
-        _ => e.Message.Length > 300 ? e.Message[..300] : e.Message,
-    };
 
     private AmazonS3Client Client()
     {

@@ -44,7 +44,7 @@ public sealed partial class ReplicationOptions
 
         var plan = new BackupPlan
         {
-            To = to is null ? null : new BackupRepository(to, InSetting("backup.key-file", Key)),
+            To = to is null ? null : InSetting("backup.key-file", () => RepositoryIn(to)),
             Every = Backup.Every,
             Keep = Backup.Keep,
             BytesPerSecond = Backup.BytesPerSecond,
@@ -54,7 +54,9 @@ public sealed partial class ReplicationOptions
         };
         return settings with { Backups = plan, BackupConnections = [.. opened.OfType<IDisposable>()] };
 
-        byte[] Key() => Backup.KeyFile.Length > 0 ? BackupKeys.Read(Backup.KeyFile) : [];
+        IReadOnlyList<BackupCipher> Keys() => BackupKeys.CiphersOf(Backup.KeyFile is "" ? [] : BackupKeys.ReadWithOld(Backup.KeyFile));
+
+        BackupRepository RepositoryIn(IBackupTarget target) => new(target, Keys(), TimeProvider.System) { ReadKeys = Keys };
 
         IBackupTarget Open(string place)
         {
@@ -67,7 +69,7 @@ public sealed partial class ReplicationOptions
         {
             try
             {
-                return new BackupRepository(Open(RestoreFrom), Key());
+                return RepositoryIn(Open(RestoreFrom));
             }
             catch (Exception e) when (e is ArgumentException or IOException)
             {

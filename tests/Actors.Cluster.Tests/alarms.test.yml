@@ -149,6 +149,14 @@ tests:
           - { labels: '{alertname="ActorsBackupFails"}', value: 1 }
           - { labels: '{alertname="ActorsRestoreAwaited"}', value: 1 }
 
+  - name: The backups of a twin are seen at once
+    interval: 1m
+    input_series:
+      - { series: 'actors_backup_twin{node="n1"}', values: '0x4 1x5' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 3m }
+      - { expr: *firing, eval_time: 6m, exp_samples: [{ labels: '{alertname="ActorsBackupTwin"}', value: 1 }] }
+
   - name: A projection that hangs or fails is seen, but not one that catches up
     interval: 30s
     input_series:

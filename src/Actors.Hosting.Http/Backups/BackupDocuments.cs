@@ -37,7 +37,12 @@ internal sealed record NewRun(string Kind)
 /// <param name="Label">Only for messages.</param>
 /// <param name="Key">Encrypts the backup.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record TargetLoan(string Label, byte[]? Key = null);
+internal sealed record TargetLoan(string Label, byte[]? Key = null)
+{
+    /// <summary>These only open earlier backups. A legacy node refuses the member, even when it is null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<byte[]>? OldKeys { get; init; }
+}
 
 /// <summary>A backup, restore or check on one node.</summary>
 /// <param name="State">"running", "done", "failed" or "cancelled".</param>
@@ -74,11 +79,13 @@ internal sealed record BackupPart(string Scope, string Name)
 /// <summary>A <see cref="BackupSummary"/>.</summary>
 internal sealed record BackupEntry(
     string Id, string ClusterId, DateTimeOffset Time, BackupPart Selection, IReadOnlyList<BackupPart> Parts, IReadOnlyList<string> LeftOut,
-    long Keys, long Bytes, long UploadedBytes, bool Encrypted, string Damage, IReadOnlyList<string> Warnings)
+    long Keys, long Bytes, long UploadedBytes, bool Encrypted, string Damage, IReadOnlyList<string> Warnings,
+    string KeyId = "", string KeyFile = "", string ClusterName = "", bool Twin = false)
 {
     public static BackupEntry Of(BackupSummary backup) => new(
         backup.Id, backup.ClusterId, backup.Time, BackupPart.Of(backup.Selection), [.. backup.Parts.Select(BackupPart.Of)], backup.LeftOut,
-        backup.Keys, backup.Bytes, backup.UploadedBytes, backup.IsEncrypted, backup.Damage, backup.Warnings);
+        backup.Keys, backup.Bytes, backup.UploadedBytes, backup.IsEncrypted, backup.Damage, backup.Warnings,
+        backup.KeyId, backup.KeyFile, backup.ClusterName, backup.IsOfTwin);
 }
 
 /// <summary>The answer to <c>GET /v1/backups</c>, oldest first.</summary>
@@ -88,10 +95,10 @@ internal sealed record BackupList(IReadOnlyList<BackupEntry> Backups);
 /// <param name="AgeSeconds">Of the last good backup, by the clock of this node.</param>
 internal sealed record BackupState(
     string LastGoodId, DateTimeOffset? LastGoodTime, long? AgeSeconds, double? EverySeconds,
-    string Failure, string Running, string AwaitedRestore)
+    string Failure, string Running, string AwaitedRestore, string Twin = "")
 {
     public static BackupState Of(BackupStatus status) => new(
         status.LastGoodId, status.LastGoodTime,
         TimeProvider.System.GetUtcNow() - status.LastGoodTime is { } age ? Math.Max(0, (long)age.TotalSeconds) : null,
-        status.Every?.TotalSeconds, status.Failure, status.Running, status.AwaitedRestore);
+        status.Every?.TotalSeconds, status.Failure, status.Running, status.AwaitedRestore, status.Twin);
 }

@@ -16,6 +16,12 @@ internal sealed class LentTarget(string name, CancellationToken ended) : IBackup
     /// <summary>Describes a request: <c>NUMBER VERB MAX-BYTES /PATH</c>.</summary>
     public const string Header = "Actors-File-Request";
 
+    /// <summary>On a request for a listing: the node also reads the lines of <see cref="LineOf"/>. A legacy client ignores it.</summary>
+    public const string SizesHeader = "Actors-File-Sizes";
+
+    /// <summary>On a failure: the node may try again. A legacy node ignores it.</summary>
+    public const string TransientHeader = "Actors-File-Transient";
+
     public const int MaxFailureBytes = 4096;
 
     public static readonly TimeSpan PollLimit = TimeSpan.FromSeconds(1);
@@ -26,6 +32,9 @@ internal sealed class LentTarget(string name, CancellationToken ended) : IBackup
 
     public string Name => name;
 
+    public static string LineOf(TargetEntry entry) =>
+        string.Create(CultureInfo.InvariantCulture, $"{entry.Name}\t{entry.Bytes}{(entry.IsReadable ? "" : "\tunreadable")}");
+
     public Task WriteAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         AskAsync("write", path, 0, content, cancellation);
 
@@ -33,8 +42,13 @@ internal sealed class LentTarget(string name, CancellationToken ended) : IBackup
         AskAsync("read", path, maxBytes, default, cancellation);
 
     public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
-        Encoding.UTF8.GetString((await AskAsync("list", folder, Manifest.MaxBytes, default, cancellation))!)
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        [.. (await ListEntriesAsync(folder, cancellation)).Select(entry => entry.Name)];
+
+    public async Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation)
+    {
+        var listing = Encoding.UTF8.GetString((await AskAsync("list", folder, Manifest.MaxBytes, default, cancellation))!);
+        return Array.ConvertAll(listing.Split('\n', StringSplitOptions.RemoveEmptyEntries), EntryOf);
+    }
 
     public Task DeleteAsync(string path, CancellationToken cancellation) => AskAsync("delete", path, 0, default, cancellation);
 
@@ -49,6 +63,8 @@ internal sealed class LentTarget(string name, CancellationToken ended) : IBackup
         }
 
         response.Headers[Header] = $"{request.Number} {request.Verb} {request.MaxBytes} /{request.Path}";
+        if (request.Verb is "list")
+            response.Headers[SizesHeader] = "true";
         (response.ContentType, response.ContentLength) = (ApiContent.Bytes.MediaType, request.Content.Length);
         await response.StartAsync(context.RequestAborted);
         response.BodyWriter.Write(request.Content.Span);
@@ -73,10 +89,20 @@ internal sealed class LentTarget(string name, CancellationToken ended) : IBackup
         var body = GC.AllocateUninitializedArray<byte>((int)length);
         await context.Request.Body.ReadExactlyAsync(body, context.RequestAborted);
         if (result is "failed")
-            request.Answer.TrySetException(new IOException(Encoding.UTF8.GetString(body)));
+            request.Answer.TrySetException(FailureOf(context.Request, Encoding.UTF8.GetString(body)));
         else
             request.Answer.TrySetResult(result is "done" ? body : null);
     }
+
+    private static TargetEntry EntryOf(string line)
+    {
+        var fields = line.Split('\t');
+        var hasSize = long.TryParse(fields.ElementAtOrDefault(1), NumberStyles.None, CultureInfo.InvariantCulture, out var bytes);
+        return new TargetEntry(fields[0], hasSize ? bytes : null, IsReadable: fields is not [_, _, "unreadable", ..]);
+    }
+
+    private static IOException FailureOf(HttpRequest answer, string reason) =>
+        answer.Headers[TransientHeader] == "true" ? new TransientTargetException(reason) : new IOException(reason);
 
     private async Task<Request?> NextAsync()
     {

@@ -41,7 +41,8 @@ internal sealed class PolledRun(string kind, bool isAttended, ILogger log)
         using var stop = new CancellationTokenSource();
         using var link = nodeStops.Register(() => Cancel("the node stops"));
         using var watch = TimeProvider.System.CreateTimer(_ => CancelIfAbandoned(), null, Patience, Patience / 10);
-        var repository = loan is null ? own! : new BackupRepository(Lent = new LentTarget(loan.Label, stop.Token), loan.Key);
+        Lent = loan is null ? null : new LentTarget(loan.Label, stop.Token);
+        var repository = loan is null ? own! : new BackupRepository(Lent!, loan.Key, loan.OldKeys ?? []);
         var working = Task.Run(() => work(repository, _progress, stop.Token), CancellationToken.None);
         var reason = await Task.WhenAny(working, _cancellation.Task) == working ? null : await _cancellation.Task;
         await stop.CancelAsync();

@@ -26,6 +26,9 @@ internal static class RunOrders
         Require(
             order.Lent?.Key is null or { Length: >= BackupCipher.LeastKeyBytes },
             "lent.key", $"must have at least {BackupCipher.LeastKeyBytes} bytes");
+        Require(
+            (order.Lent?.OldKeys ?? []).All(key => key is { Length: >= BackupCipher.LeastKeyBytes }),
+            "lent.oldKeys", $"must each have at least {BackupCipher.LeastKeyBytes} bytes");
         Require(!$"{order.Name}{order.As}{order.Backup}{order.Lent?.Label}".Any(char.IsControl), "body", "must have no control characters");
         return order;
     }

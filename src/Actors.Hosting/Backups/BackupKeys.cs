@@ -3,7 +3,7 @@ using Actors.Backups;
 
 namespace Actors.Hosting;
 
-/// <summary>Reads the key that encrypts backups.</summary>
+/// <summary>Reads the keys of backups.</summary>
 internal static class BackupKeys
 {
     private const int MaxBytes = 4096;
@@ -24,6 +24,21 @@ internal static class BackupKeys
         return key.Length >= BackupCipher.LeastKeyBytes && content.Length <= MaxBytes ? key : throw new IOException(
             $"the key in {file} must have {BackupCipher.LeastKeyBytes} to {MaxBytes} bytes: make one with 'openssl rand -base64 32'");
     }
+
+    /// <summary>The key of a file, and then the old keys beside it. Their names are that of the file, ".old" and any text.</summary>
+    /// <exception cref="IOException">As for <see cref="Read"/>.</exception>
+    public static List<(string Name, byte[] Key)> ReadWithOld(string file) =>
+        [(Path.GetFileName(file), Read(file)), .. OldFilesOf(file).Select(old => (Path.GetFileName(old), Read(old)))];
+
+    public static IReadOnlyList<BackupCipher> CiphersOf(IEnumerable<(string Name, byte[] Key)> keys) =>
+        [.. keys.Select(each => new BackupCipher(each.Key) { KeyFile = each.Name }).DefaultIfEmpty(new BackupCipher([]))];
+
+    // These options skip a folder that the user may not list.
+    private static IEnumerable<string> OldFilesOf(string file) => Directory
+        .EnumerateFiles(
+            Path.GetDirectoryName(Path.GetFullPath(file))!, $"{Path.GetFileName(file)}.old*",
+            new EnumerationOptions { AttributesToSkip = FileAttributes.None })
+        .Order(StringComparer.Ordinal);
 
     private static byte[] ContentOf(string file)
     {

@@ -18,6 +18,7 @@ public sealed record BackupSettings
     public TimeSpan? Keep { get; init; }
 
     /// <summary>A file with at least 32 random bytes that encrypt the backups. Empty for no encryption. A restore uses it too.</summary>
+    /// <remarks>Each operation reads it again. Files beside it with the names <c>FILE.old*</c> open earlier backups.</remarks>
     public string KeyFile { get; init; } = "";
 
     /// <summary>The URL of another server than Amazon's for <c>s3://</c>. A restore uses it too.</summary>

@@ -30,10 +30,18 @@ public sealed class FolderTarget(string path) : IBackupTarget
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
-        RunAsync<IReadOnlyList<string>>(folder, List, cancellation);
+        RunAsync<IReadOnlyList<string>>(folder, full => List(full).ConvertAll(entry => entry.Name), cancellation);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation) =>
+        RunAsync<IReadOnlyList<TargetEntry>>(folder, full => List(full).ConvertAll(EntryOf), cancellation);
 
     /// <inheritdoc/>
     public Task DeleteAsync(string path, CancellationToken cancellation) => RunAsync(path, Delete, cancellation);
+
+    private static TargetEntry EntryOf(FileSystemInfo entry) => entry is FileInfo { Exists: true } file
+        ? new(file.Name, file.Length, IFileSystem.Local.IsReadable(file))
+        : new(entry.Name);
 
     private static bool Write(string file, ReadOnlySpan<byte> content, CancellationToken cancellation)
     {
@@ -77,6 +85,10 @@ public sealed class FolderTarget(string path) : IBackupTarget
         {
             return null;
         }
+        catch (IOException e)
+        {
+            throw new UnreadableFileException(e.Message, e);
+        }
     }
 
     // Without the sync, a power failure could bring a manifest back after its chunks were deleted.
@@ -107,21 +119,21 @@ public sealed class FolderTarget(string path) : IBackupTarget
         }
     }
 
-    private List<string> List(string folder)
+    private List<FileSystemInfo> List(string folder)
     {
-        var names = new List<string>();
+        var entries = new List<FileSystemInfo>();
         try
         {
             var abandoned = TimeProvider.System.GetUtcNow().UtcDateTime - AbandonedAfter;
             foreach (var entry in new DirectoryInfo(folder).EnumerateFileSystemInfos())
             {
                 if (!entry.Name.StartsWith(TemporaryPrefix, StringComparison.Ordinal))
-                    names.Add(entry.Name);
+                    entries.Add(entry);
                 else if (entry.LastWriteTimeUtc < abandoned)
                     Discard(entry.FullName);
             }
 
-            return names;
+            return entries;
         }
         catch (DirectoryNotFoundException)
         {

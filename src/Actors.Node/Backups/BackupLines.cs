@@ -37,6 +37,8 @@ internal static class BackupLines
             yield return "the schedule has made no good backup yet";
         if (state?.Failure is [_, ..])
             yield return $"the last scheduled backup has failed: {state.Failure}";
+        if (state?.Twin is [_, ..])
+            yield return state.Twin;
         if (state?.Running is [_, ..])
             yield return $"{state.Running} is running";
         if (state?.AwaitedRestore is [_, ..])
@@ -45,8 +47,14 @@ internal static class BackupLines
 
     private static IEnumerable<string> Notes(BackupEntry backup)
     {
+        if (backup.ClusterName is not "")
+            yield return $"cluster '{backup.ClusterName}'";
+        if (backup.Twin)
+            yield return "a twin's";
         if (backup.Encrypted)
-            yield return "encrypted";
+            yield return backup.KeyId is "" ? "encrypted" : $"encrypted with key {backup.KeyId}";
+        if (backup.KeyFile is not "")
+            yield return $"the key is in {backup.KeyFile}";
         if (backup.LeftOut.Count > 0)
             yield return $"lacks {string.Join(", ", backup.LeftOut)}";
     }

@@ -45,34 +45,40 @@ internal sealed class Lender(NodeClient node, string run, LendingRules target, C
         var (content, body) = (buffer.AsMemory(0, (int)length), await request.Content.ReadAsStreamAsync(stop));
         for (var rest = content; rest.Length > 0;)
             rest = await node.NextAsync(body.ReadAsync(rest, stop)) is > 0 and var count ? rest[count..] : throw new EndOfStreamException();
-        var (result, answer) = await CarryOutAsync(verb, path, maxBytes, content);
+        var reply = await CarryOutAsync(verb, path, maxBytes, content, request.Headers.Contains(LentTarget.SizesHeader));
         ArrayPool<byte>.Shared.Return(buffer);
-        await node.RequireAsync(HttpMethod.Put, $"{run}/requests/{number}?result={result}", () => new ByteArrayContent(answer));
+        await node.RequireAsync(HttpMethod.Put, $"{run}/requests/{number}?result={reply.Result}", reply.ToContent);
     }
 
-    private async Task<(string Result, byte[] Answer)> CarryOutAsync(string verb, string path, int maxBytes, ReadOnlyMemory<byte> content)
+    private async Task<Reply> CarryOutAsync(string verb, string path, int maxBytes, ReadOnlyMemory<byte> content, bool withSizes)
     {
         try
         {
             switch (verb)
             {
                 case "read":
-                    return await target.ReadAsync(path, maxBytes, stop) is { } file ? ("done", file) : ("missing", []);
+                    return await target.ReadAsync(path, maxBytes, stop) is { } file ? new("done", file) : new("missing", []);
                 case "list":
-                    return ("done", Encoding.UTF8.GetBytes(string.Join('\n', await target.ListAsync(path, stop))));
+                    var lines = (await target.ListEntriesAsync(path, stop)).Select(each => withSizes ? LentTarget.LineOf(each) : each.Name);
+                    return new("done", Encoding.UTF8.GetBytes(string.Join('\n', lines)));
                 case "write":
                     await target.WriteAsync(path, content, stop);
-                    return ("done", []);
+                    return new("done", []);
                 case "delete":
                     await target.DeleteAsync(path, stop);
-                    return ("done", []);
+                    return new("done", []);
                 default:
                     throw new IOException($"the command does not know the request '{verb}': use the version of the node");
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationFailedException)
         {
-            return ("failed", [.. Encoding.UTF8.GetBytes(e.Message).Take(LentTarget.MaxFailureBytes)]);
+            return new("failed", [.. Encoding.UTF8.GetBytes(e.Message).Take(LentTarget.MaxFailureBytes)], e is TransientTargetException);
         }
+    }
+
+    private sealed record Reply(string Result, byte[] Body, bool IsTransient = false)
+    {
+        public ByteArrayContent ToContent() => IsTransient ? new(Body) { Headers = { { LentTarget.TransientHeader, "true" } } } : new(Body);
     }
 }

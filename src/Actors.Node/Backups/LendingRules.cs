@@ -1,18 +1,21 @@
 using System.Collections.Concurrent;
 using Actors.Backups;
+using Actors.Wire;
 
 namespace Actors.Node.Backups;
 
 /// <summary>Lets a node do with a lent target only what its run needs. The target has the operator's rights, not the node's.</summary>
 /// <param name="target">The target on this machine.</param>
-/// <param name="isBackup">False to allow only reading. A backup stays in the folder of one cluster, and overwrites nothing.</param>
+/// <param name="isBackup">False to allow only reading. A backup stays in the folder of one cluster, and spoils no file.</param>
 /// <param name="keep">Lets a whole backup remove the backups that are so much older. Null for none.</param>
-internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan? keep) : IBackupTarget
+/// <param name="key">The key of the backup. Null for no encryption.</param>
+internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan? keep, byte[]? key = null) : IBackupTarget
 {
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(5);
 
-    private readonly BackupRepository _repository = new(target);
+    private readonly BackupRepository _repository = new(target, key);
     private readonly ConcurrentDictionary<string, Lazy<Task<HashSet<string>>>> _earlierFiles = new();
+    private readonly ConcurrentDictionary<string, bool> _outdatedMarks = new();
     private string? _cluster;
     private Manifest? _own;
     private volatile Lazy<Task<HashSet<string>>>? _removable;      // null until the new backup exists
@@ -23,15 +26,19 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         Folder,
         Manifest,
         Chunk,
+        Mark,
     }
 
     public string Name => target.Name;
 
-    public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
+    public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+        [.. (await ListEntriesAsync(folder, cancellation)).Select(entry => entry.Name)];
+
+    public async Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation)
     {
         Require(PlaceOf(folder) is Place.Folder, "list", folder);
-        var names = await target.ListAsync(folder, cancellation);
-        return [.. names.Where(name => PlaceOf($"{folder}/{name}".TrimStart('/')) is not Place.Foreign)];
+        var entries = await target.ListEntriesAsync(folder, cancellation);
+        return [.. entries.Where(entry => PlaceOf($"{folder}/{entry.Name}".TrimStart('/')) is not Place.Foreign)];
     }
 
     public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation)
@@ -53,15 +60,17 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
             if (path == manifest.Path)
                 _removable = new(() => FindRemovableAsync(manifest, cancellation));
         }
-        else if (isNew)
+        else if (isNew || FitsItsName(path, content))
         {
             await target.WriteAsync(path, content, cancellation);
+            _outdatedMarks[path + Manifest.BadExtension] = true;
         }
     }
 
     public async Task DeleteAsync(string path, CancellationToken cancellation)
     {
-        Require(path == _own?.DraftPath || (_removable is { } removable && (await removable.Value).Contains(path)), "delete", path);
+        var isOutdated = path == _own?.DraftPath || _outdatedMarks.ContainsKey(path);
+        Require(isOutdated || (_removable is { } removable && (await removable.Value).Contains(path)), "delete", path);
         await target.DeleteAsync(path, cancellation);
     }
 
@@ -83,8 +92,13 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
         [_, "backups", var file] when file.Split('.') is [var id, "json" or "draft"] && IsId(id) => Place.Manifest,
         [_, "chunks", var generation] when IsNumber(generation) => Place.Folder,
         [_, "chunks", var generation, var name] when IsNumber(generation) && Manifest.IsHex(name, 64) => Place.Chunk,
+        [_, "chunks", var generation, var name] when IsNumber(generation) && Manifest.ChunkOf(name) is not null => Place.Mark,
         _ => Place.Foreign,
     };
+
+    // The name of a chunk is its hash, so such a file can only repair the earlier one.
+    private bool FitsItsName(string path, ReadOnlyMemory<byte> file) =>
+        _repository.Cipher.TryOpen(Path.GetFileName(path), file.ToArray(), new ByteWriter());
 
     private bool MayEnter(string cluster) =>
         Manifest.IsHex(cluster, 32) && (!isBackup || (Interlocked.CompareExchange(ref _cluster, cluster, null) ?? cluster) == cluster);
@@ -92,7 +106,8 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
     private async Task<bool> ExistedAsync(string path, CancellationToken cancellation)
     {
         var slash = path.LastIndexOf('/');
-        var earlier = _earlierFiles.GetOrAdd(path[..slash], folder => new(async () => [.. await target.ListAsync(folder, cancellation)]));
+        var earlier = _earlierFiles.GetOrAdd(
+            path[..slash], folder => new(async () => [.. await _repository.Target.ListAsync(folder, cancellation)]));
         return (await earlier.Value).Contains(path[(slash + 1)..]);
     }
 
@@ -102,7 +117,7 @@ internal sealed class LendingRules(IBackupTarget target, bool isBackup, TimeSpan
             return [];
         if (made.Time > TimeProvider.System.GetUtcNow() + ClockTolerance)
             throw new IOException($"the clock of the node says {made.Time:u}, far ahead of the command's: correct one of them");
-        var (expired, unused) = await Retention.FindAsync(_repository, made, keep.Value, cancellation);
+        var (expired, unused) = await Retention.FindAsync(_repository, made, keep.Value, made.Generation, cancellation);
         return [.. expired, .. unused];
     }
 }

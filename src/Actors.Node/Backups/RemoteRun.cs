@@ -28,7 +28,7 @@ internal static class RemoteRun
             ? context.Parsed.GetValue<double?>("--timeout")!.Value
             : DefaultTimeoutSeconds);
         using var any = context.Client.With(timeout);
-        var path = await StartAsync(any, order with { Attended = true, Lent = local is null ? null : new(local.Target.Name, local.Key) });
+        var path = await StartAsync(any, order with { Attended = true, Lent = local?.LoanFor(order) });
         var progress = new LatestProgress();
         var following = FollowAsync(any, path, order, local, progress);
         var run = await ProgressView.ShowAsync(context.Terminal, SucceededAsync(following), progress);
@@ -64,7 +64,8 @@ internal static class RemoteRun
         using var stop = new CancellationTokenSource();
         var node = client.At(client.Preferred);
         var keep = order.KeepSeconds * TimeSpan.FromSeconds(1);
-        var lending = local is null ? [] : new Lender(node, path, new(local.Target, order.Kind is "backup", keep), stop.Token).Start();
+        var rules = local is null ? null : new LendingRules(local.Target, order.Kind is "backup", keep, local.Key);
+        var lending = rules is null ? [] : new Lender(node, path, rules, stop.Token).Start();
         try
         {
             while (true)

@@ -1,16 +1,24 @@
 using System.CommandLine;
 using Actors.Backups;
 using Actors.Hosting;
+using Actors.Hosting.Http;
 using Actors.Node.Commands;
 
 namespace Actors.Node.Backups;
 
 /// <summary>A target that a command has opened on its own machine.</summary>
 /// <param name="Target">The files.</param>
-/// <param name="Key">Null for no encryption.</param>
-internal sealed record LocalTarget(IBackupTarget Target, byte[]? Key = null) : IDisposable
+/// <param name="Keys">The present key, and then the old ones. None for no encryption.</param>
+internal sealed record LocalTarget(IBackupTarget Target, params IReadOnlyList<(string Name, byte[] Key)> Keys) : IDisposable
 {
-    public BackupRepository Repository => new(Target, Key);
+    public byte[]? Key => Keys is [var present, ..] ? present.Key : null;
+
+    public BackupRepository Repository => new(Target, BackupKeys.CiphersOf(Keys), TimeProvider.System);
+
+    public TargetLoan LoanFor(NewRun order) => new(Target.Name, Key)
+    {
+        OldKeys = order.Kind is "restore" && Keys.Count > 1 ? [.. Keys.Skip(1).Select(old => old.Key)] : null,
+    };
 
     public void Dispose() => (Target as IDisposable)?.Dispose();
 }
@@ -37,8 +45,8 @@ internal sealed class TargetOptions
             throw Wrong($"--endpoint is only for s3://, but {name} is a folder");
         try
         {
-            var key = keyFile is null ? null : BackupKeys.Read(keyFile);
-            return new LocalTarget(BackupTargets.Open(UserPath.Folder(address), endpoint), key);
+            var keys = keyFile is null ? [] : BackupKeys.ReadWithOld(keyFile);
+            return new LocalTarget(BackupTargets.Open(UserPath.Folder(address), endpoint), keys);
         }
         catch (Exception e) when (e is ArgumentException or IOException)
         {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.IO.Compression;
+using Actors.Backups;
 using Actors.Node.Backups;
 
 namespace Actors.Node.Commands;
@@ -42,7 +43,8 @@ internal static class RestoreCommand
             if (parsed.GetValue(replace))
                 order = order with { Replace = true };
             var restored = await (paths.Length > 0 ? ShardRestore.RunAsync(context, order, paths) : options.RunAsync(context, order));
-            await terminal.Error.WriteLineAsync($"restored {BackupLines.Content(restored)} from {restored.Id}, as of {restored.Time:u}");
+            var source = BackupSummary.SourceOf(restored.ClusterName, restored.ClusterId, restored.Time);
+            await terminal.Error.WriteLineAsync($"restored {BackupLines.Content(restored)} from {restored.Id}, {source}");
             return ExitCode.Ok;
         }, timeoutSeconds: DaySeconds);
     }

@@ -31,6 +31,9 @@ internal interface IFileSystem
     /// <summary>Creates a file without a buffer. Other users cannot read it, if its folder is private too.</summary>
     FileStream CreatePrivateFile(string path);
 
+    /// <summary>False when the attributes of a file show that its owner cannot read it now.</summary>
+    bool IsReadable(FileInfo file);
+
     /// <summary>True when the disk or the user's quota is full.</summary>
     bool IsFull(IOException failure);
 

@@ -62,6 +62,8 @@ internal sealed partial class UnixFileSystem : IFileSystem
     public FileStream CreatePrivateFile(string path) => new(
         path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0, UnixCreateMode = OwnerOnly });
 
+    public bool IsReadable(FileInfo file) => file.UnixFileMode.HasFlag(UnixFileMode.UserRead);
+
     public bool IsFull(IOException failure) => failure.HResult == NoSpace || failure.HResult == OverQuota;
 
     public bool IsLocked(IOException failure) => failure.HResult == WouldBlock;

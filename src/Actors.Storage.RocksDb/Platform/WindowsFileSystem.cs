@@ -88,6 +88,8 @@ internal sealed partial class WindowsFileSystem : IFileSystem
 
     public FileStream CreatePrivateFile(string path) => new(path, FileMode.CreateNew, FileAccess.Write, FileShare.Read, bufferSize: 0);
 
+    public bool IsReadable(FileInfo file) => !file.Attributes.HasFlag(FileAttributes.Offline);
+
     public bool IsFull(IOException failure) => ErrorOf(failure) is Error.DiskFull or Error.HandleDiskFull or Error.DiskQuotaExceeded;
 
     public bool IsLocked(IOException failure) => ErrorOf(failure) is Error.SharingViolation;

@@ -26,8 +26,8 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
         {
             if (ListsBackups(verb, path))
                 begun = chains.Answers;
-            else if (verb is "write" && IsManifest(path))
-                _begun[path] = begun;
+            else if (verb is "write" && path.EndsWith(Manifest.DraftExtension, StringComparison.Ordinal))
+                _begun[Path.ChangeExtension(path, ".json")] = begun;
         });
     }
 

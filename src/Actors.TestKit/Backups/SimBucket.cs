@@ -11,6 +11,9 @@ internal sealed class SimBucket : IBackupTarget
 
     public SortedDictionary<string, byte[]> Files { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The paths of the files that cannot be read until they are written again.</summary>
+    public HashSet<string> Archived { get; } = [];
+
     public byte[] Key { get; set; } = [];
 
     public int ChunkBytes { get; init; } = 256;
@@ -26,7 +29,7 @@ internal sealed class SimBucket : IBackupTarget
     /// <summary>For the node with this time. A request takes effect even if the node has died or given up by then.</summary>
     /// <param name="sent">Sees the requests of this node.</param>
     public BackupRepository From(Simulation simulation, TimeProvider time, Action<string, string>? sent = null) =>
-        new(new Remote(this, simulation, time, sent), Key, time) { ChunkBytes = ChunkBytes };
+        new(new Remote(this, simulation, time, sent), [new(Key)], time) { ChunkBytes = ChunkBytes };
 
     /// <summary>The entries in a backup of key-value groups and keyspaces.</summary>
     public List<(string Part, string Key, long Revision)> EntriesOf(string backup) => RowsOf(backup).ConvertAll(row =>
@@ -54,11 +57,15 @@ internal sealed class SimBucket : IBackupTarget
         return rows;
     }
 
-    public Task WriteAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        Task.FromResult(Files[path] = content.ToArray());
+    public Task WriteAsync(string path, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    {
+        Archived.Remove(path);
+        return Task.FromResult(Files[path] = content.ToArray());
+    }
 
-    public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation) =>
-        Task.FromResult(Files.GetValueOrDefault(path)?.ToArray());
+    public Task<byte[]?> ReadAsync(string path, int maxBytes, CancellationToken cancellation) => Archived.Contains(path)
+        ? Task.FromException<byte[]?>(new UnreadableFileException($"{path} is archived"))
+        : Task.FromResult(Files.GetValueOrDefault(path)?.ToArray());
 
     public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
     {
@@ -66,6 +73,13 @@ internal sealed class SimBucket : IBackupTarget
         var below = Files.Keys.Where(path => path.StartsWith(prefix, StringComparison.Ordinal));
         return Task.FromResult<IReadOnlyList<string>>([.. below.Select(path => path[prefix.Length..].Split('/')[0]).Distinct()]);
     }
+
+    public async Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation) =>
+    [
+        .. from name in await ListAsync(folder, cancellation).ConfigureAwait(false)
+           let path = $"{folder}/{name}"
+           select new TargetEntry(name, Files.GetValueOrDefault(path)?.Length, !Archived.Contains(path)),
+    ];
 
     public Task DeleteAsync(string path, CancellationToken cancellation) => Task.FromResult(Files.Remove(path));
 
@@ -81,6 +95,9 @@ internal sealed class SimBucket : IBackupTarget
 
         public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
             SendAsync("list", folder, () => bucket.ListAsync(folder, cancellation)).Unwrap();
+
+        public Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation) =>
+            SendAsync("list", folder, () => bucket.ListEntriesAsync(folder, cancellation)).Unwrap();
 
         public Task DeleteAsync(string path, CancellationToken cancellation) =>
             SendAsync("delete", path, () => bucket.DeleteAsync(path, cancellation));

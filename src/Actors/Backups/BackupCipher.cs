@@ -36,6 +36,9 @@ internal sealed class BackupCipher
     /// <summary>Tells a wrong key from damage. Empty without a key.</summary>
     public string KeyId { get; } = "";
 
+    /// <summary>The name of the key's file, if it has one.</summary>
+    public string KeyFile { get; init; } = "";
+
     private int HeaderBytes => _encrypting is null ? 0 : NonceBytes + TagBytes;
 
     public string NameOf(ReadOnlySpan<byte> chunk) => Hash(_naming, chunk);

@@ -4,6 +4,10 @@ using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Backups;
 
+/// <summary>The cluster that works on a repository.</summary>
+/// <param name="HasRecorded">True for the id of a backup that the cluster's root has recorded.</param>
+internal sealed record BackupOwner(string ClusterId, Func<string, bool> HasRecorded);
+
 /// <summary>The backups in a target, of any number of clusters. Listing and checking need no cluster.</summary>
 /// <remarks>Each failure is an <see cref="OperationFailedException"/> with one line.</remarks>
 public sealed class BackupRepository
@@ -14,14 +18,24 @@ public sealed class BackupRepository
     /// <param name="target">Where the files are.</param>
     /// <param name="key">At least 32 random bytes that encrypt the backups. Empty for no encryption.</param>
     /// <exception cref="ArgumentException">The key is too short.</exception>
-    public BackupRepository(IBackupTarget target, ReadOnlyMemory<byte> key = default) : this(target, key, TimeProvider.System)
+    public BackupRepository(IBackupTarget target, ReadOnlyMemory<byte> key = default) : this(target, key, [])
     {
     }
 
-    internal BackupRepository(IBackupTarget target, ReadOnlyMemory<byte> key, TimeProvider time)
+    /// <summary>Touches nothing yet.</summary>
+    /// <param name="target">Where the files are.</param>
+    /// <param name="key">Encrypts new backups.</param>
+    /// <param name="oldKeys">These only open earlier backups.</param>
+    /// <exception cref="ArgumentException">A key is too short.</exception>
+    public BackupRepository(IBackupTarget target, ReadOnlyMemory<byte> key, IEnumerable<byte[]> oldKeys)
+        : this(target, [new(key.ToArray()), .. oldKeys.Select(old => new BackupCipher(old))], TimeProvider.System)
+    {
+    }
+
+    internal BackupRepository(IBackupTarget target, IReadOnlyList<BackupCipher> ciphers, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(target);
-        (Target, Cipher, Time) = (new PatientTarget(target, time), new BackupCipher(key.ToArray()), time);
+        (Target, Ciphers, Time) = (new PatientTarget(target, time), ciphers, time);
     }
 
     /// <inheritdoc cref="IBackupTarget.Name"/>
@@ -29,7 +43,17 @@ public sealed class BackupRepository
 
     internal PatientTarget Target { get; }
 
-    internal BackupCipher Cipher { get; }
+    /// <summary>For new backups.</summary>
+    internal BackupCipher Cipher => Ciphers[0];
+
+    /// <summary>That of the present key, and then those of the old keys.</summary>
+    internal IReadOnlyList<BackupCipher> Ciphers { get; private set; }
+
+    /// <summary>Reads the key files again, or throws an <see cref="IOException"/>. Null when the keys cannot change.</summary>
+    internal Func<IReadOnlyList<BackupCipher>>? ReadKeys { get; init; }
+
+    /// <summary>Null outside a cluster.</summary>
+    internal BackupOwner? Owner { get; private set; }
 
     internal TimeProvider Time { get; }
 
@@ -38,68 +62,89 @@ public sealed class BackupRepository
 
     /// <summary>The backups of all clusters, oldest first. It reads only the manifests, and needs no key.</summary>
     public async Task<IReadOnlyList<BackupSummary>> ListAsync(CancellationToken cancellation = default) =>
-        await DescribeAsync(await FindAsync(null, cancellation).ConfigureAwait(false), _ => Task.CompletedTask, cancellation)
+        await WithPresentKeys()
+            .DescribeAsync(await FindAsync(null, cancellation).ConfigureAwait(false), _ => Task.CompletedTask, cancellation)
             .ConfigureAwait(false);
 
     /// <summary>Reads every chunk. <see cref="BackupSummary.Damage"/> says for each backup why it cannot be restored.</summary>
+    /// <remarks>It marks each bad chunk in the target, so that no new backup uses it.</remarks>
     /// <param name="backup">The id of a backup; null for all. A chunk that several have is read once.</param>
     /// <param name="progress">Starts again for each backup.</param>
     /// <param name="cancellation">Stops the check.</param>
     public async Task<IReadOnlyList<BackupSummary>> CheckAsync(
         string? backup = null, IProgress<BackupProgress>? progress = null, CancellationToken cancellation = default)
     {
-        var good = new HashSet<(string Folder, string Name)>();
+        var keyed = WithPresentKeys();
+        var damages = new Dictionary<(string Folder, string Name), string?>();
         var found = await FindAsync(backup, cancellation).ConfigureAwait(false);
-        return found.Count == 0 ? throw Refused($"{Name} has no backups") : await DescribeAsync(found, ReadAllAsync, cancellation)
+        return found.Count == 0 ? throw Refused($"{Name} has no backups") : await keyed.DescribeAsync(found, ReadAllAsync, cancellation)
             .ConfigureAwait(false);
 
         async Task ReadAllAsync(Manifest manifest)
         {
-            var names = WithOwnKey(manifest).Chunks.Where(name => !good.Contains((manifest.ChunkFolder, name))).ToList();
+            var folder = manifest.ChunkFolder;
+            var names = manifest.Chunks.Where(name => !damages.ContainsKey((folder, name))).ToList();
             var share = (double)names.Count / Math.Max(1, manifest.Chunks.Count());
             var meter = new StepMeter("checking", (long)(share * manifest.Summary.Bytes), progress, Time);
-            await new ChunkReader(this, manifest, meter, cancellation).ReadAsync(names).ConfigureAwait(false);
-            good.UnionWith(names.Select(name => (manifest.ChunkFolder, name)));
+            var reader = new ChunkReader(keyed, manifest, meter, cancellation);
+            await reader.CheckAsync(names, (name, damage) => damages[(folder, name)] = damage).ConfigureAwait(false);
+            if (manifest.Chunks.Select(name => damages[(folder, name)]).FirstOrDefault(damage => damage is not null) is { } first)
+                throw Refused($"backup {manifest.Id} {first}");
         }
     }
+
+    /// <summary>A copy with the keys that the files have now. An operation uses one copy from its beginning to its end.</summary>
+    internal BackupRepository WithPresentKeys()
+    {
+        try
+        {
+            var copy = (BackupRepository)MemberwiseClone();
+            copy.Ciphers = ReadKeys?.Invoke() ?? Ciphers;
+            return copy;
+        }
+        catch (IOException e)
+        {
+            throw Refused($"actors.backup.key-file: {e.Message}");
+        }
+    }
+
+    internal BackupRepository OwnedBy(BackupOwner? owner)
+    {
+        var copy = (BackupRepository)MemberwiseClone();
+        copy.Owner = owner;
+        return copy;
+    }
+
+    /// <summary>True for a backup in the owner's folder that the owner has not made.</summary>
+    internal bool IsOfTwin(string cluster, string id) => cluster == Owner?.ClusterId && !Owner.HasRecorded(id);
+
+    // Anybody who can write to the target can make a backup without a key, so a key refuses those too.
+    internal BackupCipher CipherOf(Manifest manifest) => FindCipher(manifest) ?? throw Refused((manifest.KeyId, Cipher.KeyId) switch
+    {
+        ("", _) => $"backup {manifest.Id} is not encrypted: leave out the key if you trust it",
+        (_, "") => $"backup {manifest.Id} is encrypted: give its key",
+        _ => $"backup {manifest.Id} was made with another key, {manifest.KeyId}: give that one"
+            + (Cipher.KeyFile is "" ? "" : $", or put it beside the key file as {Cipher.KeyFile}.old-{manifest.KeyId}"),
+    });
 
     /// <summary>The manifest to restore. See <see cref="RestoreOptions.Backup"/>.</summary>
     internal async Task<Manifest> ChooseAsync(string? id, BackupSelection selection, CancellationToken cancellation)
     {
-        var newest = new List<Manifest>();
-        foreach (var cluster in (await FindAsync(id, cancellation).ConfigureAwait(false)).GroupBy(each => each.Cluster))
-        {
-            foreach (var backup in cluster.Reverse())
-            {
-                if (await ReadAsync(backup.Cluster, backup.Id, cancellation).ConfigureAwait(false) is not { } manifest || !Fits(manifest))
-                    continue;
-                newest.Add(manifest);
-                break;
-            }
-        }
-
-        // A new cluster with the old settings has made backups before anybody restores.
-        var filled = newest.FindAll(manifest => Selected(manifest).Any(part => part.Keys > 0));
-        return (filled.Count > 0 ? filled : newest) switch
-        {
-            [var only] => WithOwnKey(only),
-            [] => throw Refused(
-                $"{(id is null ? $"{Name} has no backup of" : $"backup {id} lacks")} {selection}: see 'actors backups list'"),
-            var many => throw Refused($"{Name} has backups of {many.Count} clusters: name one backup; the newest of each are "
-                + string.Join(", ", many.Select(each => $"{each.Id} ({each.Summary.Keys} keys)"))),
-        };
-
-        bool Fits(Manifest manifest) => selection.Scope is BackupScope.All or BackupScope.Journal && id is null
-            ? manifest.Selection == selection || (manifest.Selection.Scope is BackupScope.All && Selected(manifest).Any())
-            : selection.Scope is BackupScope.All || Selected(manifest).Any();
-
-        IEnumerable<SavedPart> Selected(Manifest manifest) => manifest.Parts.Where(part => selection.Includes(part.Name, part.IsKeyspace));
+        var found = await FindAsync(id, cancellation).ConfigureAwait(false);
+        var manifest = id is null
+            ? await new BackupChoice(this, selection, cancellation).ChooseAsync(found).ConfigureAwait(false)
+            : await ReadAsync(found[0].Cluster, id, cancellation).ConfigureAwait(false);
+        var needsParts = id is not null && selection.Scope is not BackupScope.All;
+        if (manifest is null || (needsParts && !manifest.PartsOf(selection).Any()))
+            throw Refused($"backup {id} lacks {selection}: see 'actors backups list'");
+        _ = CipherOf(manifest);
+        return manifest;
     }
 
     /// <summary>Null when the backup was removed meanwhile.</summary>
     internal async Task<Manifest?> ReadAsync(string cluster, string id, CancellationToken cancellation) =>
         await Target.ReadAsync(Manifest.PathOf(cluster, id), Manifest.MaxBytes, cancellation).ConfigureAwait(false) is { } file
-            ? Manifest.Decode(Manifest.PathOf(cluster, id), file, Cipher)
+            ? Manifest.Decode(Manifest.PathOf(cluster, id), file, Ciphers)
             : null;
 
     internal Task<IEnumerable<string>> IdsAsync(string cluster, CancellationToken cancellation) =>
@@ -129,12 +174,12 @@ public sealed class BackupRepository
         var summaries = new List<BackupSummary>();
         foreach (var (cluster, id) in backups)
         {
-            var summary = new BackupSummary(id, cluster, default);
+            var summary = new BackupSummary(id, cluster, default) { IsOfTwin = IsOfTwin(cluster, id) };
             try
             {
                 if (await ReadAsync(cluster, id, cancellation).ConfigureAwait(false) is not { } manifest)
                     continue;
-                summary = manifest.Summary;
+                summary = manifest.Summary with { IsOfTwin = summary.IsOfTwin, KeyFile = FindCipher(manifest)?.KeyFile ?? "" };
                 await check(manifest).ConfigureAwait(false);
                 summaries.Add(summary);
             }
@@ -149,10 +194,5 @@ public sealed class BackupRepository
         return summaries;
     }
 
-    // Anybody who can write to the target can make a backup without a key, so a key refuses those too.
-    private Manifest WithOwnKey(Manifest manifest) =>
-        manifest.KeyId == Cipher.KeyId ? manifest
-        : manifest.KeyId.Length == 0 ? throw Refused($"backup {manifest.Id} is not encrypted: leave out the key if you trust it")
-        : Cipher.KeyId.Length == 0 ? throw Refused($"backup {manifest.Id} is encrypted: give its key")
-        : throw Refused($"backup {manifest.Id} was made with another key: give that one");
+    private BackupCipher? FindCipher(Manifest manifest) => Ciphers.FirstOrDefault(cipher => cipher.KeyId == manifest.KeyId);
 }

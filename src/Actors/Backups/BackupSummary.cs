@@ -27,11 +27,27 @@ public sealed record BackupSummary(string Id, string ClusterId, DateTimeOffset T
     /// <summary>True when it needs a key.</summary>
     public bool IsEncrypted { get; init; }
 
+    /// <summary>Names the key that it needs, and tells nothing about that key. Empty without encryption.</summary>
+    public string KeyId { get; init; } = "";
+
+    /// <summary>The name of the file with that key, if a listing has found it among the key files; otherwise empty.</summary>
+    public string KeyFile { get; init; } = "";
+
+    /// <summary>The name of the cluster. Empty when the backup does not record it.</summary>
+    public string ClusterName { get; init; } = "";
+
+    /// <summary>True when a node lists a backup with its cluster's id, which a clone of the cluster has made.</summary>
+    public bool IsOfTwin { get; init; }
+
     /// <summary>Why the backup cannot be restored, as far as it was read; usually empty.</summary>
     public string Damage { get; init; } = "";
 
     /// <summary>Lines that the operator should read after this backup or restore.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The words with which each restore says where its data is from.</summary>
+    internal static string SourceOf(string clusterName, string clusterId, DateTimeOffset time) =>
+        clusterName is "" ? $"of cluster {clusterId}, as of {time:u}" : $"of cluster '{clusterName}' ({clusterId}), as of {time:u}";
 }
 
 /// <summary>How far a step has come.</summary>
@@ -55,6 +71,9 @@ public sealed record BackupStatus
 
     /// <summary>Why the last scheduled backup has failed; usually empty.</summary>
     public string Failure { get; init; } = "";
+
+    /// <summary>A line about the backups that a clone of this cluster has made in the same target; usually empty.</summary>
+    public string Twin { get; init; } = "";
 
     /// <summary>Such as "a backup on n1"; empty when nothing runs.</summary>
     public string Running { get; init; } = "";

@@ -1,18 +1,35 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Wire;
 using static Actors.Replication.Operations.GroupOperator;
 
 namespace Actors.Backups;
 
-/// <summary>Downloads and checks the chunks of a backup.</summary>
+/// <summary>Downloads and checks the chunks of a backup. It marks each bad one in the target, so that no new backup uses it.</summary>
 internal sealed class ChunkReader(BackupRepository repository, Manifest manifest, StepMeter meter, CancellationToken cancellation)
 {
     private const int MostDownloads = 4;
 
     private readonly ByteWriter _chunk = new();
+    private readonly BackupCipher _cipher = repository.CipherOf(manifest);
 
     /// <summary>Reads chunks in order.</summary>
     /// <param name="take">Gets the pairs of each chunk; null to check only.</param>
-    public async Task ReadAsync(IEnumerable<string> names, Func<List<KeyValuePair<byte[], byte[]>>, Task>? take = null)
+    public Task ReadAsync(IEnumerable<string> names, Func<List<KeyValuePair<byte[], byte[]>>, Task>? take = null) =>
+        DownloadAsync(names, async (name, download) =>
+        {
+            var pairs = take is null ? null : new List<KeyValuePair<byte[], byte[]>>();
+            if (await OpenAsync(name, download, pairs).ConfigureAwait(false) is { } damage)
+                throw Refused($"backup {manifest.Id} {damage}");
+            if (take is not null)
+                await take(pairs!).ConfigureAwait(false);
+        });
+
+    /// <summary>Reads all these chunks, also after a bad one. Reports each name with its damage, which is null for a good chunk.</summary>
+    public Task CheckAsync(IEnumerable<string> names, Action<string, string?> report) =>
+        DownloadAsync(names, async (name, download) => report(name, await OpenAsync(name, download, null).ConfigureAwait(false)));
+
+    private async Task DownloadAsync(IEnumerable<string> names, Func<string, Task<byte[]?>, Task> take)
     {
         var downloads = new Queue<(string Name, Task<byte[]?> File)>();
         foreach (var name in names)
@@ -25,17 +42,34 @@ internal sealed class ChunkReader(BackupRepository repository, Manifest manifest
         while (downloads.Count > 0)
             await NextAsync().ConfigureAwait(false);
 
-        async Task NextAsync()
+        Task NextAsync()
         {
             var (name, download) = downloads.Dequeue();
-            var file = await download.ConfigureAwait(false)
-                ?? throw Refused($"backup {manifest.Id} lacks the chunk {PathOf(name)}: use another backup");
-            var pairs = take is null ? null : new List<KeyValuePair<byte[], byte[]>>();
-            if (!repository.Cipher.TryOpen(name, file, _chunk) || !TrySplit(pairs))
-                throw Refused($"the chunk {PathOf(name)} of backup {manifest.Id} is altered: delete it, so that no new backup uses it");
-            if (take is not null)
-                await take(pairs!).ConfigureAwait(false);
+            return take(name, download);
         }
+    }
+
+    /// <summary>Returns the damage, as the end of a sentence about a backup; null for a good chunk.</summary>
+    private async Task<string?> OpenAsync(string name, Task<byte[]?> download, List<KeyValuePair<byte[], byte[]>>? pairs)
+    {
+        var damage = $"has the altered chunk {PathOf(name)}";
+        try
+        {
+            if (await download.ConfigureAwait(false) is not { } file)
+                return $"lacks the chunk {PathOf(name)}: use another backup";
+            if (_cipher.TryOpen(name, file, _chunk) && TrySplit(pairs))
+                return null;
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+        {
+            damage = $"has an unreadable chunk ({e.Message})";
+        }
+
+        var marking = repository.Target.WriteAsync(PathOf(name) + Manifest.BadExtension, default, cancellation);
+        await marking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return marking.IsCompletedSuccessfully
+            ? $"{damage}: use another backup; no new backup uses that chunk"
+            : $"{damage}: run 'actors backups check' with the right to write, so that no new backup uses that chunk";
     }
 
     private string PathOf(string name) => $"{manifest.ChunkFolder}/{name}";
@@ -48,7 +82,7 @@ internal sealed class ChunkReader(BackupRepository repository, Manifest manifest
             for (var r = new ByteReader(_chunk.Memory); r.Remaining > 0;)
             {
                 var (key, value) = (r.Block(), r.Block());
-                if (key.Span is not [Replication.StateSpace.MachineSpace, ..])
+                if (key.Span is not [StateSpace.MachineSpace, ..])
                     return false;
                 pairs?.Add(new(key.ToArray(), value.ToArray()));
                 bytes += key.Length + value.Length;

@@ -5,7 +5,7 @@ using Actors.Wire;
 
 namespace Actors.Backups;
 
-/// <summary>Cuts the pairs of a backup into chunks, and uploads those that the target lacks.</summary>
+/// <summary>Cuts the pairs of a backup into chunks, and uploads those that the target does not have whole.</summary>
 /// <remarks>The hash of a key decides whether a chunk ends there. So a change moves no ends, except those near it.</remarks>
 internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, CancellationToken cancellation)
 {
@@ -14,7 +14,9 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
     private readonly Queue<(Task Upload, ByteWriter File)> _uploads = [];
     private readonly ByteWriter _chunk = new();
     private readonly List<SavedPart> _parts = [];
-    private HashSet<string>? _present;
+    private readonly Dictionary<string, int> _sizes = [];       // of the files of this backup's chunks
+    private Dictionary<string, TargetEntry>? _listed;
+    private ByteWriter _file = new();
     private List<string> _names = [];
     private long _keys;
     private long _bytes;
@@ -55,10 +57,13 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
     public async Task<Manifest> EndAsync()
     {
         await Task.WhenAll(_uploads.Select(each => each.Upload)).ConfigureAwait(false);
-        var manifest = begun with { Parts = _parts, UploadedBytes = _uploaded };
-        return (await ListAsync().ConfigureAwait(false)).IsSupersetOf(manifest.Chunks)
-            ? manifest
-            : throw GroupOperator.Refused($"{repository.Name} has lost chunks during the backup: check the target, and back up again");
+        var listed = await ListAsync().ConfigureAwait(false);
+        if (!_sizes.Keys.All(HasArrived))
+            throw GroupOperator.Refused($"{repository.Name} has lost chunks during the backup: check the target, and back up again");
+        return begun with { Parts = _parts, UploadedBytes = _uploaded };
+
+        bool HasArrived(string name) =>
+            listed.GetValueOrDefault(name) is { IsReadable: true } entry && (entry.Bytes is null || entry.Bytes == _sizes[name]);
     }
 
     private bool EndsChunk(in StatePiece last)
@@ -70,21 +75,37 @@ internal sealed class ChunkWriter(BackupRepository repository, Manifest begun, C
 
     private async Task EndChunkAsync()
     {
-        _present ??= await ListAsync().ConfigureAwait(false);
+        _listed ??= await ListAsync().ConfigureAwait(false);
         var name = repository.Cipher.NameOf(_chunk.Written);
         _names.Add(name);
-        if (_present.Add(name))
-        {
-            var (earlier, file) = _uploads.Count == MostUploads ? _uploads.Dequeue() : (Task.CompletedTask, new ByteWriter());
-            await earlier.ConfigureAwait(false);
-            repository.Cipher.Seal(_chunk.Written, file);
-            _uploaded += file.Length;
-            _uploads.Enqueue((repository.Target.WriteAsync($"{begun.ChunkFolder}/{name}", file.Memory, cancellation), file));
-        }
-
+        repository.Cipher.Seal(_chunk.Written, _file);      // also for a chunk that the target has, because this gives its right size
         _chunk.Truncate(0);
+
+        var isRepeated = !_sizes.TryAdd(name, _file.Length);
+        var isMarkedBad = _listed.ContainsKey(name + Manifest.BadExtension);
+        var isWhole = !isMarkedBad && _listed.GetValueOrDefault(name) == new TargetEntry(name, _file.Length);
+        if (isRepeated || isWhole)
+            return;
+
+        var (earlier, free) = _uploads.Count == MostUploads ? _uploads.Dequeue() : (Task.CompletedTask, new ByteWriter());
+        await earlier.ConfigureAwait(false);
+        _uploaded += _file.Length;
+        _uploads.Enqueue((UploadAsync($"{begun.ChunkFolder}/{name}", _file.Memory, isMarkedBad), _file));
+        _file = free;
     }
 
-    private async Task<HashSet<string>> ListAsync() =>
-        [.. await repository.Target.ListAsync(begun.ChunkFolder, cancellation).ConfigureAwait(false)];
+    private async Task UploadAsync(string path, ReadOnlyMemory<byte> file, bool isMarkedBad)
+    {
+        await repository.Target.WriteAsync(path, file, cancellation).ConfigureAwait(false);
+        if (!isMarkedBad)
+            return;
+
+        // A mark that stays only costs another upload.
+        var deletion = repository.Target.DeleteAsync(path + Manifest.BadExtension, cancellation);
+        await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<Dictionary<string, TargetEntry>> ListAsync() =>
+        (await repository.Target.ListEntriesAsync(begun.ChunkFolder, cancellation).ConfigureAwait(false))
+            .DistinctBy(entry => entry.Name).ToDictionary(entry => entry.Name);
 }

@@ -47,6 +47,9 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     public const string DraftExtension = ".draft";
 
+    /// <summary>An empty file with a chunk's name and this extension says that the chunk was found bad.</summary>
+    public const string BadExtension = ".bad";
+
     private const int Format = 1;
 
     private static readonly JsonSerializerOptions Json = new()
@@ -58,6 +61,11 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
         RespectRequiredConstructorParameters = true,
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
     };
+
+    public string ClusterName { get; init; } = "";
+
+    /// <summary>The newest backup in the folder that the cluster had not recorded when it made this one; usually empty.</summary>
+    public string TwinBackup { get; init; } = "";
 
     public BackupSelection Selection { get; init; } = new();
 
@@ -87,6 +95,8 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
         Bytes = Parts.Sum(part => part.Bytes),
         UploadedBytes = UploadedBytes,
         IsEncrypted = KeyId.Length > 0,
+        KeyId = KeyId,
+        ClusterName = ClusterName,
     };
 
     /// <summary>Ids sort by their time.</summary>
@@ -103,8 +113,15 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     public static bool IsHex(string? name, int length) => name?.Length == length && name.All(char.IsAsciiHexDigitLower);
 
-    /// <summary>Reads a file. The signature counts only if <paramref name="cipher"/> has the key of the backup.</summary>
-    public static Manifest Decode(string path, byte[] file, BackupCipher cipher)
+    /// <summary>The name of the chunk that a file holds, or marks as bad. Null for any other file.</summary>
+    public static string? ChunkOf(string file)
+    {
+        var name = file.EndsWith(BadExtension, StringComparison.Ordinal) ? file[..^BadExtension.Length] : file;
+        return IsHex(name, 64) ? name : null;
+    }
+
+    /// <summary>Reads a file. The signature counts only if one of the ciphers has the key of the backup.</summary>
+    public static Manifest Decode(string path, byte[] file, params IEnumerable<BackupCipher> ciphers)
     {
         try
         {
@@ -115,7 +132,7 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
             var plain = new BackupCipher([]);
             if (plain.SignatureOf(content) == signed.Checksum && signed.Backup.Deserialize<Manifest>(Json) is { } read
                 && (read.Path == path || read.DraftPath == path)
-                && (read.KeyId != cipher.KeyId || cipher.SignatureOf(content) == signed.Signature)
+                && IsAuthentic(read, content, signed.Signature)
                 && read.Parts.All(part => part is not null && Name.IsValid(part.Name)) && read.Chunks.All(name => IsHex(name, 64)))
             {
                 return read;
@@ -127,7 +144,12 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
         }
 
         throw Refused($"the manifest {path} is altered: use another backup, and delete that file");
+
+        bool IsAuthentic(Manifest read, ReadOnlySpan<byte> content, string signature) =>
+            ciphers.FirstOrDefault(each => each.KeyId == read.KeyId) is not { } cipher || cipher.SignatureOf(content) == signature;
     }
+
+    public IEnumerable<SavedPart> PartsOf(BackupSelection wanted) => Parts.Where(part => wanted.Includes(part.Name, part.IsKeyspace));
 
     public byte[] Encode(BackupCipher cipher)
     {

@@ -1,13 +1,17 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 
 namespace Actors.Backups;
 
 /// <summary>Gives each request to a target a time limit, and turns its failures into an <see cref="OperationFailedException"/>.</summary>
+/// <remarks>A request is tried again after a transient failure, until its time is over.</remarks>
 internal sealed class PatientTarget(IBackupTarget target, TimeProvider time) : IBackupTarget
 {
     private static readonly TimeSpan FileLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan ListLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(8);
 
     public string Name => target.Name;
 
@@ -20,28 +24,48 @@ internal sealed class PatientTarget(IBackupTarget target, TimeProvider time) : I
     public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
         EndedAsync(stop => target.ListAsync(folder, stop), ListLimit, cancellation).Unwrap();
 
-    public Task DeleteAsync(string path, CancellationToken cancellation) =>
-        EndedAsync(stop => target.DeleteAsync(path, stop), FileLimit, cancellation);
+    public Task<IReadOnlyList<TargetEntry>> ListEntriesAsync(string folder, CancellationToken cancellation) =>
+        EndedAsync(stop => target.ListEntriesAsync(folder, stop), ListLimit, cancellation).Unwrap();
 
-    private async Task<T> EndedAsync<T>(Func<CancellationToken, T> start, TimeSpan limit, CancellationToken cancellation)
+    // A failed deletion may still arrive, after a later backup has written that chunk again. So the caller must learn of each failure.
+    public Task DeleteAsync(string path, CancellationToken cancellation) =>
+        EndedAsync(stop => target.DeleteAsync(path, stop), FileLimit, cancellation, mayRetry: false);
+
+    private async Task<T> EndedAsync<T>(
+        Func<CancellationToken, T> start, TimeSpan limit, CancellationToken cancellation, bool mayRetry = true)
         where T : Task
     {
         cancellation.ThrowIfCancellationRequested();
         using var stop = new CancellationTokenSource(limit, time);
         using var link = cancellation.Register(stop.Cancel);
+        var timedOut = $"{Name} has not answered within {limit.TotalSeconds} s";
         try
         {
-            var request = start(stop.Token);
-            await request.WaitAsync(stop.Token).ConfigureAwait(false);
-            return request;
+            for (var backoff = FirstBackoff; ; backoff = backoff < LongestBackoff ? 2 * backoff : backoff)
+            {
+                try
+                {
+                    var request = start(stop.Token);
+                    await request.WaitAsync(stop.Token).ConfigureAwait(false);
+                    return request;
+                }
+                catch (TransientTargetException e) when (mayRetry)
+                {
+                    timedOut = $"{LineOf(e)} (tried for {limit.TotalSeconds} s)";
+                }
+
+                await time.PauseAsync(backoff, stop.Token).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new OperationFailedException(Outcome.Unavailable, $"{Name} has not answered within {limit.TotalSeconds} s");
+            throw new OperationFailedException(Outcome.Unavailable, timedOut);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new OperationFailedException(Outcome.Unavailable, $"{Name}: {e.Message.ReplaceLineEndings(" ")}");
+            throw new OperationFailedException(e is UnreadableFileException ? Outcome.Failed : Outcome.Unavailable, LineOf(e));
         }
     }
+
+    private string LineOf(Exception failure) => $"{Name}: {failure.Message.ReplaceLineEndings(" ")}";
 }

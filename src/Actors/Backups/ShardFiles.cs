@@ -27,7 +27,10 @@ internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProg
             all.Add(await ReadAsync(file, null).ConfigureAwait(false));
         var shards = InOrder(all);
         var (time, hash) = (shards.Max(shard => shard.Info.Time), shards.Aggregate(UInt128.Zero, (sum, shard) => sum ^ shard.Id));
-        var begun = new Manifest($"{Manifest.IdOf(time, 0)}-{(ulong)hash:x16}", $"{hash:x32}", time, 0, repository.Cipher.KeyId);
+        var begun = new Manifest($"{Manifest.IdOf(time, 0)}-{(ulong)hash:x16}", $"{hash:x32}", time, 0, repository.Cipher.KeyId)
+        {
+            ClusterName = string.Join(", ", shards.Select(shard => shard.Info.Cluster).Distinct()),
+        };
         var writer = new ChunkWriter(repository, begun with { Selection = new(BackupScope.Keyspace, keyspace) }, cancellation);
         var meter = new StepMeter("reading", shards.Sum(shard => shard.Info.Bytes), progress, repository.Time);
         var homes = new SortedSet<string>(StringComparer.Ordinal);

@@ -25,7 +25,7 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     private static readonly TimeSpan VerifyLimit = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    public BackupRepository? Backups => self.Root?.Backups.Plan.To;
+    public BackupRepository? Backups => self.Root?.Backups.Repository;
 
     public BackupStatus BackupStatus => self.Root?.Backups.Status ?? new();
 

@@ -112,6 +112,32 @@ public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
     }
 
     [LongFact]
+    public async Task The_third_release_and_this_version_take_turns_on_one_target()
+    {
+        var released = await ReleasedCommit.BuildAsync(ReleasedCommit.Third);
+        await RealCluster.WithAsync(output, build: released, test: async cluster =>
+        {
+            var (legacy, node, current) = (cluster.Nodes[0], cluster.Nodes[1], NodeBuild.Current);
+            node.Kill();
+            node.Start(current);
+            await cluster.WholeAsync();
+            foreach (var (server, command) in new[] { (legacy, current), (node, released), (legacy, released), (node, current) })
+            {
+                await FillAsync(server);
+                await RunAsync(command, "backup", "--all", "--to", Target, "--at", server.Http.Url);
+            }
+
+            Assert.Equal(4, (await RunAsync(released, "backups", "check", Target)).Output.TrimEnd().Split('\n').Length);
+            await node.CommandAsync("backup", "--all", "--to", Target, "--keep", "0.001s").SucceedsAsync("uploaded 0.0 kB");
+            Assert.Single(Directory.GetFiles(Target, "*.json", SearchOption.AllDirectories));
+            await RequireRestorableAsync(node);
+        });
+
+        Task<CommandResult> RunAsync(NodeBuild build, params string[] words) =>
+            NodeProgram.RunAsync([.. build.CommandLine, .. words], _scratch.Path).SucceedsAsync();
+    }
+
+    [LongFact]
     public async Task The_page_shows_the_timers_of_a_keyspace_and_the_paused_ones_of_its_restored_copy()
     {
         Needs.Chromium();

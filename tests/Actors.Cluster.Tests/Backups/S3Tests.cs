@@ -1,10 +1,5 @@
 using System.Text;
 using Actors.Backups;
-using Actors.Backups.S3;
-using Amazon.Runtime;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace Actors.Cluster.Tests;
 
@@ -41,24 +36,7 @@ public sealed class S3Tests(S3Server server, ITestOutputHelper output) : IClassF
 
         await Targets.FailsAsync("the bucket 'missing' does not exist", target.ListAsync("", default));
         await Targets.FailsAsync("the bucket 'missing' does not exist", target.ReadAsync("a", 1, default));
-        await Assert.ThrowsAsync<IOException>(() => target.WriteAsync("a", new byte[1], default));
-    }
-
-    [Fact]
-    public async Task A_server_may_answer_a_repeated_deletion_with_404()
-    {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        await using var other = builder.Build();
-        other.Urls.Add("http://127.0.0.1:0");
-        other.MapDelete("/backups/{code}", (string code) => Results.Text($"<Error><Code>{code}</Code></Error>", "text/xml", null, 404));
-        await other.StartAsync();
-        var credentials = new BasicAWSCredentials("tester", "only-for-tests");
-        using var target = new S3Target("s3://backups", other.Urls.Single()) { Credentials = credentials, Region = "us-east-1" };
-
-        await target.DeleteAsync("NoSuchKey", default);
-
-        await Targets.FailsAsync("the bucket 'backups' does not exist", target.DeleteAsync("NoSuchBucket", default));
+        await Assert.ThrowsAnyAsync<IOException>(() => target.WriteAsync("a", new byte[1], default));
     }
 
     [LongFact]

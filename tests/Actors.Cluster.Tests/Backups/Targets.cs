@@ -21,6 +21,7 @@ internal static class Targets
         Assert.Equal(large[1..], await target.ReadAsync("a/b/large", large.Length - 1, default));
         Assert.Empty((await target.ReadAsync("a/b.json", 0, default))!);
         await FailsAsync("at most 9 are expected", target.ReadAsync("a/b/large", 9, default));
+        Assert.Equal([new TargetEntry("large", large.Length - 1)], await target.ListEntriesAsync("a/b", default));
         Assert.Equal(["a"], await target.ListAsync("", default));
         Assert.Equal(["b", "b.json"], (await target.ListAsync("a", default)).Order());
         await target.DeleteAsync("a/b/large", default);
@@ -36,7 +37,7 @@ internal static class Targets
 
     public static async Task FailsAsync(string line, Task request)
     {
-        var message = (await Assert.ThrowsAsync<IOException>(() => request)).Message;
+        var message = (await Assert.ThrowsAnyAsync<IOException>(() => request)).Message;
         Assert.True(message.Contains(line, StringComparison.Ordinal) && !message.Contains('\n'), message);
     }
 }

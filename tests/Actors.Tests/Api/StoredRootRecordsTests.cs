@@ -34,4 +34,13 @@ public sealed class StoredRootRecordsTests
             Line("awaited", RootFields.Encode(new Awaited([nodes[0]], [nodes[1]], false).Write)),
         ]);
     }
+
+    [Fact]
+    public void The_records_of_backups_keep_their_layout()
+    {
+        var record = new BackupRecord { Holder = 7, Node = new NodeId("n1"), Work = "a backup", LastGoodId = "2", AdoptedThrough = "1" };
+        var ledger = new BackupLedger([new(Writer: 5, Number: 9)], Forgotten: 3, Twin: "twin");
+
+        Require("StoredBackupRecords", [Line(BackupRecord.Key, record.ToRow().Value), Line(BackupLedger.Key, ledger.ToRow().Value)]);
+    }
 }

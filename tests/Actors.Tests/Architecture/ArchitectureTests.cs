@@ -28,7 +28,7 @@ public sealed class ArchitectureTests
         ["Typed"] = ["Membership", "Replication", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
         ["Sharding"] = ["Membership", "Replication", "Storage", "Wire"],
-        ["Backups"] = ["Membership", "Replication", "Sharding", "Wire"],
+        ["Backups"] = ["Membership", "Replication", "Sharding", "Timing", "Wire"],
         ["Clustering"] = ["Backups", "Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],
     };
 

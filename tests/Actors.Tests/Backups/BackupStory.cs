@@ -54,6 +54,30 @@ public abstract class BackupStory : IDisposable
         Cluster.Wait(15);
     }
 
+    private protected List<SortedTable[]> TakeImages()
+    {
+        var images = Cluster.Members.Select(member => member.TakeImage()).ToList();
+        Cluster.Members.ToList().ForEach(member => member.Start());
+        Cluster.Wait(15);
+        return images;
+    }
+
+    /// <summary>Starts all nodes from these images in a network of their own, a day after the last cluster.</summary>
+    private protected void BeginFrom(List<SortedTable[]> images)
+    {
+        var settings = Cluster.Settings;
+        Cluster.Dispose();
+        Cluster = new SimCluster(++_clusters, settings);
+        SimDefinitions.AddTo(Cluster);
+        foreach (var (node, image) in settings.FirstNodes.Zip(images))
+        {
+            Cluster.MachineAt(node.Value).Clock.WallOffset = TimeSpan.FromDays(_clusters);
+            Cluster.Add(node.Value).StartFrom(image);
+        }
+
+        Cluster.Wait(15);
+    }
+
     /// <summary>Begins a cluster, writes "saved" everywhere, and backs it up.</summary>
     private protected BackupSummary BeginAndBackUp()
     {

@@ -63,10 +63,10 @@ public sealed class RestoreStoryTests : BackupStory
     }
 
     [Theory]
-    [InlineData("wrong key", "backup .* was made with another key: give that one")]
+    [InlineData("wrong key", "backup .* was made with another key, [0-9a-f]{8}: give that one")]
     [InlineData("no key", "backup .* is encrypted: give its key")]
     [InlineData("missing", "backup .* lacks the chunk .*: use another backup")]
-    [InlineData("altered", "the chunk .* is altered: delete it, so that no new backup uses it")]
+    [InlineData("altered", "backup .* has the altered chunk .*: use another backup; no new backup uses that chunk")]
     [InlineData("vanished", "bucket has no backup of everything: see 'actors backups list'")]
     [InlineData("clock", "the clock of n1 says .*, before the backup: .*")]
     public void A_restore_that_cannot_succeed_changes_nothing(string trouble, string line)

@@ -38,12 +38,18 @@ public sealed class RetentionStoryTests : BackupStory
         Cluster.Await(BackUp(ForSeconds));
     }
 
-    [Fact]
-    public void A_failed_backup_removes_nothing_when_the_last_good_one_lacks_chunks()
+    [Theory]
+    [InlineData("missing")]
+    [InlineData("cut short")]
+    public void A_failed_backup_removes_nothing_when_the_last_good_one_has_a_bad_chunk(string damage)
     {
         var earlier = Chunks;
         Cluster.Await(BackUp());
-        Bucket.Files.Remove(Chunks.Except(earlier).First());
+        var chunk = Chunks.Except(earlier).First();
+        if (damage == "missing")
+            Bucket.Files.Remove(chunk);
+        else
+            Bucket.Files[chunk] = Bucket.Files[chunk][..^1];
         Fill();
 
         ShouldFail(BackUp(ForSeconds), "bucket: full");

@@ -89,6 +89,81 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_backup_repairs_the_bad_chunks_of_a_lent_folder_and_uploads_no_good_one_again()
+    {
+        await StartAsync();
+        await File.WriteAllTextAsync($"{Root}/key", new string('k', 32));
+        var target = $"{Root}/lent --key-file {Root}/key";
+        await RunAsync("put a 1");
+        await RunAsync($"backup --all --to {target}");
+        var chunk = Directory.GetFiles($"{Root}/lent", "*", SearchOption.AllDirectories).Single(file => !Path.HasExtension(file));
+        var whole = await File.ReadAllBytesAsync(chunk);
+
+        await File.WriteAllBytesAsync(chunk, whole[..^1]);
+        await RunAsync($"backup --all --to {target}");
+        await RunAsync($"backups check {target}");
+
+        await File.WriteAllBytesAsync(chunk, new byte[whole.Length]);
+        Assert.Contains("no new backup uses that chunk", await RunAsync($"backups check {target}", 1));
+        await RunAsync($"backup --all --to {target}");
+        await RunAsync($"backups check {target}");
+
+        var repaired = await File.ReadAllBytesAsync(chunk);
+        await RunAsync($"backup --all --to {target}");
+        Assert.Equal(repaired, await File.ReadAllBytesAsync(chunk));        // each upload has another nonce
+    }
+
+    [Fact]
+    public async Task A_replaced_key_acts_without_a_restart_and_the_old_one_opens_the_earlier_backups()
+    {
+        var key = Path.Combine(Root, "backup.key");
+        await File.WriteAllTextAsync(key, new string('a', 32));
+        await StartAsync(key);
+        await RunAsync("put a old");
+        var earlier = (await RunAsync("backup --all")).Split('\n')[0].Trim();
+
+        File.Move(key, $"{Root}/saved");
+        Assert.Contains("actors.backup.key-file: the key file", await RunAsync("backup --all", 1));
+        await File.WriteAllTextAsync(key, new string('b', 32));
+        await RunAsync("backup --all");
+        Assert.Matches(@"with another key, (\w{8}): .* as backup.key.old-\1\s+\S+  good", await RunAsync("backups check", 1));
+        File.Move($"{Root}/saved", $"{key}.old-1");
+
+        await RunAsync("backups check");
+        Assert.Matches(@"key (\w{8}); the key is in backup.key.old-1\s+.*with key (?!\1).*backup.key\s", await RunAsync("backups list"));
+        foreach (var (name, source) in new[] { ("own", ""), ("lent", $" --from {Root}/own --key-file {key}") })
+        {
+            var line = await RunAsync($"restore --group default --as {name} --backup {earlier}{source}");
+            Assert.Matches($@"from {earlier}, of cluster '.+' \(\w{{32}}\), as of 2", line);
+            Assert.Equal("old", (await RunAsync($"get a --group {name}")).TrimEnd());
+        }
+    }
+
+    [Fact]
+    public async Task A_lent_target_is_asked_again_after_a_transient_failure()
+    {
+        await StartAsync();
+        var run = await StartRunAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var failure = new StringContent("slow down") { Headers = { { LentTarget.TransientHeader, "true" } } };
+
+        await TakeRequestAsync();
+        await http.PutAsync($"{Node.Url}{run}/requests/1?result=failed", failure);
+
+        Assert.StartsWith("2 list ", await TakeRequestAsync());
+
+        async Task<string> TakeRequestAsync()
+        {
+            while (true)
+            {
+                if ((await Node.SendAsync($"POST {run}/requests")).Headers.TryGetValues(LentTarget.Header, out var lines))
+                    return lines.Single();
+                Assert.Equal("running", (await JsonAsync($"GET {run}")).GetProperty("state").GetString());
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_run_names_no_target_and_ends_by_a_failure_or_a_cancellation()
     {
         await StartAsync();
@@ -140,13 +215,13 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
             Assert.Equal(value, await (await Node.SendAsync($"GET /v1/keyspaces/a/keys/{key}")).TextAsync());
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(string keyFile = "")
     {
         _node = new WebNode
         {
             Replication = options =>
             {
-                options.Backup = new() { To = $"{Root}/own" };
+                options.Backup = new() { To = $"{Root}/own", KeyFile = keyFile };
                 options.AddKeyspace("k", () => new KeyValueMachine(), keyspace => keyspace with { Shards = 8 });
             },
         };

@@ -95,8 +95,8 @@ function showMargin() {
     lines.push(`and ${count(cluster.stuck.length - STUCK_SHOWN)} more, which 'actors status' lists`);
   if (lines.length === 0)
     wholeAt = performance.now();
-  const { failure, awaitedRestore } = cluster.backup ?? {};
-  const lasting = [awaitedRestore, failure && `the last scheduled backup has failed: ${failure}`].filter(Boolean);
+  const { failure, awaitedRestore, twin } = cluster.backup ?? {};
+  const lasting = [awaitedRestore, twin, failure && `the last scheduled backup has failed: ${failure}`].filter(Boolean);
   const shown = performance.now() - wholeAt < STUCK_AFTER_MS ? lasting : [...lasting, ...lines];
   keyed(byId("stuck"), shown, (_, i) => i, () => html("li", {}), say);
   keyed(byId("backlogs"), cluster.backlogs, (_, i) => i, () => html("li", {}), say);

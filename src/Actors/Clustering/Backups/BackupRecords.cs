@@ -35,6 +35,10 @@ internal sealed record BackupRecord
 
     public string Failure { get; init; } = "";
 
+    /// <summary>Legacy ids up to this one are the cluster's own; all are while it is empty.</summary>
+    /// <remarks>A legacy node drops this field when it takes the lock. So the cluster adopts the backups of that node too.</remarks>
+    public string AdoptedThrough { get; init; } = "";
+
     public static BackupRecord In(RootCopy copy) => copy.Rows.TryGetValue(Key, out var row) ? RootFields.Decode(row.Value, Read) : new();
 
     public bool IsHeldIn(RootCopy copy) => Holder != 0 && copy.Node(Node)?.Card.Start == Start && !copy.IsGone(Node);
@@ -51,6 +55,7 @@ internal sealed record BackupRecord
         w.Int64(LastGoodTime.UtcTicks);
         w.Int64(ScheduledAt.UtcTicks);
         w.Text(Failure[..Math.Min(Failure.Length, 1024)]);
+        w.Text(AdoptedThrough);
     }));
 
     private static BackupRecord Read(ref ByteReader r) => new()
@@ -65,6 +70,7 @@ internal sealed record BackupRecord
         LastGoodTime = new DateTimeOffset(r.Int64(), TimeSpan.Zero),
         ScheduledAt = new DateTimeOffset(r.Int64(), TimeSpan.Zero),
         Failure = r.Text(),
+        AdoptedThrough = r.Remaining > 0 ? r.Text() : "",
     };
 }
 

@@ -8,7 +8,8 @@ using Actors.Timing;
 namespace Actors.Clustering;
 
 /// <summary>One backup under the lock: the cut, the chunks, the manifest, and then the removal of old backups.</summary>
-internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock held, Jobs jobs, BackupRepository repository)
+/// <param name="process">See <see cref="BackupSerial.Writer"/>.</param>
+internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock held, Jobs jobs, BackupRepository repository, int process)
 {
     private const int MostDeletions = 8;
 
@@ -16,6 +17,9 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
     private static readonly TimeSpan LongestBurst = TimeSpan.FromMilliseconds(100);
 
     private readonly List<string> _warnings = [];
+    private readonly TwinGuard _twins = new(repository, jobs.Stopping);
+    private BackupLedger _ledger = BackupLedger.In(self.Root!.Local.Copy);
+    private long _generation = held.Record.Generation;
     private Task _draftDeletion = Task.CompletedTask;
     private TimeSpan _dueAt;
 
@@ -23,16 +27,19 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
 
     public async Task<BackupSummary> RunAsync(BackupOptions options, IProgress<BackupProgress>? progress)
     {
-        var cluster = ClusterIdentity.TextOf(self.Root!.Local.Identity!.Id);
+        var cluster = repository.Owner!.ClusterId;
         var earlier = await repository.IdsAsync(cluster, Stop).ConfigureAwait(false);   // no client waits for a target that does not answer
+        await AvoidTwinsAsync(earlier).ConfigureAwait(false);
+        var own = earlier.Where(id => !repository.IsOfTwin(cluster, id)).ToList();
         Manifest manifest;
         try
         {
             manifest = await CutAndSaveAsync(cluster, options, progress).ConfigureAwait(false);
+            await RecordAsync(manifest, own).ConfigureAwait(false);
             await PublishAsync(manifest).ConfigureAwait(false);
         }
         catch (OperationFailedException) when (
-            options.Keep is { } keep && earlier.Any(id => Manifest.IsOlder(id, keep, held.Record.LastGoodTime)))
+            options.Keep is { } keep && own.Any(id => Manifest.IsOlder(id, keep, held.Record.LastGoodTime)))
         {
             await MakeRoomAsync(cluster, keep).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
@@ -53,6 +60,22 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         return manifest.Summary with { Warnings = _warnings };
     }
 
+    private async Task AvoidTwinsAsync(IEnumerable<string> earlier)
+    {
+        if (await _twins.BeginAsync(earlier, _generation).ConfigureAwait(false))
+            _generation += parts.Random.Next(1 << 10, int.MaxValue);       // random, because both twins may leave at once
+        if (_twins.Alarm is not "")
+            _warnings.Add(_twins.Alarm);
+
+        // An operator's backup into another target must not end the alarm of the schedule.
+        var setsAlarm = parts.Backups.Every is null || parts.Backups.To!.Name == repository.Name;
+        var alarm = setsAlarm ? _twins.Alarm : _ledger.Twin;
+        if (alarm == _ledger.Twin && _generation == held.Record.Generation)
+            return;
+        _ledger = _ledger with { Twin = alarm };
+        await held.ChangeAsync(record => record with { Generation = _generation }, _ledger.ToRow()).ConfigureAwait(false);
+    }
+
     private async Task<Manifest> CutAndSaveAsync(string cluster, BackupOptions options, IProgress<BackupProgress>? progress)
     {
         var (clients, keeping, reader) = (new BackupClients(self, parts), jobs.Part(), (CutReader?)null);
@@ -68,8 +91,12 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
             _warnings.AddRange(cut.Layout.Unfinished.Select(copy => $"{copy} is not saved, because its restore is not complete"));
             reader = new CutReader(self, clients, cut, Stop);
             keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
-            var id = Manifest.IdOf(time, (int)(cut.Id & 0xffff));
-            var begun = new Manifest(id, cluster, time, held.Record.Generation, repository.Cipher.KeyId);
+            var id = $"{Manifest.IdOf(time, (int)(cut.Id & 0xffff))}-{_ledger.NextOf(process)}";
+            var begun = new Manifest(id, cluster, time, _generation, repository.Cipher.KeyId)
+            {
+                ClusterName = self.Replicas.Path.Address.System,
+                TwinBackup = _twins.Newest,
+            };
             var writer = new ChunkWriter(repository, begun with { Selection = options.Selection, LeftOut = [.. cut.LeftOut] }, Stop);
             var meter = new StepMeter("saving", progress is null ? 0 : await EstimateAsync(cut).ConfigureAwait(false), progress, self.Time);
             foreach (var set in cut.Layout.Sets.Where(set => set.Owners.Any(cut.Marks.ContainsKey)))
@@ -115,11 +142,21 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
         return _dueAt - now > LongestBurst / 10 ? self.Time.PauseAsync(_dueAt - now, Stop) : Task.CompletedTask;
     }
 
+    // The record comes before any file with the id. Otherwise a crash would leave a backup that looks like a twin's.
+    private Task RecordAsync(Manifest manifest, List<string> earlier)
+    {
+        var newest = earlier.Append(manifest.Id).Max(StringComparer.Ordinal)!;
+        return held.ChangeAsync(
+            record => record.AdoptedThrough is "" ? record with { AdoptedThrough = newest } : record,
+            _ledger.With(_ledger.NextOf(process)).ToRow());
+    }
+
     // The manifest may arrive after the lock is lost. Each later holder finds the draft, and spares its chunks.
     private async Task PublishAsync(Manifest manifest)
     {
         var (target, file) = (repository.Target, manifest.Encode(repository.Cipher));
         await target.WriteAsync(manifest.DraftPath, file, Stop).ConfigureAwait(false);
+        await _twins.RequireUndisturbedAsync(manifest).ConfigureAwait(false);
         await held.ConfirmAsync().ConfigureAwait(false);
         await target.WriteAsync(manifest.Path, file, self.Jobs.Stopping).ConfigureAwait(false);
         await held.ChangeAsync(record => manifest.IsWhole ? record with { LastGoodId = manifest.Id, LastGoodTime = manifest.Time } : record)
@@ -131,16 +168,16 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
     // A full target takes no backup, so a shorter keep must count without one. Ages count from the last good backup, which stays.
     private async Task MakeRoomAsync(string cluster, TimeSpan keep)
     {
-        if (await repository.ReadAsync(cluster, held.Record.LastGoodId, Stop).ConfigureAwait(false) is { } last
-            && !last.Chunks.Except(await repository.Target.ListAsync(last.ChunkFolder, Stop).ConfigureAwait(false)).Any())
-        {
-            await RemoveOldAsync(last, keep).ConfigureAwait(false);
-        }
+        if (await repository.ReadAsync(cluster, held.Record.LastGoodId, Stop).ConfigureAwait(false) is not { } last)
+            return;
+        var reader = new ChunkReader(repository, last, new StepMeter("checking", 0, null, self.Time), Stop);
+        await reader.ReadAsync(last.Chunks).ConfigureAwait(false);      // the others go only if this one can be restored
+        await RemoveOldAsync(last, keep).ConfigureAwait(false);
     }
 
     private async Task RemoveOldAsync(Manifest last, TimeSpan keep)
     {
-        var (expired, unused) = await Retention.FindAsync(repository, last, keep, Stop).ConfigureAwait(false);
+        var (expired, unused) = await Retention.FindAsync(repository, last, keep, _generation, Stop).ConfigureAwait(false);
         await held.ConfirmAsync().ConfigureAwait(false);
         await DeleteAsync(expired).ConfigureAwait(false);
         if (unused.Count == 0)

@@ -18,14 +18,22 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
     private string _whyNotRestored = "";
     private DateTimeOffset? _scheduledAt;       // as this node saw it last
     private TimeSpan _notBefore;
+    private int? _process;
 
     public BackupPlan Plan => parts.Backups;
+
+    /// <summary>The target of the settings. Its listings mark the backups of a twin.</summary>
+    public BackupRepository? Repository => Plan.To?.OwnedBy(Owner);
 
     public BackupStatus Status => BackupRecord.In(Copy) is var record && record.LastGoodId.Length > 0
         ? StatusOf(record) with { LastGoodId = record.LastGoodId, LastGoodTime = record.LastGoodTime }
         : StatusOf(record);
 
     private RootCopy Copy => self.Root!.Local.Copy;
+
+    private BackupOwner? Owner => self.Root!.Local.Identity is { } identity
+        ? new BackupOwner(ClusterIdentity.TextOf(identity.Id), id => BackupLedger.HasRecorded(Copy, id))
+        : null;
 
     private bool AwaitsRestore => RestoreRecord.In(Copy, RestoreRecord.First) is { Phase: not RestorePhase.Done };
 
@@ -48,7 +56,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
             "a backup",
             (held, jobs) => AwaitsRestore
                 ? throw new OperationFailedException(Outcome.Unavailable, RestoreRecord.Awaited)
-                : new BackupRun(self, parts, held, jobs, to).RunAsync(options, progress),
+                : NewBackup(held, jobs, to).RunAsync(options, progress),
             cancellation);
     }
 
@@ -65,7 +73,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
             RequireValid(options.Selection with { Name = options.As });
         return LockedAsync(
             "a restore",
-            (held, jobs) => new RestoreRun(self, parts.Random, held, from, progress, jobs.Stopping).RunAsync(options, KeyOf()),
+            (held, jobs) => new RestoreRun(self, parts.Random, held, Open(from), progress, jobs.Stopping).RunAsync(options, KeyOf()),
             cancellation);
 
         string KeyOf() => !AwaitsRestore ? $"{RestoreRecord.Prefix}{options.Selection}/{options.As}"
@@ -83,10 +91,16 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
             throw GroupOperator.Misuse(rule);
     }
 
+    private BackupRepository Open(BackupRepository repository) => repository.WithPresentKeys().OwnedBy(Owner);
+
+    private BackupRun NewBackup(BackupLock held, Jobs jobs, BackupRepository to) =>
+        new(self, parts, held, jobs, Open(to), _process ??= parts.Random.Next());
+
     private BackupStatus StatusOf(BackupRecord record) => new()
     {
         Every = Plan.Every,
         Failure = Plan.Every is null ? "" : record.Failure,
+        Twin = BackupLedger.In(Copy).Twin,
         Running = record.IsHeldIn(Copy) ? $"{record.Work} on {record.Node}" : "",
         AwaitedRestore = !AwaitsRestore ? "" : RestoreRecord.Awaited + (_whyNotRestored is [_, ..] why ? $": {why}" : ""),
     };
@@ -117,8 +131,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
         var (at, failure) = (self.Time.GetUtcNow(), "");
         try
         {
-            var made = await new BackupRun(self, parts, held, jobs, Plan.To!).RunAsync(new() { Keep = Plan.Keep }, null)
-                .ConfigureAwait(false);
+            var made = await NewBackup(held, jobs, Plan.To!).RunAsync(new() { Keep = Plan.Keep }, null).ConfigureAwait(false);
             Log($"backup {made.Id} is in {Plan.To!.Name}: {made.Bytes} bytes, {made.UploadedBytes} uploaded", made);
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -143,9 +156,10 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
             return true;
         try
         {
-            var run = new RestoreRun(self, parts.Random, held, Plan.RestoreFrom!, null, jobs.Stopping);
+            var run = new RestoreRun(self, parts.Random, held, Open(Plan.RestoreFrom!), null, jobs.Stopping);
             var restored = await run.RunAsync(new() { Backup = Plan.RestoreBackup }, RestoreRecord.First).ConfigureAwait(false);
-            Log($"backup {restored.Id} is restored: actors.restore-from is ignored from now on", restored);
+            var source = BackupSummary.SourceOf(restored.ClusterName, restored.ClusterId, restored.Time);
+            Log($"backup {restored.Id} {source}, is restored: actors.restore-from is ignored from now on", restored);
             return true;
         }
         catch (OperationFailedException e)

@@ -33,6 +33,8 @@ internal sealed class ClusterMeter
         BackupGauge(
             "actors.backup.failed", null, "1 when the last scheduled backup has failed", (status, _) => status.Failure is "" ? 0 : 1);
         BackupGauge(
+            "actors.backup.twin", null, "1 when the target has backups of a cloned cluster", (status, _) => status.Twin is "" ? 0 : 1);
+        BackupGauge(
             "actors.restore.awaited", null, "1 until actors.restore-from is done", (status, _) => status.AwaitedRestore is "" ? 0 : 1);
     }
 

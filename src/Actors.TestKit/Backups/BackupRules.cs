@@ -7,13 +7,22 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
 {
     public const string Checked = "a backup was checked";
 
+    /// <summary>The key that a client adds to the copy after its restore.</summary>
+    public const string LaterKey = "new";
+
     private readonly Dictionary<string, int> _begun = [];       // by the path of a manifest
     private readonly SortedDictionary<string, Manifest> _seen = new(StringComparer.Ordinal);
 
     /// <summary>The backups that are not too old, oldest first.</summary>
     public IEnumerable<Manifest> Kept => _seen.Values.Where(manifest => _seen.Values.Last().Time - manifest.Time <= keep);
 
-    /// <summary>True for the request with which a backup begins.</summary>
+    /// <summary>The part that a restore makes under another name, with the keys that it must get.</summary>
+    public (string Name, HashSet<string> Keys) Copy { get; set; } = ("", []);
+
+    /// <summary>True when a backup has had the copy with <see cref="LaterKey"/>.</summary>
+    public bool HasSavedCopy { get; private set; }
+
+    /// <summary>True for the request with which a backup begins. It comes again after the draft.</summary>
     public static bool ListsBackups(string verb, string path) => verb is "list" && path.EndsWith("/backups", StringComparison.Ordinal);
 
     public static bool IsManifest(string path) => path.EndsWith(".json", StringComparison.Ordinal);
@@ -40,11 +49,26 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
             var paths = manifest.Chunks.Select(name => $"{manifest.ChunkFolder}/{name}").Prepend(manifest.Path);
             if (paths.FirstOrDefault(path => !bucket.Files.ContainsKey(path)) is { } missing)
                 cluster.Simulation.Fail("Kept Backups Stay Whole", $"{manifest.Id} lacks {missing}");
-            if (!fresh.Contains(manifest.Path))
-                continue;
+        }
+
+        // After a clock has jumped back, a new backup is not among the kept ones.
+        foreach (var manifest in fresh.Select(path => _seen[path]).Where(HasAllChunks))
+        {
             var entries = bucket.EntriesOf(manifest.Id).Select(entry => (entry.Part, entry.Key));
             chains.RequireOneMoment(manifest.Id, _begun[manifest.Path], entries);
+            CheckCopy(manifest, [.. entries.Where(entry => entry.Part == Copy.Name).Select(entry => entry.Key)]);
+            if (manifest.TwinBackup is not "")
+                cluster.Simulation.Fail("A Cluster Knows Its Backups", $"{manifest.Id} takes {manifest.TwinBackup} for a twin's");
             cluster.Simulation.Reached(Checked);
         }
+    }
+
+    private bool HasAllChunks(Manifest manifest) => manifest.Chunks.All(name => bucket.Files.ContainsKey($"{manifest.ChunkFolder}/{name}"));
+
+    private void CheckCopy(Manifest manifest, HashSet<string> saved)
+    {
+        if (saved.Count > 0 && !saved.IsSupersetOf(Copy.Keys))
+            cluster.Simulation.Fail("No Backup Has Half A Copy", $"{manifest.Id} has {saved.Count} of {Copy.Keys.Count} keys");
+        HasSavedCopy |= saved.Contains(LaterKey);
     }
 }

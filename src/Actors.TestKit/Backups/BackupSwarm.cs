@@ -8,7 +8,8 @@ namespace Actors.TestKit;
 
 /// <summary>
 /// A cluster backs itself up by a schedule, while clients write <see cref="CauseChains"/> and shards split, merge and move.
-/// <see cref="BackupRules"/> must hold. A part of one backup is then restored under another name. Faults last through both.
+/// <see cref="BackupRules"/> must hold. A part of one backup is then restored under another name.
+/// The faults and the schedule last through both.
 /// </summary>
 internal sealed class BackupSwarm : WholeNodeSwarm
 {
@@ -20,6 +21,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
     private const string LateDeletion = "a deletion outlived its coordinator";
     private const string LateManifest = "a manifest outlived its coordinator";
     private const string Continued = "a restore was continued";
+    private const string Abandoned = "a backup succeeded beside an unfinished copy";
 
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
 
@@ -27,7 +29,6 @@ internal sealed class BackupSwarm : WholeNodeSwarm
     private readonly CauseChains _chains;
     private readonly BackupRules _rules;
     private readonly HashSet<UInt128> _cuts = [];
-    private bool _isRestoring;
 
     private BackupSwarm(SimCluster cluster)
         : base(cluster)
@@ -36,10 +37,11 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         cluster.Settings = DrawSettings(plan);
         _chains = new CauseChains(_simulation, [Orders, Orders, .. cluster.Settings.Groups.Select(group => group.Id.Value)]);
         _rules = new BackupRules(cluster, _bucket, _chains, plan.Keep.Value);
-        (_bucket.Key, _bucket.OnRequest) = (new byte[_random.Chance(0.2) ? BackupCipher.LeastKeyBytes : 0], OnRequest);
+        _bucket.Key = new byte[_random.Chance(0.2) ? BackupCipher.LeastKeyBytes : 0];
+        _bucket.OnRequest = (verb, path) => OnRequest(verb, path, Orders);
         _simulation.Network.Arrived += (_, _, message) => OnMessage(message);
         SimDefinitions.AddTo(cluster);
-        foreach (var name in (string[])[BackupRules.Checked, HeldInMove, ClosedInMove, LateDeletion, LateManifest, Continued])
+        foreach (var name in (string[])[BackupRules.Checked, HeldInMove, ClosedInMove, LateDeletion, LateManifest, Continued, Abandoned])
             _simulation.Sometimes(name);
     }
 
@@ -63,10 +65,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         var commit = _random.Chance(0.5) ? CommitRule.All : CommitRule.Majority;
         var settings = SimSettings.Of(3 + _random.Next(2)).WithCopies(Stock, Change).WithKeyspace(Orders, 1 + _random.Next(2), Change) with
         {
-            Parts = parts => SimSettings.WithPatientRoot(parts) with
-            {
-                Backups = _isRestoring ? new() : plan with { To = _rules.TargetFor(parts.Time) },
-            },
+            Parts = parts => SimSettings.WithPatientRoot(parts) with { Backups = plan with { To = _rules.TargetFor(parts.Time) } },
         };
         return _random.Chance(0.4) ? settings.WithCopies("chain", group => group with { Protocol = Protocol.Chain }) : settings;
 
@@ -113,10 +112,10 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             return;     // it is from before the first group
         var part = _random.Chance(0.7) ? backup.Parts[^1] : Any(backup.Parts);
         var options = new RestoreOptions { Backup = backup.Id, Selection = BackupSelection.Of(part.Name, part.IsKeyspace), As = Again };
-        var source = new SimBucket { Key = _bucket.Key, OnRequest = OnRequest };
+        var source = new SimBucket { Key = _bucket.Key, OnRequest = (verb, path) => OnRequest(verb, path, Again) };
         _bucket.Files.ToList().ForEach(file => source.Files.Add(file.Key, file.Value));
-        _isRestoring = true;
-        _cluster.Running.ToList().ForEach(member => member.Start());
+        var wanted = source.EntriesOf(backup.Id).Where(entry => entry.Part == part.Name).Select(entry => (entry.Key, entry.Revision));
+        _rules.Copy = (Again, [.. wanted.Select(entry => entry.Key)]);
         if (part.IsKeyspace && _random.Chance(0.7))
         {
             _simulation.RunFor(Seconds(3, 4));
@@ -126,11 +125,28 @@ internal sealed class BackupSwarm : WholeNodeSwarm
 
         RunRestore(source, options, backup.Time);
         Heal();
-        var wanted = source.EntriesOf(backup.Id).Where(entry => entry.Part == part.Name).Select(entry => (entry.Key, entry.Revision));
         _cluster.Require("Hand-Overs End", () => IsMoving(Again) ? "a range of the restored keyspace still moves" : null);
         _cluster.Require("A Restored Group Serves", () => Compare([.. wanted], part.Revision));
-        _rules.Check();
+        _cluster.Require("A Finished Copy Is Saved", () =>
+        {
+            _rules.Check();
+            return _rules.HasSavedCopy ? null : $"{BackupRecord.In(_cluster.Root)}";
+        });
         RequireNoThrow();
+    }
+
+    // The operator leaves an interrupted restore alone for a while.
+    private void AwaitBackupBesideCopy()
+    {
+        Heal();
+        var earlier = BackupRecord.In(_cluster.Root).LastGoodId;
+        _cluster.Require("An Unfinished Copy Fails No Backup", () =>
+        {
+            _rules.Check();
+            var record = BackupRecord.In(_cluster.Root);
+            return record.LastGoodId != earlier ? null : $"{record}";
+        });
+        _simulation.Reached(Abandoned);
     }
 
     private void RunRestore(SimBucket source, RestoreOptions options, DateTimeOffset made)
@@ -143,7 +159,12 @@ internal sealed class BackupSwarm : WholeNodeSwarm
                 return null;
             if (_simulation.Now > calm)
                 Heal();
-            if (!Awake.Exists(member => member.Node == running))
+            _rules.Check();
+            if (Awake.Exists(member => member.Node == running))
+                return why;
+            if (RestoreRecord.In(_cluster.Root, key) is not null && _random.Chance(0.2))
+                AwaitBackupBesideCopy();
+            else
                 Start(TryAsync);
             return why;
         });
@@ -179,10 +200,10 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             found.AddRange(page.Entries.Select(entry => (entry.Key.ToText(), entry.Revision)));
         }
 
-        found.RemoveAll(entry => entry.Key == "new");
+        found.RemoveAll(entry => entry.Key == BackupRules.LaterKey);
         if (!found.SequenceEqual(wanted))
             _simulation.Fail("A Restore Gives The Backup", $"{found.Count} of {wanted.Count}; lost: {string.Concat(wanted.Except(found))}");
-        var written = _cluster.Await(keys.PutAsync("new", ""));
+        var written = _cluster.Await(keys.PutAsync(BackupRules.LaterKey, ""));
         if (written.Outcome is Outcome.Ok && written.Revision <= revision)
             _simulation.Fail("Revisions Are Not Used Again", $"{written.Revision} comes after {revision}");
         return written.Outcome is Outcome.Ok ? null : written.Error;
@@ -196,21 +217,25 @@ internal sealed class BackupSwarm : WholeNodeSwarm
             var operation = Operation.Decode(request.Payload);
             if (operation.Kind is OperationKind.Hold && _cuts.Add(operation.Backup))
                 Start(node => _chains.WriteAsync(node, 6));
-            if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore && IsMoving(_isRestoring ? Again : Orders))
-                _simulation.Reached(_isRestoring ? ClosedInMove : HeldInMove);
+            var isHold = operation.Kind is OperationKind.Hold;
+            if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore && IsMoving(isHold ? Orders : Again))
+                _simulation.Reached(isHold ? HeldInMove : ClosedInMove);
             if (operation.Kind is OperationKind.Hold or OperationKind.BeginRestore or OperationKind.EndRestore)
-                MayStrike(_isRestoring ? 0.4 : 0.05);
+                MayStrike(isHold ? 0.05 : 0.4);
         }
     }
 
-    private TimeSpan OnRequest(string verb, string path)
+    /// <param name="keyspace">The one that the backup or restore works on. It may split or merge now.</param>
+    private TimeSpan OnRequest(string verb, string path, string keyspace)
     {
-        if (BackupRules.ListsBackups(verb, path) && _random.Chance(_isRestoring ? 0.8 : 0.3))
+        if (BackupRules.ListsBackups(verb, path) && _random.Chance(keyspace is Again ? 0.8 : 0.2))
         {
-            Start(node => ReshapeAsync(node, _isRestoring ? Again : Orders));
+            Start(node => ReshapeAsync(node, keyspace));
             return Seconds(0, _random.Chance(0.5) ? 0.2 : 1.5);
         }
 
+        if (_random.Chance(_accidents / 20))
+            throw new TransientTargetException("the target is busy");
         var isDeletion = verb is "delete" && path.Contains("/chunks/", StringComparison.Ordinal);
         var isManifest = verb is "write" && BackupRules.IsManifest(path);
         if (!MayStrike(isDeletion || isManifest ? 0.8 : 0.01))

@@ -60,7 +60,7 @@ public sealed class ReplacedKeyspaceTests : BackupStory
         var chunk = Bucket.Files[Assert.Single(Chunks)];
 
         chunk[0] ^= 1;
-        ShouldFail(Restore(options), "the chunk .* is altered.*");
+        ShouldFail(Restore(options), "backup .* has the altered chunk .*");
         Assert.Contains("only a part of a backup", Get("orders"), StringComparison.Ordinal);
 
         chunk[0] ^= 1;

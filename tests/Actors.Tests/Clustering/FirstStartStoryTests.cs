@@ -1,3 +1,5 @@
+using Actors.Backups;
+using Actors.Hosting;
 using Actors.Membership;
 using Actors.TestKit;
 
@@ -42,6 +44,20 @@ public sealed class FirstStartStoryTests
 
         cluster.Wait(15);
         Assert.True(cluster.Root.Cluster.IsSettled);
+    }
+
+    [Fact]
+    public void A_restore_that_the_former_cluster_id_prevents_names_that_setting()
+    {
+        var backups = new BackupRepository(new FolderTarget(Path.GetTempPath()));       // it is never read
+        var settings = SimSettings.Of(1) with { ClusterId = 7, Parts = parts => parts with { Backups = new() { RestoreFrom = backups } } };
+        using var cluster = new SimCluster(1, settings);
+        var node = cluster.Add("n1");
+
+        cluster.Wait(15);
+
+        var line = Assert.Single(cluster.Await(new Clustering.NodeProbes(node.Node).WhyNotServingAsync()));
+        Assert.Matches("^actors.restore-from begins a new cluster.*remove actors.cluster-id", line);
     }
 
     [Fact]

@@ -94,8 +94,18 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
     public string Describe(TimeSpan now)
     {
         var awaited = Awaited;
+        if (settings.Id is { } former && local.Card.Restores)
+        {
+            return "actors.restore-from begins a new cluster, and actors.cluster-id forbids that: remove actors.cluster-id to restore; "
+                + $"if cluster {ClusterIdentity.TextOf(former)} still runs, none of its nodes has answered at the seeds";
+        }
+
         if (settings.Id is { } id)
-            return $"no node of cluster {ClusterIdentity.TextOf(id)} (actors.cluster-id) has answered: check actors.seeds";
+        {
+            return $"no node of cluster {ClusterIdentity.TextOf(id)} (actors.cluster-id) has answered: check actors.seeds; "
+                + "if all its disks are lost, remove actors.cluster-id to begin a new cluster";
+        }
+
         if (awaited.Nodes.Where(node => !HasHeard(node, now)).ToList() is [_, ..] missing)
         {
             return local.IsReleased

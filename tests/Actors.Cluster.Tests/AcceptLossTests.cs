@@ -67,6 +67,7 @@ public class AcceptLossTests(ITestOutputHelper output)
         await up.WholeAsync(members: 1);
         Assert.Equal("n3", (await up.CommandAsync("get", "kept").SucceedsAsync()).Output.Trim());
         await up.CommandAsync("put", "kept", "4").FailsAsync(3, "min-in-view");
+        await up.CommandAsync("accept-loss", "--all", "--yes").FailsAsync(1, "min-in-view");
 
         foreach (var node in (string[])["n1", "n2", "n3", "n4"])
             await up.CommandAsync("start", node).SucceedsAsync();

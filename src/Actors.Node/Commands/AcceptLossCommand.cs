@@ -54,8 +54,8 @@ internal static class AcceptLossCommand
             await AcceptAsync(context, round.Plans, input);
         }
 
-        var others = ((await context.Client.StatusAsync()).Stuck ?? []).Select(trouble => trouble.Line).DefaultIfEmpty("no group is stuck");
-        foreach (var line in round.Refusals.Count > 0 ? round.Refusals : others)
+        var troubles = ((await context.Client.StatusAsync()).Stuck ?? []).Select(trouble => trouble.Line);
+        foreach (var line in troubles.Union(round.Refusals).DefaultIfEmpty("no group is stuck"))
             await context.Terminal.Error.WriteLineAsync(line);
         return round.Refusals.Count > 0 ? ExitCode.Negative : ExitCode.Ok;
     }

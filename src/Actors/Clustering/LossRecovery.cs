@@ -23,7 +23,8 @@ internal sealed class LossRecovery(ClusterNode self)
     public async Task<LossRound> PlanRoundAsync(CancellationToken cancellation)
     {
         List<string> refusals = [];
-        foreach (var rank in (await StuckAsync(cancellation).ConfigureAwait(false)).GroupBy(Examination.RankOf).OrderBy(rank => rank.Key))
+        var (stuck, troubles) = await StuckAsync(cancellation).ConfigureAwait(false);
+        foreach (var rank in stuck.GroupBy(Examination.RankOf).OrderBy(rank => rank.Key))
         {
             var results = await Task.WhenAll(rank.Select(TryAsync)).ConfigureAwait(false);
             refusals.AddRange(results.Select(each => each.Refusal).OfType<string>());
@@ -31,7 +32,8 @@ internal sealed class LossRecovery(ClusterNode self)
                 return new LossRound(plans, refusals);
         }
 
-        return new LossRound([], refusals);
+        var waiting = troubles.Where(each => (Waits(each) || each.MayNeedLoss) && !stuck.Contains(each.Group));
+        return new LossRound([], [.. refusals, .. waiting.Select(each => each.Line)]);
 
         async Task<(LossPlan? Plan, string? Refusal)> TryAsync(GroupId group)
         {
@@ -101,6 +103,8 @@ internal sealed class LossRecovery(ClusterNode self)
         return new LossPlan(group, node, default, warning) { Kind = LossKind.Choose };
     }
 
+    private static bool Waits(Trouble trouble) => trouble.Kind is TroubleKind.Waiting or TroubleKind.NotBegun;
+
     // The id in the settings has the generation.
     private PlaceRecord? RecordOf(RootCopy copy, GroupId name) => copy.Group(self.SettingsOf(name)?.Id ?? name);
 
@@ -108,7 +112,7 @@ internal sealed class LossRecovery(ClusterNode self)
         self.Replication.Find(group).StatusAsync(ClusterAdmin.StatusLimit, asksAll: true);
 
     // A group may recover by itself, above all just after the directory has. So one look is not enough.
-    private async Task<IEnumerable<GroupId>> StuckAsync(CancellationToken cancellation)
+    private async Task<(List<GroupId> Stuck, IReadOnlyList<Trouble> Troubles)> StuckAsync(CancellationToken cancellation)
     {
         SortedDictionary<GroupId, int> seen = [];
         for (var look = 1; ; look++)
@@ -116,9 +120,9 @@ internal sealed class LossRecovery(ClusterNode self)
             var troubles = (await new Examination(self).RunAsync(null).ConfigureAwait(false)).Troubles;
             seen = new(troubles.Where(each => each.MayNeedLoss)
                 .ToDictionary(each => each.Group, each => seen.GetValueOrDefault(each.Group) + 1));
-            var mayWorsen = look < Looks && troubles.Any(each => each.Kind is TroubleKind.Waiting);
-            if (look == 3 * Looks || (!mayWorsen && seen.Values.All(count => count >= Looks)))
-                return seen.Where(group => group.Value >= Looks).Select(group => group.Key);
+            var mayChange = look < Looks && troubles.Any(Waits);
+            if (look == 3 * Looks || (!mayChange && seen.Values.All(count => count >= Looks)))
+                return ([.. seen.Where(group => group.Value >= Looks).Select(group => group.Key)], troubles);
             await Task.Delay(Pause, self.Time, cancellation).ConfigureAwait(false);
         }
     }
@@ -158,7 +162,11 @@ internal sealed class LossRecovery(ClusterNode self)
         }
 
         if (answers.FirstOrDefault(each => each is not ({ Role: ReplicaRole.Joining } or { Purge.HasData: false })) is { } holder)
-            return $"{holder.Node} has a damaged or earlier copy; set it aside with 'actors repair'";
+        {
+            return $"{holder.Node} has a copy that does not serve, and it may have the newest data: see 'actors status'; "
+                + $"to give it up, start {holder.Node} with an empty actors.data-directory";
+        }
+
         return living.Find(node => record.Nodes.Contains(node.Name) && IsFirstMember(node.Card)) is { } first
             ? $"{first.Name} is about to begin it"
             : null;

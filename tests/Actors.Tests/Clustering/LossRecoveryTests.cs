@@ -41,6 +41,19 @@ public sealed class LossRecoveryTests
     }
 
     [Fact]
+    public void The_last_round_names_a_group_that_still_waits()
+    {
+        var settings = SimSettings.Of(3).WithCopies("chain", group => group with { Protocol = Protocol.Chain });
+        using var cluster = new SimCluster(1, settings).Begin();
+        cluster["n2"].Stop();
+        cluster["n3"].Stop();
+
+        AcceptAll(cluster, "n1");
+
+        Assert.Contains("group chain has 1 of at least 2", Assert.Single(cluster.Await(cluster["n1"].Admin.PlanLossesAsync()).Refusals));
+    }
+
+    [Fact]
     public void A_group_whose_members_return_while_it_is_watched_gets_no_plan()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(3).WithCopies("stock")).Begin();

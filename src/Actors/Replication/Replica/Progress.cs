@@ -117,6 +117,15 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
         OwesSince = _inFlight.Count == 0 ? TimeSpan.MaxValue : now;
     }
 
+    /// <summary>Forgets the member's acknowledgements when it lacks those entries even after a rewind to their end.</summary>
+    /// <remarks>Only an earlier copy of its data folder can lack them, which an operator may have chosen.</remarks>
+    public void ForgetIfLost(long number, long last)
+    {
+        var answersRewind = _rewoundTo == Match + 1 && number > Math.Max(_rewoundAt, Answered);
+        if (answersRewind && last < Match)
+            Match = 0;
+    }
+
     /// <summary>Sends again from <paramref name="next"/>, because the member lacks entries before message <paramref name="number"/>. False when the last rewind has dealt with that already.</summary>
     public bool Rewind(long number, long next, TimeSpan now)
     {

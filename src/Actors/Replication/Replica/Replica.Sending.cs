@@ -189,6 +189,7 @@ internal abstract partial class Replica
     /// <summary>Sends again from the place where the follower's log agrees with this one. Offers the state when that place is cut here.</summary>
     protected void GoBack(Progress progress, Mismatch m)
     {
+        progress.ForgetIfLost(m.Number, m.Last.Index);
         var rewound = progress.Rewind(m.Number, _log.LastAtOrBefore(m.Last.Epoch, m.Last.Index).Index + 1, Now);
         if (m.Last.Index < _log.Base.Position.Index)
             OfferState(progress);

@@ -45,6 +45,11 @@ internal sealed class MembershipHints : UntypedActor
 
     protected override void OnReceive(object message)
     {
+        if (message is AssociatedEvent connected)
+            _peers.OnConnected(connected.RemoteAddress);
+        else if (message is AssociationErrorEvent { IsInbound: false } failed)
+            _peers.OnConnectFailed(failed.RemoteAddress);
+
         switch (message)
         {
             case AssociatedEvent e: Hint(e.RemoteAddress, false, "is connected"); break;

@@ -5,6 +5,7 @@ using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Timing;
 using Akka.Actor;
 
 namespace Actors.Hosting;
@@ -14,9 +15,11 @@ namespace Actors.Hosting;
 /// Addresses use the protocol and system name of this system, so the transport may change. Refs of other nodes are resolved once for each address. Actors of this node are
 /// looked up for each call: a local ref ends with the actor's incarnation, but a remote ref names only the path.
 /// </remarks>
-internal sealed class RemotePeers : IPeers, IClosedPeers, INodeNetwork
+internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
 {
     private const int MaxClients = 1024;   // resolved return addresses that are kept; when there are more, the cache is cleared
+
+    private static readonly TimeSpan FailureLifetime = TimeSpan.FromSeconds(2);
 
     private readonly IActorRefProvider _provider;
     private readonly DirectConnections _connections;
@@ -26,8 +29,10 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, INodeNetwork
     private readonly ConcurrentDictionary<NodeId, Target> _replicas = new();
     private readonly ConcurrentDictionary<NodeId, Target> _participants = new();
     private readonly ConcurrentDictionary<string, Target> _clients = new();
+    private readonly ConcurrentDictionary<Address, TimeSpan> _failedAt = new();
     private readonly Func<NodeId, TimeSpan>? _delayTo;
     private Func<NodeId, string?> _doorOf = _ => null;
+    private Func<NodeId, string, bool> _maySend = (_, _) => true;
     private int _clientCount;
 
     /// <param name="system">This node's system; it must have its remoting address.</param>
@@ -68,6 +73,20 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, INodeNetwork
     public string AddressOf(IActorRef local) => local.Path.ToSerializationFormatWithAddress(_provider.DefaultAddress);
 
     public bool HasClosed(NodeId node) => _replicas.TryGetValue(node, out var target) && _connections.HasClosed(target.Path.Address);
+
+    /// <summary>Notes that Akka.Remote has connected to an address.</summary>
+    public void OnConnected(Address address) => _failedAt.TryRemove(address, out _);
+
+    /// <summary>Notes that Akka.Remote cannot connect to an address. A process that has just started has no other sign of an end.</summary>
+    public void OnConnectFailed(Address address)
+    {
+        foreach (var old in _failedAt.Keys.Where(each => !HasFailedLately(each)))
+            _failedAt.TryRemove(old, out _);
+        _failedAt[address] = SystemClock.Instance.Elapsed;
+    }
+
+    /// <summary>False for a node without an address, and for one that has not admitted this process.</summary>
+    public bool MaySend(NodeId node) => _nodes.TryGetValue(node, out var at) && _maySend(node, at.ToString());
 
     /// <summary>Reports the nodes whose messages go by Akka.Remote, because they refuse direct connections: each with the reason, in one text.</summary>
     public void OnDetours(Action<string> report)
@@ -158,14 +177,35 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, INodeNetwork
         }
     }
 
+    bool IMemberNetwork.HasClosed(string address) =>
+        NodeAddress.TryParse(address, out var at) && (_connections.HasClosed(AddressOf(at)) || HasFailedLately(AddressOf(at)));
+
+    void IMemberNetwork.Restrict(Func<NodeId, string, bool> maySend)
+    {
+        lock (_moving)
+        {
+            _maySend = maySend;
+            foreach (var node in _replicas.Keys.Union(_participants.Keys).Where(node => !MaySend(node)))
+            {
+                _replicas.TryRemove(node, out _);
+                _participants.TryRemove(node, out _);
+            }
+        }
+    }
+
+    private bool HasFailedLately(Address address) =>
+        _failedAt.TryGetValue(address, out var at) && SystemClock.Instance.Elapsed - at < FailureLifetime;
+
     private IActorRef OfNode(NodeId node, ConcurrentDictionary<NodeId, Target> known, string actor)
     {
         if (known.TryGetValue(node, out var target))
             return Ref(target);
         lock (_moving)
-            return _nodes.TryGetValue(node, out var at)
-                ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / Receiver()))
-                : _provider.DeadLetters;
+        {
+            if (!_nodes.TryGetValue(node, out var at))
+                return _provider.DeadLetters;
+            return MaySend(node) ? Ref(known[node] = Resolve(new RootActorPath(AddressOf(at)) / "user" / Receiver())) : ActorRefs.Nobody;
+        }
 
         string Receiver() => _doorOf(node) ?? actor;
     }

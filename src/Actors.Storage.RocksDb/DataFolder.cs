@@ -54,6 +54,16 @@ internal sealed class DataFolder : IDisposable
         });
     }
 
+    /// <summary>The owner of the folder; null when it has no store that could have the id of a cluster. Changes nothing.</summary>
+    public static StoreIdentity? ClusterMemberIn(string path) => Reaching(path, () =>
+    {
+        var file = IdentityIn(Path.Combine(path, "store"));
+        if (!File.Exists(file))
+            return null;
+        var (identity, _, format) = IdentityFile.Read(file, path);
+        return format >= IdentityFile.FormatWithIdWithoutLog ? identity : null;
+    });
+
     /// <summary>Makes sure that the folder has a store of <paramref name="identity"/>. Returns the store's incarnation and format.</summary>
     /// <param name="identity">The node that must own the folder.</param>
     /// <param name="random">Draws the incarnation of a new store.</param>

@@ -95,7 +95,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
 
         var before = _others.Values.Select(other => other.Path.Address).ToList();
         _others.Clear();
-        foreach (var node in voters.Where(node => node != _self))
+        foreach (var node in voters.Where(node => node != _self && _peers.MaySend(node)))       // a clone must stay out
         {
             if (_peers.Find(node) is { } address)
                 _others[node] = At(address);

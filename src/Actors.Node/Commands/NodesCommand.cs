@@ -34,6 +34,7 @@ internal static class NodesCommand
         }, hasGroup: false);
         command.Add(Decommission(terminal));
         command.Add(Recommission(terminal));
+        command.Add(ChooseCommand.Create(terminal));
         return command;
     }
 

@@ -21,9 +21,11 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
     private const string Returned = "a decommissioned machine started again";
     private const string Twice = "two processes had one name";
     private const string Stranded = "a loss was accepted for a view of one or two";
+    private const string CloneRefused = "a clone was refused";
+    private const string CloneQuorum = "clones formed a quorum of their own";
 
     public static readonly string[] Events =
-        [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost, Returned, Twice, Stranded];
+        [Retired, RetiredDead, Refused, Wiped, Lost, Moved, OldImage, RootLost, Returned, Twice, Stranded, CloneRefused, CloneQuorum];
 
     /// <summary>The addresses that nodes get. There are few, so that they are used again.</summary>
     public static readonly NodeId[] Machines = SimSettings.Names(9);
@@ -120,6 +122,26 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
             Lose(victim);
         else
             victim.StartEmpty();
+    }
+
+    /// <summary>Runs clones of some machines for a while, often behind a firewall at first.</summary>
+    /// <remarks>The cluster must be whole and without faults, because the clone of a silent node counts as that node.</remarks>
+    public void CloneMachines()
+    {
+        var originals = On.FindAll(_ => random.Chance(0.7));
+        var machines = originals.Select((_, index) => cluster.MachineAt($"clone{index}").Id).ToList();
+        var firewall = random.Chance(0.5) ? Simulation.Network.Partition(machines) : null;
+        var clones = cluster.Clone(originals, machines.ConvertAll(machine => machine.Value));
+        rules.Clones.UnionWith(machines);
+        Simulation.RunFor(Seconds(12));
+        if (clones.Exists(clone => clone.Local.IsRegistered))
+            Simulation.Reached(CloneQuorum);
+        clones.FindAll(_ => random.Chance(0.3)).ForEach(clone => clone.Start());
+        firewall?.End();
+        Simulation.RunFor(Seconds(8));
+        if (clones.Exists(clone => clone.Refusal is not null))
+            Simulation.Reached(CloneRefused);
+        clones.ForEach(clone => clone.Stop());
     }
 
     /// <summary>Accepts the first loss that the status advises, but only for a view of one or two in which a disk was destroyed.</summary>

@@ -12,6 +12,7 @@ internal sealed class ClusterRules
     public const string StrangerMet = "a node greeted one of another cluster";
 
     private const string Silence = "Silence Is Not Emptiness";
+    private const string NoClones = "Clones Stay Out";
 
     private readonly SimCluster _cluster;
     private readonly Dictionary<Life, (SimMember Member, ClusterNode Node)> _runs = [];
@@ -33,6 +34,9 @@ internal sealed class ClusterRules
 
     /// <summary>The nodes whose decommission an operator has ordered.</summary>
     public HashSet<NodeId> Ordered { get; } = [];
+
+    /// <summary>The machines of clones whose originals run.</summary>
+    public HashSet<NodeId> Clones { get; } = [];
 
     private World World => _cluster.Simulation.World;
 
@@ -69,7 +73,10 @@ internal sealed class ClusterRules
 
     private void OnArrival(Life from, Life to, object message)
     {
-        if (IdOf(from) is not { } sender || IdOf(to) is not { } receiver || sender == receiver)
+        if (IdOf(from) is not { } sender || IdOf(to) is not { } receiver)
+            return;
+        var isOfClone = Clones.Contains(from.Node.Id) && !Clones.Contains(to.Node.Id);
+        if (sender == receiver && !isOfClone)
             return;
         var greeting = message switch
         {
@@ -77,6 +84,12 @@ internal sealed class ClusterRules
             Replies { Items: [var item] } m when m.Group == Greeting.Group => RootFields.Decode(item.Result.Payload, Greeting.Read),
             _ => null,
         };
+        if (isOfClone)
+        {
+            World.Require(greeting is { Report: null }, NoClones, $"{to.Node.Id} got {message} from {from.Node.Id}");
+            return;
+        }
+
         _cluster.Simulation.Reached(StrangerMet);
         World.Require(
             greeting is { Page: null, Report: null }, "Two Clusters Never Mix", $"{to.Node.Id} got {message} from {from.Node.Id}");
@@ -87,6 +100,8 @@ internal sealed class ClusterRules
     private void OnRoot(SimMember member, RootCopy copy)
     {
         _asked.Add((member.Name, copy.Cluster.Census));
+        foreach (var clone in Clones)
+            World.Require(copy.Nodes.Values.All(node => node.Card.Address != clone.Value), NoClones, $"{member} has a row of {clone}");
         if (copy.Cursor <= _root.Cursor)
             return;
         var before = _root;

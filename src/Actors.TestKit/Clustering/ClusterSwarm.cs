@@ -104,6 +104,8 @@ internal sealed class ClusterSwarm
     {
         foreach (var machine in ClusterOperator.Machines)
             _cluster.MachineAt(machine.Value);
+        if (_simulation.RandomFor("connections").Chance(0.5))
+            _simulation.Network.HasClosed = machine => _cluster.At(machine) is not { IsUp: true };
         RenewSeeds();
         _simulation.Execute(plan);
         if (_random.Chance(0.2))
@@ -201,6 +203,12 @@ internal sealed class ClusterSwarm
         if (_simulation.RandomFor("second fault").Chance(0.1))
         {
             _operator.StrandGroup();
+            RequireWhole();
+        }
+
+        if (_simulation.RandomFor("clones").Chance(0.3))
+        {
+            _operator.CloneMachines();
             RequireWhole();
         }
 

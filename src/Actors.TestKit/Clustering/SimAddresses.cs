@@ -7,12 +7,13 @@ using Akka.Actor;
 namespace Actors.TestKit;
 
 /// <summary>How one process of a <see cref="SimCluster"/> reaches the others. An address is the name of a simulated machine.</summary>
-internal sealed class SimAddresses : IPeers, INodeNetwork
+internal sealed class SimAddresses : IPeers, IMemberNetwork
 {
     private readonly IPeers _machines;
     private readonly Dictionary<NodeId, string> _addresses;
     private readonly Dictionary<(NodeId Node, string Actor), IActorRef> _links = [];
     private Func<NodeId, string?> _doorOf = _ => null;
+    private Func<NodeId, string, bool> _maySend = (_, _) => true;
 
     /// <summary>Each of <paramref name="listed"/> is on the machine of its own name.</summary>
     public SimAddresses(SimNodeContext machine, NodeId self, IEnumerable<NodeId> listed)
@@ -50,7 +51,20 @@ internal sealed class SimAddresses : IPeers, INodeNetwork
         _doorOf = doorOf;
     }
 
-    private IActorRef LinkTo(NodeId node, string actor) => _links.TryGetValue((node, actor), out var link)
-        ? link
-        : _links[(node, actor)] = AddressOf(node) is { } address ? Client($"{address}/{_doorOf(node) ?? actor}") : ActorRefs.Nobody;
+    public bool HasClosed(string address) => _machines is IClosedPeers peers && peers.HasClosed(new NodeId(address));
+
+    public void Restrict(Func<NodeId, string, bool> maySend)
+    {
+        _links.Clear();
+        _maySend = maySend;
+    }
+
+    private IActorRef LinkTo(NodeId node, string actor)
+    {
+        if (_links.TryGetValue((node, actor), out var link))
+            return link;
+        if (AddressOf(node) is not { } address || !_maySend(node, address))
+            return ActorRefs.Nobody;
+        return _links[(node, actor)] = Client($"{address}/{_doorOf(node) ?? actor}");
+    }
 }

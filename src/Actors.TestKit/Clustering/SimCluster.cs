@@ -60,6 +60,22 @@ internal sealed class SimCluster : IDisposable
         return member;
     }
 
+    /// <summary>Starts copies of the disks of nodes at other addresses, with each other as seeds. They count as strangers.</summary>
+    public List<SimMember> Clone(IReadOnlyList<SimMember> originals, IReadOnlyList<string> addresses)
+    {
+        List<SimMember> clones = [];
+        foreach (var (original, address) in originals.Zip(addresses))
+        {
+            var settings = original.Settings with { IsStranger = true, Seeds = original.Settings.IsOpen ? () => addresses : null };
+            var clone = new SimMember(this, original.Name, settings, MachineAt(address));
+            _members.Add(clone);
+            clones.Add(clone);
+            clone.StartFrom(original.Machine.Disk.Image());
+        }
+
+        return clones;
+    }
+
     /// <summary>The node that is on at an address; null for none.</summary>
     public SimMember? At(NodeId machine) => _members.Find(member => member.IsOn && member.Machine.Id == machine);
 

@@ -14,6 +14,7 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
     private static readonly byte[] FormatKey = [0, .. "format"u8];
 
     private Life? _life;
+    private bool _isChosen;
 
     public NodeId Name => name;
 
@@ -85,6 +86,13 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
     /// <summary>Starts the node with a new disk.</summary>
     public void StartEmpty(string? address = null) => StartFrom([new(), new(), new()], address);
 
+    /// <summary>Stops the node, and does what <c>actors nodes choose</c> does.</summary>
+    public void Choose()
+    {
+        Stop();
+        _isChosen = true;       // a simulated store opens only while its machine runs
+    }
+
     public override string ToString() => $"{Name}";
 
     /// <summary>Builds the shipped node. False when the disk fails at once, so that the process ends.</summary>
@@ -95,6 +103,9 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
             throw new InvalidOperationException($"a released program cannot open the data folder of {Name}");
         if (Open(context, store) is not { } disk)
             return false;
+        if (_isChosen)
+            FolderChoice.TryChoose(store);
+        _isChosen = false;
         Refusal = null;
         var network = new SimAddresses(context, Name, file.Listed);
         var parts = SimParts.Of(context, file.Listed) with

@@ -44,7 +44,7 @@ internal sealed class ClusterNode
         }
 
         foreach (var group in groups)
-            Know(group, isShard: false);
+            Know(group, isShard: false, isLate: false);
     }
 
     public NodeId Id => _parts.Node;
@@ -260,15 +260,15 @@ internal sealed class ClusterNode
             if (Root?.Local.IsDeleted(group.Id) is true)
                 return ClientOf(group.Id);
             _send(new StartGroup(group.Validated()));
-            return Know(group, isShard);
+            return Know(group, isShard, isLate: true);
         }
     }
 
-    private GroupHandle Know(GroupSettings group, bool isShard)
+    private GroupHandle Know(GroupSettings group, bool isShard, bool isLate)
     {
         var handle = Replication.Add(HandleOf(group.Id, _send), isShard);
         _settings.TryAdd(group.Id.Name, group);
-        Root?.Greeter.Add(group);
+        Root?.Greeter.Add(group, isLate);
         return handle;
     }
 

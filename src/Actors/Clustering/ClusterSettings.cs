@@ -6,7 +6,7 @@ namespace Actors.Clustering;
 /// <summary>How a node finds its cluster, and what it says about itself.</summary>
 internal sealed record ClusterSettings
 {
-    public INodeNetwork Network { get; init; } = null!;
+    public IMemberNetwork Network { get; init; } = null!;
 
     /// <summary>The nodes that must all answer at the first start.</summary>
     public required IReadOnlyList<NodeId> InitialNodes { get; init; }
@@ -63,4 +63,14 @@ internal interface INodeNetwork
     /// Sends further messages for a node to its top-level actor of this name. With null, they go as in released versions.
     /// </summary>
     void UseDoors(Func<NodeId, string?> doorOf);
+}
+
+/// <summary>The network of a node with a disk. Thread-safe.</summary>
+internal interface IMemberNetwork : INodeNetwork
+{
+    /// <summary>True when the connection to this address has lately been closed or refused, and no process is back there.</summary>
+    bool HasClosed(string address);
+
+    /// <summary>Drops the messages for each node and address that fail the test. Call it again when an answer changes.</summary>
+    void Restrict(Func<NodeId, string, bool> maySend);
 }

@@ -37,6 +37,19 @@ internal sealed class SeededCluster(string settings) : IDisposable
 
     public string AddressOf(RealNode node) => $"127.0.0.1:{_port + (2 * _nodes.IndexOf(node))}";
 
+    public string PathOf(string folder) => _folder.File(folder);
+
+    /// <summary>Copies the data folder of a node that does not run.</summary>
+    public void Copy(string folder, string to)
+    {
+        foreach (var file in Directory.GetFiles(PathOf(folder), "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(PathOf(to), Path.GetRelativePath(PathOf(folder), file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+    }
+
     /// <param name="folder">By default the node's name.</param>
     public RealNode Start(string name, string? folder = null, string own = "")
     {

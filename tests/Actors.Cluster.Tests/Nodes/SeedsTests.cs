@@ -67,6 +67,36 @@ public sealed class SeedsTests(ITestOutputHelper output)
     });
 
     [LongFact]
+    public Task A_clone_is_refused_until_an_operator_chooses_it() => SeededCluster.WithAsync(output, Small, async cluster =>
+    {
+        var original = (await cluster.StartAsync("n1", "n2", "n3"))[0];
+        Assert.Equal(204, (await original.Http.PutAsync("owner", "alice")).Status);
+        original.Kill();
+        cluster.Copy("n1", "clone");
+        original.Start();
+        await original.Http.ReadyAsync();
+
+        var clone = cluster.Start("n1", folder: "clone");
+        Assert.Equal(2, await clone.EndAsync(Limit));
+        Assert.Contains("actors nodes choose", clone.Log, StringComparison.Ordinal);
+        await RequireOwnerAsync(original);
+        await ChooseAsync("n1").FailsInOneLineAsync(2, "in use");
+        await ChooseAsync("mistyped").FailsInOneLineAsync(2, "has no data of a node");
+
+        original.Kill();
+        await ChooseAsync("clone").SucceedsAsync("is chosen for n1");
+        clone.Start();
+        await clone.Http.ReadyAsync();
+        await RequireOwnerAsync(clone);
+        await RealCluster.UntilAsync("the root to record the clone", async () =>
+            await clone.Http.SendAsync(HttpMethod.Get, "/healthz/serving") is { Status: 200 } ? "" : null);
+        original.Start();
+        Assert.Equal(2, await original.EndAsync(Limit));
+
+        Task<CommandResult> ChooseAsync(string folder) => NodeProgram.RunAsync(cluster.PathOf(""), "nodes", "choose", folder);
+    });
+
+    [LongFact]
     public Task An_outside_client_is_served_when_its_groups_have_left_the_nodes_that_it_knows() =>
         SeededCluster.WithAsync(output, $"{Small}\nactors.groups.ledger {{ protocol = chain, reads = lease }}", async cluster =>
         {

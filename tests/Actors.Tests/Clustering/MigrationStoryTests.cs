@@ -118,8 +118,10 @@ public sealed class MigrationStoryTests
         Assert.Equal(copies is null ? "n1 n2" : "n1 n2 n3", cluster.NodesOf("late"));
     }
 
-    [Fact]
-    public void A_group_of_a_dead_node_is_also_lost_when_it_starts_after_the_census()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_group_of_a_dead_node_is_also_lost_when_it_starts_after_the_census(bool restarts)
     {
         using var cluster = Written((Plain with { Listed = SimSettings.Names(4) }).WithMembers("solo", [new("n4")], Alone));
         cluster["n4"].Stop();
@@ -127,12 +129,31 @@ public sealed class MigrationStoryTests
             node.Settings = node.Settings with { Groups = Plain.Groups };
         Upgrade(cluster, "n1", "n2", "n3");
         cluster.Retire("n4");
+        if (restarts)
+            Upgrade(cluster, "n1", "n2", "n3");
 
         var late = cluster["n1"].Node.AddGroup(Plain.WithMembers("solo", [new("n1")], Alone).Groups[^1]);
         cluster.Simulation.RunFor(TimeSpan.FromSeconds(10));
 
         Assert.Equal(GroupOrigin.Lost, cluster.Root.Groups[late.Id].Origin);
         Assert.False(cluster["n1"].Holds(late.Id));
+    }
+
+    [Fact]
+    public void A_roll_out_adds_a_group_and_a_keyspace_after_a_census_without_a_dead_node()
+    {
+        using var cluster = Written(Plain with { Listed = SimSettings.Names(4) });
+        cluster["n4"].Stop();
+        Upgrade(cluster, "n1", "n2", "n3");
+        cluster.Retire("n4");
+        Assert.NotNull(CensusGap.In(cluster.Root));
+
+        foreach (var node in cluster.Running)
+            node.Settings = (node.Settings with { Listed = SimSettings.Names(3) }).WithCopies("added").WithKeyspace("more", shards: 1);
+        Upgrade(cluster, "n1", "n2", "n3");
+
+        cluster.Settle();
+        cluster.Write("new");
     }
 
     [Fact]

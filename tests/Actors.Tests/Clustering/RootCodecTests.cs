@@ -39,11 +39,15 @@ public sealed class RootCodecTests
     });
 
     [Fact]
-    public void A_greeting_without_its_end_is_malformed() => ForAll(any =>
+    public void A_greeting_without_its_end_is_malformed_unless_it_ends_where_a_released_one_does() => ForAll(any =>
     {
-        var bytes = RootFields.Encode(any.Greeting().Write);
+        var greeting = any.Greeting();
+        var bytes = RootFields.Encode(greeting.Write);
+        var released = RootFields.Encode((greeting with { Handshake = null }).Write).Length - sizeof(int);
+        var length = (released + 1 + any.Below(bytes.Length - 1)) % bytes.Length;
 
-        Assert.Throws<MalformedException>(() => RootFields.Decode(bytes.AsMemory(0, any.Below(bytes.Length)), Greeting.Read));
+        Assert.Throws<MalformedException>(() => RootFields.Decode(bytes.AsMemory(0, length), Greeting.Read));
+        Assert.Null(RootFields.Decode(bytes.AsMemory(0, released), Greeting.Read).Handshake);
     });
 
     [Fact]
@@ -102,6 +106,7 @@ public sealed class RootCodecTests
             Identity = Flag() ? new ClusterIdentity(Folder().Value, Names(), Names(), First()) : null,
             Page = Flag() ? new RootPage(Number(), Number(), Flag(), Some(Row)) : null,
             Report = Flag() ? Report() : null,
+            Handshake = Flag() ? new(Folder().Value, Some(Number)) { Verdict = Word<Verdict>(), Rival = Flag() ? Card() : null } : null,
         };
 
         public RootRow Row()

@@ -13,7 +13,7 @@ internal sealed class AddressBook(LocalRoot local, ClusterSettings settings)
     /// <summary>The other nodes with a known address, without their details.</summary>
     public IEnumerable<NodeCard> Cards => local.Copy.Nodes.Keys.Union(_heard.Keys).Where(node => node != local.Card.Name).Select(Best)
         .OfType<NodeCard>().Where(card => card.Address.Length > 0)
-        .Select(card => new NodeCard(card.Name, card.Incarnation, card.Start, card.Address));
+        .Select(card => card.WithoutDetails());
 
     /// <summary>Notes a card. Returns true when it is of a start that was not known.</summary>
     /// <param name="isOwnWord">True when the node itself has sent it. A new folder counts then, whatever its clock says.</param>
@@ -25,6 +25,13 @@ internal sealed class AddressBook(LocalRoot local, ClusterSettings settings)
         if (isNews)
             _heard[card.Name] = card;
         return isNews;
+    }
+
+    /// <summary>Notes the card of a process that was admitted at a new address. It counts even if a later start was heard.</summary>
+    public void Move(NodeCard card)
+    {
+        _heard[card.Name] = card;
+        Publish();
     }
 
     /// <summary>Tells the network about changed addresses. Those in the settings stay.</summary>
@@ -47,7 +54,7 @@ internal sealed class AddressBook(LocalRoot local, ClusterSettings settings)
     }
 
     // Another folder takes the address of a name when the root has recorded it, or cannot record it.
-    private NodeCard? Best(NodeId name)
+    public NodeCard? Best(NodeId name)
     {
         var (heard, recorded) = (_heard.GetValueOrDefault(name), local.Copy.Node(name));
         if (recorded is null or { State: NodeState.Removed } or { Card.Address: "" })

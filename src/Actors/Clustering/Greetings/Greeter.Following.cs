@@ -59,6 +59,7 @@ internal sealed partial class Greeter
         SetCurrent(_local.LeadsRoot || Now - _leaderHeardAt < RootKeeper.DownAfter);
         if (!_local.LeadsRoot)
             Keeper.Rest();
+        TickHandshakes();
         Report(isDue: true);
 
         // A silent node may be back with an empty disk, and may have no other seed than itself.
@@ -126,20 +127,24 @@ internal sealed partial class Greeter
             };
         }
 
+        if (Reject(greeting) is { } rejection)
+            return rejection;
         Hear(greeting);
+        AskForAdmission(from.Name);
         if (greeting.Report is { } report && Keeper.Hear(new Reporter(from, report), number) && _local.LeadsRoot)
             Stir();
         return Own with
         {
             Page = greeting.Cursor < _local.Copy.Cursor ? _local.Copy.PageAfter(greeting.Cursor) : null,
             Others = greeting.Searches ? [.. _book.Cards] : [],
+            Handshake = Bare.Handshake! with { Verdict = Verdict.Admitted },
         };
     }
 
     private void Hear(Greeting other)
     {
         var hasNews = false;
-        foreach (var card in other.Others)
+        foreach (var card in other.Others.Where(card => _claims.IncumbentOf(card) is null))
             hasNews |= _book.Hear(card, isOwnWord: false);
         if (_book.Hear(other.From, isOwnWord: true) || hasNews)
             _book.Publish();
@@ -179,6 +184,9 @@ internal sealed partial class Greeter
         var hasOtherNodes = _local.Follow(copy);
         if (copy.Nodes != before.Nodes)
             OnNodesChanged(before);
+        _admission.EndChoiceIfRecorded();
+        if (_admission.WhyOtherFolder() is not null)
+            _gate.Shut();
         Refuse(_admission.WhyRefused());
         _node.Replicas.Tell(new RootChanged(hasOtherNodes ? null : groups), ActorRefs.NoSender);
         foreach (var node in _local.LeadsRoot ? _local.Nodes.Where(node => node != _node.Id) : [])
@@ -192,6 +200,7 @@ internal sealed partial class Greeter
     {
         var copy = _local.Copy;
         Route();
+        AskForAdmission();
         CompareWithRecord();
         foreach (var node in copy.Nodes.Values.Where(node => before.Cluster.IsSettled && before.Node(node.Name)?.State != node.State))
             _parts.Log.Info("node {0} is {1}", node.Name, GroupMode.Word(node.State));
@@ -217,6 +226,8 @@ internal sealed partial class Greeter
     private string RootCondition()
     {
         var copy = _local.Copy;
+        if (!_local.IsCurrent && _objection is { } objection)
+            return objection;
         if (!_local.IsCurrent)
         {
             return $"{ReservedGroups.Root} has no leader that {_node.Id} can reach, so no node joins and no group begins or moves; "

@@ -10,7 +10,7 @@ namespace Actors.Clustering;
 /// <summary>A node's talk with the other nodes: it finds the cluster, follows the root, and reports to it.</summary>
 /// <remarks>
 /// Only its actor changes it. This file has the messages and the disk. <c>Greeter.Joining.cs</c> is for a node without an id, and
-/// <c>Greeter.Following.cs</c> for one that has it.
+/// <c>Greeter.Following.cs</c> for one that has it. <c>Greeter.Handshakes.cs</c> keeps clones out.
 /// </remarks>
 internal sealed partial class Greeter
 {
@@ -48,6 +48,8 @@ internal sealed partial class Greeter
         (_random, _start) = (parts.Random, Now);
         _book = new AddressBook(local, _settings);
         _admission = new Admission(local, store);
+        _claims = new AddressClaims(local, _book, Network, () => _number);
+        _gate = new PeerGate(node.Id, Network, _admission.HasMoved);
         _report = new OwnReport(local, store, _random);
         _first = new FirstStart(local, _settings, store, Now);
         _hadData = local.IsReleased;
@@ -55,6 +57,8 @@ internal sealed partial class Greeter
         Keeper = new RootKeeper(local, Table, parts.Time, node.Jobs);
         Reception = new Reception(parts.Disk!.Cluster, local, _book, node.Jobs);
         local.Refusal = _admission.WhyRefused() ?? WhyOtherId();
+        if (_admission.WhyOtherFolder() is not null || WhyOtherId() is not null)
+            _gate.Shut();
         local.ReplicaChanged = Stir;
         if (local.Identity is not null)
             Route();
@@ -72,11 +76,14 @@ internal sealed partial class Greeter
 
     private TimeSpan Now => _parts.Clock.Elapsed;
 
-    private INodeNetwork Network => _settings.Network;
+    private IMemberNetwork Network => _settings.Network;
 
     private IEnumerable<string> Seeds => _seeds.Addresses.Union(_settings.Listed.Select(Network.AddressOf).OfType<string>());
 
-    private Greeting Bare => new(_parts.Disk!.Cluster, _local.Identity?.Id ?? 0, _local.Card);
+    private Greeting Bare => new(_parts.Disk!.Cluster, _local.Identity?.Id ?? 0, _local.Card)
+    {
+        Handshake = _local.Identity is { } identity ? new Handshake(identity.Id, _admission.Lineage) : null,
+    };
 
     /// <summary>Begins to greet. The actor of the replicas must exist.</summary>
     public void Start()
@@ -95,7 +102,8 @@ internal sealed partial class Greeter
     }
 
     /// <summary>Notes a group that this node has started.</summary>
-    public void Add(GroupSettings group) => Change(() => _report.Add(group));
+    /// <param name="isLate">False for a group that starts with the node.</param>
+    public void Add(GroupSettings group, bool isLate) => Change(() => _report.Add(group, isLate));
 
     /// <summary>Puts a keyspace on this node's card.</summary>
     public void AddKeyspace(string name, bool mayHold) =>
@@ -188,7 +196,7 @@ internal sealed partial class Greeter
         _node.Replicas.Tell(new RootChanged(null), ActorRefs.NoSender);
 
         // A node at the end of its decommission still passes requests on, until the operator turns it off.
-        if (_local.IsRegistered && _local.Copy.Node(_node.Id) is { IsDead: false })
+        if (!_gate.IsShut && _local.IsRegistered && _local.Copy.Node(_node.Id) is { IsDead: false })
             _parts.Log.Info("{0}", why);
         else
             _settings.Refused(why);
@@ -202,11 +210,14 @@ internal sealed partial class Greeter
         if (address == _local.Card.Address)
             return;
         var awaited = _local.Identity is null ? _first.Awaited : null;
-        Send(Network.At(address), Bare with { To = expected, Cursor = _local.Copy.Cursor, Searches = Searches, Awaited = awaited });
+        var greeting = Bare with { To = expected, Cursor = _local.Copy.Cursor, Searches = Searches, Awaited = awaited };
+        Send(Network.At(address), _gate.IsOpen(expected, address) ? greeting : greeting with { Id = 0 });      // see Probe
     }
 
     private void Send(IActorRef to, Greeting greeting)
     {
+        if (_gate.IsShut)
+            return;
         var request = new Request(RequestKind.StaleRead, ++_number, default, RootFields.Encode(greeting.Write));
         var message = new Requests(Greeting.Group, _replyTo!, _number, default, 0, [request]);
         AfterSave(() => to.Tell(message, ActorRefs.NoSender));
@@ -216,11 +227,19 @@ internal sealed partial class Greeter
     {
         if (m.Items is not [var item] || Read(item.Payload) is not { } greeting || _local.Refusal is not null || _isAgreeing)
             return;
+        NoteContact(greeting.From);
+        if (_gate.IsShut || (greeting.Handshake is null && IsOnProbation))
+            return;
         var answer = IsStranger(greeting) ? Bare : _local.Identity is null ? AnswerWithoutId(greeting) : AnswerWithId(greeting, m.Number);
         AfterSave(() => Answer(m, answer.Write));
     }
 
-    private void OnVisit(Requests m) => Answer(m, Reception.Answer(RootFields.Decode(m.Items[0].Payload, Visit.Read)).Write);
+    private void OnVisit(Requests m)
+    {
+        NoteContact(from: null);
+        if (!IsOnProbation)
+            Answer(m, Reception.Answer(RootFields.Decode(m.Items[0].Payload, Visit.Read)).Write);
+    }
 
     private void Answer(Requests m, Action<ByteWriter> write)
     {
@@ -230,17 +249,24 @@ internal sealed partial class Greeter
 
     private void OnReply(Replies m)
     {
-        if (m.Items is not [var item] || Read(item.Result.Payload) is not { } answer || IsStranger(answer) || _isAgreeing)
+        if (m.Items is not [var item] || Read(item.Result.Payload) is not { } answer || _gate.IsShut)
+            return;
+        NoteContact(answer.From);
+        _claims.OnAnswer(answer.From, m.Number);
+        if (IsStranger(answer) || _isAgreeing)
             return;
         if (_local.Identity is null)
             OnAnswerWithoutId(answer, m.Number);
         else if (answer.Id != 0)
-            Hear(answer);
+            OnAnswerWithId(answer);
         Refuse(_admission.WhySecond(answer));
     }
 
-    private Greeting? Read(ReadOnlyMemory<byte> bytes) =>
-        RootFields.Decode(bytes, Greeting.Read) is var greeting && greeting.Cluster == _parts.Disk!.Cluster ? greeting : null;
+    private Greeting? Read(ReadOnlyMemory<byte> bytes)
+    {
+        var greeting = RootFields.Decode(bytes, Greeting.Read);
+        return greeting.Cluster == _parts.Disk!.Cluster ? greeting with { Id = greeting.Handshake?.ClusterId ?? greeting.Id } : null;
+    }
 
     private bool IsStranger(Greeting other)
     {

@@ -76,6 +76,9 @@ internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
     /// <summary>For the nodes of the root.</summary>
     public NodeReport? Report { get; init; }
 
+    /// <summary>Null from a node without an id, and from commit <c>b994a23</c>.</summary>
+    public Handshake? Handshake { get; init; }
+
     public static Greeting Read(ref ByteReader r) => new(r.Text(), r.UInt128(), RootFields.Decode(r.Block(), NodeCard.Read))
     {
         To = Fields.ReadNode(ref r),
@@ -88,6 +91,7 @@ internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
         Identity = r.Part(ClusterIdentity.Read),
         Page = r.Part(RootPage.Read),
         Report = r.Part(NodeReport.Read),
+        Handshake = r.Remaining > 0 ? r.Part(Clustering.Handshake.Read) : null,
     };
 
     public void Write(ByteWriter w)
@@ -105,5 +109,6 @@ internal sealed record Greeting(string Cluster, UInt128 Id, NodeCard From)
         w.Part(Identity, identity => identity.Write(w));
         w.Part(Page, page => page.Write(w));
         w.Part(Report, report => report.Write(w));
+        w.Part(Handshake, handshake => handshake.Write(w));
     }
 }

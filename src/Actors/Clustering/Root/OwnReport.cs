@@ -14,12 +14,15 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
     private static readonly TimeSpan SubstituteAfter = Beginnings.Patience / 2;
 
     private readonly SortedDictionary<GroupId, (GroupSettings Settings, TimeSpan? WaitsSince)> _groups = [];
+    private readonly HashSet<GroupId> _startedWithNode = [];
     private bool _isInCensus;
     private bool _hasSeenGap;
 
     /// <summary>Notes a group that this node has started.</summary>
-    public void Add(GroupSettings group)
+    public void Add(GroupSettings group, bool isLate)
     {
+        if (!isLate)
+            _startedWithNode.Add(group.Id);
         if ((!group.IsLossy || group.Placing is Placing.Copies) && group.Id != ReservedGroups.Root)
             _groups.TryAdd(group.Id, (group, null));
     }
@@ -91,8 +94,20 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
         group.IsLossy ? Offer.Of(group, ticket: 0) : Offer.Of(group, TicketOf(group.Id)) with { IsInDoubt = IsInDoubt(group) };
 
     // The census has not heard of a group that starts late, such as a journal, or that did not fit into the report.
-    private bool IsInDoubt(GroupSettings group) => _hasSeenGap && group is { IsNew: false, Placing: not Placing.System }
-        && local.Copy.Group(group.Id) is null && !local.Copy.IsCreatedLater(group.Id);
+    private bool IsInDoubt(GroupSettings group)
+    {
+        var copy = local.Copy;
+        if (group.IsNew || group.Placing is Placing.System || copy.Group(group.Id) is not null || copy.IsCreatedLater(group.Id))
+            return false;
+        if (_hasSeenGap)
+            return true;
+
+        // After a restart, an unknown group in the settings is new. A late one may only never have started since the census.
+        if (_startedWithNode.Contains(group.Id) || CensusGap.In(copy) is not { } gap)
+            return false;
+        var (keyspace, _) = ShardNames.OwnerOf(group.Id);
+        return group.Placing is not Placing.Shard || gap.Keyspaces.Contains(keyspace);
+    }
 
     // Groups that wait for a named member come last, so that they cannot keep the others out of the report.
     private IEnumerable<GroupSettings> Unbegun(TimeSpan now)

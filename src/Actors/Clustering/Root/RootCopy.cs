@@ -42,6 +42,13 @@ internal sealed record RootCopy
 
     public NodeRecord? Node(NodeId name) => Nodes.TryGetValue(name, out var node) ? node : null;
 
+    /// <summary>The recorded start of the folder of a process; null when the name has another folder, or none.</summary>
+    public NodeCard? CardOf(NodeCard process) =>
+        Node(process.Name)?.Card is { } card && card.Incarnation == process.Incarnation ? card : null;
+
+    /// <summary>True when the folder of a process is recorded at its address.</summary>
+    public bool HasAddress(NodeCard process) => CardOf(process)?.Address == process.Address;
+
     public PlaceRecord? Group(GroupId id) => Groups.TryGetValue(id, out var group) ? group : null;
 
     public bool IsLeaving(NodeId node) => Node(node) is { IsLeaving: true };

@@ -60,6 +60,8 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
     /// <summary>True for the same start of the same folder. Only the keyspaces change within a start.</summary>
     public bool IsSameRun(NodeCard other) => Incarnation == other.Incarnation && Start == other.Start;
 
+    public NodeCard WithoutDetails() => new(Name, Incarnation, Start, Address);
+
     public void Write(ByteWriter w)
     {
         w.Text(Name.Value);

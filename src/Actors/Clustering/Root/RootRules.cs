@@ -86,11 +86,15 @@ internal static class RootRules
         if (copy.Awaited.Any())
             return [];
 
-        var hasGap = copy.HasGap;
-        return hasGap && present.Count < copy.Usable.Count()
+        var end = RestoreRecord.AtFirstStart(copy).Append((copy.Cluster with { IsSettled = true }).ToRow());
+        if (!copy.HasGap)
+            return end;
+
+        // The first report after a restart has no offers yet.
+        var complete = present.Where(node => node.Report.Told == copy.Cluster.Census).Select(node => node.Card.Name);
+        return copy.Usable.ExceptBy(complete, card => card.Name).Any()
             ? []
-            : Lost(copy, present, _ => hasGap).Concat(RestoreRecord.AtFirstStart(copy))
-                .Append((copy.Cluster with { IsSettled = true }).ToRow());
+            : Lost(copy, present, _ => true).Append(CensusGap.RowFor(copy)).Concat(end);
     }
 
     // A node that was declared dead has not said what it held. So a group that no other node holds must not begin empty.

@@ -13,6 +13,9 @@ internal sealed class RootStore(IStore store)
     public const string Identity = "identity";
     public const string Cursor = "cursor";
     public const string Starts = "starts";
+    public const string OnlyAddress = "only-address";      // empty when the folder has had several
+    public const string Refusal = "refusal";
+    public const string Chosen = "chosen";
     public const string Awaited = "awaited";
     public const string Rows = "root/";
     public const string Tickets = "ticket/";

@@ -16,15 +16,16 @@ public sealed class RestoredBoundariesTests : BackupStory
     private List<string> Boundaries => [.. Map.Shards.Select(shard => Convert.ToHexString(shard.From))];
 
     [Fact]
-    public void The_boundaries_are_encrypted_and_come_back_on_more_nodes()
+    public void The_boundaries_are_encrypted_and_come_back_on_more_nodes_after_a_change_of_the_key()
     {
         Bucket.Key = new byte[32];
         var saved = BackUpThreeShards();
         var inManifest = OnlyManifest().Parts[0].Boundaries!;
         Assert.Throws<OperationFailedException>(() => inManifest.Open(new BackupCipher([])));
         Begin(ByRange(5));
+        var rotated = new BackupRepository(Bucket, [new(new byte[33]), new(Bucket.Key)], Cluster["n1"].Node.Time);
 
-        Assert.Empty(Cluster.Await(Restore()).Warnings);
+        Assert.Empty(Cluster.Await(Cluster["n1"].Admin.RestoreAsync(rotated, new())).Warnings);
 
         Assert.Equal(5, Map.Shards.SelectMany(shard => shard.Nodes).Distinct().Count());
         ShouldServe(saved);

@@ -12,7 +12,7 @@ internal sealed class RestoredBoundaries(ClusterNode self, BackupRepository repo
     {
         if (self.Balancers.FirstOrDefault(balancer => balancer.Keyspace.Name == keyspace)?.Settings is not { } settings)
             return null;
-        var places = part.Boundaries?.Open(repository.Cipher) ?? await BySizeAsync(part, settings).ConfigureAwait(false);
+        var places = part.Boundaries?.Open(repository.CipherOf(manifest)) ?? await BySizeAsync(part, settings).ConfigureAwait(false);
 
         // A new group begins only when all its nodes are up.
         var up = await self.Root!.UpAsync().ConfigureAwait(false);

@@ -111,14 +111,14 @@ class OnWindows(unittest.TestCase):
 
     def test_the_tests_of_the_store_pass(self):
         # One test reads the sources, at the path that they had on Linux.
-        self.xunit("StorageTests&FullyQualifiedName!~No_file_of_the_product_syncs")
+        self.xunit("Actors.Tests", "StorageTests&FullyQualifiedName!~No_file_of_the_product_syncs")
 
     def test_the_tests_of_the_tool_pass(self):
-        self.xunit("ToolPlatformTests")
+        self.xunit("Actors.Node.Tests", "ToolPlatformTests")
 
-    def xunit(self, name):
+    def xunit(self, project, name):
         runner = next(OTHER_SYSTEM.glob("dotnet/sdk/*/vstest.console.dll")).relative_to(OTHER_SYSTEM / "dotnet")
-        printed = WINDOWS.run(f"N:/{runner}", assembly("tests/Actors.Tests", "R:"), f"--TestCaseFilter:FullyQualifiedName~{name}")
+        printed = WINDOWS.run(f"N:/{runner}", assembly(f"tests/{project}", "R:"), f"--TestCaseFilter:FullyQualifiedName~{name}")
         print(printed)
         self.assertRegex(printed, r"Passed: +[1-9]")
 

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A cluster with a root, its backups and the sample bank, as <c>kill -9</c> of the third release left them.</summary>
-[Collection(nameof(MostlyWaiting))]
+/// <remarks>It is not among the <see cref="MostlyWaiting"/>, so that both lanes take about the same time.</remarks>
 public sealed class ThirdReleaseTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const string Leases = "groups/leases/leases";

@@ -39,6 +39,9 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
     /// <summary>Called at each start of a node.</summary>
     public Action<SimHost>? Started { get; set; }
 
+    /// <summary>Answers in place of each edge that another one asks for an object, as an edge of another version would.</summary>
+    public RequestDelegate? OtherVersion { get; set; }
+
     /// <summary>This edge gets no broadcasts, so it learns of changes only when it asks.</summary>
     public string? Deaf { get; init; }
 

@@ -47,7 +47,9 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
     public Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
     {
         var sent = request($"http://{edge.Name}");
-        return process.CallAsync(edge.Name, $"GET {sent.RequestUri!.PathAndQuery}", () => ServeAsync(sent, edges[edge.Name].Edge!.ServePeerAsync), cancellation);
+        return process.CallAsync(edge.Name, $"GET {sent.RequestUri!.PathAndQuery}", AnswerAsync, cancellation);
+
+        Task<HttpResponseMessage> AnswerAsync() => ServeAsync(sent, edges.OtherVersion ?? edges[edge.Name].Edge!.ServePeerAsync);
     }
 
     public Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation) => edges.Origin(process, request, portion, cancellation);

@@ -133,7 +133,7 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
                 fetch.Body.Release();
             }
 
-            if (!fetch.MayJoin || !parts.CanFetch(answer))
+            if (!fetch.MayJoin || !answer.Vary.Matches(context.Request.Headers) || !parts.CanFetch(answer))
             {
                 await PassAsync(context, key, reason, origin);
                 return;

@@ -54,6 +54,24 @@ public sealed class BucketTests
         Assert.Equal("403 The bucket does not send this object.", await edge.GetAsync("/a"));
     }
 
+    [Theory]
+    [InlineData(Bucket, "x-amz-meta-owner")]
+    [InlineData(Bucket, "X-Goog-Meta-Owner")]
+    [InlineData(Bucket, "x-oss-meta-owner")]
+    [InlineData("default-time = 1 h", "x-goog-meta-owner")]     // the copy has the header, like one of an earlier version
+    public async Task No_viewer_sees_the_metadata_of_an_object(string settings, string name)
+    {
+        await using var edge = await TestEdge.StartAsync(settings);
+        edge.Origin = context =>
+        {
+            context.Response.Headers[name] = "uploader";
+            return context.Response.WriteAsync("text");
+        };
+        for (var i = 0; i < 3; i++)
+            Assert.DoesNotMatch("uploader", await edge.HeadersAsync("GET", "/a"));
+        Assert.Single(edge.Asked);
+    }
+
     [Fact]
     public async Task The_refusal_of_a_range_keeps_the_length_of_the_object()
     {

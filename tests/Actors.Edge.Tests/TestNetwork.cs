@@ -5,6 +5,7 @@ using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Edge.Simulation;
 using Actors.TestKit;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Tests;
 
@@ -54,6 +55,8 @@ internal sealed class TestNetwork : IDisposable
     /// <summary>A viewer leaves after this time without an answer.</summary>
     public TimeSpan? Patience { get; set; }
 
+    public RequestDelegate? OtherVersion { get => _edges.OtherVersion; set => _edges.OtherVersion = value; }
+
     public DistributionRecord Distribution => Run("c1", host => host.Node.Control.FindAsync(Host)).Distribution!;
 
     public SimHost this[string node] => _edges[node];
@@ -88,6 +91,9 @@ internal sealed class TestNetwork : IDisposable
     public string[] GetAtOnce(IEnumerable<string> edges, string target) => [.. edges.Select(edge => Begin(edge, host => SendAsync(host, "GET", target, []))).ToList().Select(End).Select(TextOf)];
 
     public HttpResponseMessage Send(string edge, string method, string target, params string[] headers) => Run(edge, host => SendAsync(host, method, target, headers));
+
+    public HttpResponseMessage[] SendAtOnce(string target, IEnumerable<(string Edge, string[] Headers)> requests) =>
+        [.. requests.Select(each => Begin(each.Edge, host => SendAsync(host, "GET", target, each.Headers))).ToList().Select(End)];
 
     /// <summary>Requests an object so often that each edge has a copy.</summary>
     public void Warm(string target = "/a")

@@ -1,5 +1,6 @@
 using System.Net;
 using Actors.HttpCache.Fetching;
+using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -60,6 +61,45 @@ public sealed class DiskTests : IDisposable
 
         Assert.Equal(bytes, (await site.GetAsync("/a")).Text.Length);
         Assert.Equal(expected, requests);
+    }
+
+    [Theory]
+    [InlineData(true, "public, max-age=0", null, false)]
+    [InlineData(true, "no-cache, max-age=60", null, false)]
+    [InlineData(true, "no-cache", 60, false)]
+    [InlineData(true, null, null, false)]
+    [InlineData(true, null, 0, false)]
+    [InlineData(true, null, 60, true)]
+    [InlineData(true, "max-age=60", null, true)]
+    [InlineData(false, "no-cache", null, true)]
+    [InlineData(false, null, null, true)]
+    public async Task Only_legacy_copies_that_may_be_personal_are_dropped(bool isLegacy, string? control, int? defaultTime, bool isKept)
+    {
+        byte[] content = [(byte)'a'];
+        var behavior = new HttpCacheBehavior { DefaultTime = defaultTime * TimeSpan.FromSeconds(1) };
+        await using var site = await Site.StartAsync(
+            context =>
+            {
+                context.Response.Headers.CacheControl = control;
+                return Results.Bytes(content, lastModified: DateTimeOffset.UnixEpoch).ExecuteAsync(context);
+            },
+            Configure);
+        await GetAsync(site, "/a");
+        await UntilSavedAsync(site);
+        var key = new CacheKey($"http://{Host}/a");
+        if (isLegacy)
+            await site.Store.SaveAsync(key, site.Store.Variants(key).Single() with { IsLegacy = true }, () => true);
+
+        await site.RestartEdgeAsync(Configure);
+        content[0] = (byte)'b';
+
+        Assert.Equal(isKept ? "a" : "b", (await site.GetAsync("/a", ("Host", Host))).Text);
+
+        void Configure(HttpCacheOptions options)
+        {
+            OnDisk(options);
+            options.Behaviors.Add(behavior);
+        }
     }
 
     [Fact]

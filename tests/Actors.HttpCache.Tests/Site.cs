@@ -103,7 +103,11 @@ internal sealed class Site : IAsyncDisposable
     }
 
     /// <summary>One application that caches its own endpoints.</summary>
-    public static async Task<Site> StartCachedApplicationAsync(Action<WebApplication> endpoints, Action<HttpCacheOptions>? configure = null)
+    /// <param name="before">A middleware in front of the cache.</param>
+    public static async Task<Site> StartCachedApplicationAsync(
+        Action<WebApplication> endpoints,
+        Action<HttpCacheOptions>? configure = null,
+        Func<HttpContext, RequestDelegate, Task>? before = null)
     {
         var site = new Site();
         site.Client = Create(await site.ServeAsync(
@@ -114,6 +118,8 @@ internal sealed class Site : IAsyncDisposable
             }),
             app =>
             {
+                if (before is not null)
+                    app.Use(before);
                 app.UseHttpCache();
                 endpoints(app);
             }));

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Text.RegularExpressions;
 using Actors.Edge.Settings;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
@@ -12,7 +13,7 @@ using Microsoft.AspNetCore.Http;
 namespace Actors.Edge.Fetching;
 
 /// <summary>Signs requests for single objects in the buckets that the edge's own settings list.</summary>
-internal sealed class Buckets(IReadOnlyDictionary<string, BucketSettings> listed)
+internal sealed partial class Buckets(IReadOnlyDictionary<string, BucketSettings> listed)
 {
     private static readonly TimeSpan Validity = TimeSpan.FromMinutes(15);
 
@@ -51,7 +52,7 @@ internal sealed class Buckets(IReadOnlyDictionary<string, BucketSettings> listed
 
         foreach (var (name, _) in response.Headers.NonValidated.ToArray())
         {
-            if (name.StartsWith("x-amz-", StringComparison.OrdinalIgnoreCase))
+            if (HeaderOfBucket().IsMatch(name))
                 response.Headers.Remove(name);
         }
 
@@ -84,6 +85,10 @@ internal sealed class Buckets(IReadOnlyDictionary<string, BucketSettings> listed
             throw new HttpRequestException($"buckets.{bucket} needs access-key and secret-key: {e.Message.Split('\n')[0]}");
         }
     }
+
+    /// <summary>Each provider has its own prefix for metadata, which can name the uploader.</summary>
+    [GeneratedRegex("^x-(amz|goog|[a-z0-9]+-meta)-", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex HeaderOfBucket();
 
     private static HttpResponseMessage Error(HttpStatusCode status) => new(status)
     {

@@ -84,24 +84,36 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
         return response;
     }
 
-    /// <returns>Null if the edge does not answer.</returns>
+    /// <returns>Null if the edge does not answer, or offers a copy that may be another user's.</returns>
     private async Task<HttpResponseMessage?> AskAsync(
         OutgoingRequest request, Visit visit, Hop hop, bool isHedge, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, hop.Edge.Lost);
+        HttpResponseMessage? response = null;
         try
         {
-            return await node.Links.SendAsync(hop.Edge.Address, For, end.Token);
+            response = await node.Links.SendAsync(hop.Edge.Address, For, end.Token);
+            var isMarked = response.Headers.Remove(PeerRequest.Header);
+            var isFailure = response.Headers.Contains(PeerRequest.Failure);
+            if (isMarked || isFailure || !LegacyAnswers.MayBeOfOtherUser(response, visit, node.Time.GetUtcNow()))
+                return response;
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
-            return null;
+            // The next hop may answer.
         }
+
+        response?.Dispose();
+        return null;
 
         HttpRequestMessage For(string server)
         {
             var (copy, site) = (request.To(server + visit.Target), visit.Route.Site);
-            var asked = new PeerRequest(hop.Role, site.Id, site.Edition.Revision, follower.Fence) { Viewer = visit.Viewer };
+            var asked = new PeerRequest(hop.Role, site.Id, site.Edition.Revision, follower.Fence)
+            {
+                Viewer = visit.Viewer,
+                WantsMark = true,
+            };
             copy.Headers.Add(PeerRequest.Header, asked.ToString());
             if (isHedge)
                 copy.Headers.CacheControl = new() { OnlyIfCached = true };

@@ -27,19 +27,27 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
     /// <summary>An edge of an earlier version neither sends nor reads it.</summary>
     public Viewer? Viewer { get; init; }
 
+    /// <summary>The sender takes <see cref="LegacyAnswers.Mark"/> out of the answer. An earlier version would pass it on.</summary>
+    public bool WantsMark { get; init; }
+
     public static string FailureOf(string error) => $"actors; error={error}";
 
     /// <summary>Reads the header and removes it. Null if the request is not one of an edge.</summary>
     public static PeerRequest? Take(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) && request.Headers.Remove(Header, out var text) && text.ToString().Split(' ') is [(nameof(Role.Owner) or nameof(Role.Shield)) and var role, var id, var first, var second, .. var rest]
         && long.TryParse(first, out var edition) && long.TryParse(second, out var fence)
-            ? new PeerRequest(Enum.Parse<Role>(role), id, edition, fence) { Viewer = ViewerOf(rest) }
+            ? new PeerRequest(Enum.Parse<Role>(role), id, edition, fence)
+            {
+                Viewer = ViewerOf(rest),
+                WantsMark = rest is [_, _, _, LegacyAnswers.Mark, ..],
+            }
             : null;
 
     public Viewer ViewerAt(Site site) => Viewer ?? new Viewer(Uri.UriSchemeHttp, site.Host, null);
 
     public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}"
-        + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}");
+        + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}")
+        + (WantsMark ? $" {LegacyAnswers.Mark}" : "");
 
     private static Viewer? ViewerOf(string[] words) => words is [("http" or "https") and var scheme, var host, var text, ..]
         ? new Viewer(scheme, host, IPAddress.TryParse(text, out var address) ? address : null)

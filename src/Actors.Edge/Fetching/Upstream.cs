@@ -49,7 +49,8 @@ internal sealed class Upstream
 
     private async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, NetworkVisit visit, CancellationToken cancellation)
     {
-        if (request.Fetch is { } fetch)
+        // An edge of an earlier version would leave its connection to the origin logged in.
+        if (request.Fetch is { } fetch && !ConnectionLoginHandler.IsLogin(request.Headers.Authorization))
         {
             if (_changed.TryRemove(visit.Key, out _))
                 request.Headers.CacheControl = "no-cache";        // the owner and the shield then ask the origin

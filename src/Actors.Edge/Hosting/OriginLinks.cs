@@ -5,6 +5,7 @@ using System.Text;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.HttpCache;
+using Actors.HttpCache.Forwarding;
 
 namespace Actors.Edge.Hosting;
 
@@ -26,13 +27,15 @@ internal sealed class OriginLinks(
             client.Dispose();
     }
 
-    private HttpMessageInvoker Create(string host, Portion? portion)
+    private HttpMessageInvoker Create(string host, Portion? portion) => new(new ConnectionLoginHandler(() => CreatePool(host, portion)));
+
+    private SocketsHttpHandler CreatePool(string host, Portion? portion)
     {
         var handler = Origin.CreateHandler(settings.CreateCache(), encodingOf);
         handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             certificate is X509Certificate2 given && Check(host, given, chain!, errors);
         configure?.Invoke(handler, portion);
-        return new HttpMessageInvoker(handler);
+        return handler;
     }
 
     /// <summary>The certificate may be for the header <c>Host</c>, which the handler has checked, or for the origin's own name.</summary>

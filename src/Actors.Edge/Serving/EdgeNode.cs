@@ -75,6 +75,8 @@ internal sealed class EdgeNode : IEdge
         if (isInStep && Follower.Sites.Find(asked!.Distribution) is { } site && site.Edition.Revision == asked.Edition)
         {
             var (arrival, target) = (new Arrival(site, asked.ViewerAt(site), Follower.Sites.Key, trustedFrom), UrlText.Of(context.Request));
+            if (asked.WantsMark)
+                context.Response.Headers[PeerRequest.Header] = LegacyAnswers.Mark;
             await _server.AnswerAsync(context, _upstream.Visit(context.Request, arrival, site.RouteOf(target), target, asked.Role));
             return;
         }

@@ -12,6 +12,7 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
     public CacheKey Key => key;
     public long TrustedFrom => long.MinValue;
     public int Tier => 0;
+    public bool PassesUser => true;
 
     public Task PassAsync(HttpContext client) => endpoints(client);
 

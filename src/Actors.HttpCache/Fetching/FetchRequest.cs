@@ -31,4 +31,16 @@ internal sealed class FetchRequest
 
     /// <summary>As the origin sees them.</summary>
     public HeaderDictionary RequestHeaders { get; }
+
+    /// <summary>The origin knows the user, perhaps without a header: by a certificate, or by a login of the connection.</summary>
+    public required bool IsSignedIn { get; init; }
+
+    public bool IsPersonal => IsSignedIn || !HarmlessHeaders.AreAllOf(RequestHeaders);
+
+    /// <summary>Something that is not in the key of the response may have told the origin who asks.</summary>
+    public bool IsPersonalOutsideKey(IHeaderDictionary response)
+    {
+        var isSignedInWithoutHeader = IsSignedIn && HarmlessHeaders.AreAllOf(RequestHeaders);
+        return isSignedInWithoutHeader || !HarmlessHeaders.AreAllOutsideKey(RequestHeaders, response);
+    }
 }

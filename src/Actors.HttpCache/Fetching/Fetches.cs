@@ -140,15 +140,20 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         // A variant that was stored for other requests may be the answer to this one too, unless an edge or the coding made it a variant.
         StoredResponse[] known = stored is not null ? [stored]
             : compresses || behavior is { AddsVariants: true } ? []
-            : [.. store.Variants(fetch.Key).Where(variant => variant.Headers["ETag"].Count > 0 && !variant.Body.IsGone && IsStillStored(fetch.Key, variant))];
+            : [.. store.Variants(fetch.Key).Where(MayBeConfirmed)];
         var request = new FetchRequest(client.Request.Headers, stored, known, part)
         {
             Began = options.TimeProvider.GetUtcNow(),
             Compresses = compresses,
+            IsSignedIn = origin.PassesUser && client.User.Identities.Any(identity => identity.IsAuthenticated),
         };
         var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun));
         var send = origin.Prepare(client, request.RequestHeaders, response);
         options.Begin(RunAsync);
+
+        // The files of two users can have the same tag, because many servers make it from the size and the time.
+        bool MayBeConfirmed(StoredResponse variant) => variant.Vary.IsOfSameUser(client.Request.Headers)
+            && variant.Headers["ETag"].Count > 0 && !variant.Body.IsGone && IsStillStored(fetch.Key, variant);
 
         async Task RunAsync()
         {
@@ -217,8 +222,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
         var isStorable = (part is null || statusOfWhole != status) && Storability.Allows(request.RequestHeaders, statusOfWhole, headers, freshness);
         if (!isOwnError)
         {
-            // A part is found only by the strong validator of its whole object, whatever its own lifetime is.
-            isStorable &= !NotePersonal(fetch, request, headers, isStorable, freshness.IsImposed && part is null);
+            isStorable &= !NotePersonal(fetch, request, headers, isStorable, freshness);
             if (!isStorable || !fits)
                 fetch.Body.StopKeeping();
             fetch.IsSharedError = !isStorable && part is null && MayShareError(fetch, request, status, headers, now);
@@ -256,7 +260,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
 
         // The newer headers may be for one client only, such as a cookie.
         var isStorable = Storability.Allows(request.RequestHeaders, confirmed.Status, confirmed.Headers, confirmed.Freshness);
-        isStorable &= !NotePersonal(fetch, request, confirmed.Headers, isStorable, confirmed.Freshness.IsImposed);
+        isStorable &= !NotePersonal(fetch, request, confirmed.Headers, isStorable, confirmed.Freshness);
         if (isStorable)
             Store(fetch, confirmed);
         else if (!fetch.IsPersonal && !confirmed.Headers.ContainsKey("Set-Cookie"))
@@ -265,13 +269,10 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     }
 
     /// <summary>Sets and returns <see cref="Fetch.IsPersonal"/>.</summary>
-    /// <param name="isImposed">See <see cref="Freshness.IsImposed"/>.</param>
-    private bool NotePersonal(Fetch fetch, FetchRequest request, IHeaderDictionary response, bool isStorable, bool isImposed)
+    private bool NotePersonal(Fetch fetch, FetchRequest request, IHeaderDictionary response, bool isStorable, Freshness freshness)
     {
-        var asked = request.RequestHeaders;
-
         // A private page with Vary: Cookie says nothing about the other variants either.
-        fetch.IsPersonal = isStorable ? isImposed && !HarmlessHeaders.AreAllOutsideKey(asked, response) : !HarmlessHeaders.AreAllOf(asked);
+        fetch.IsPersonal = isStorable ? !freshness.IsForAnybody && request.IsPersonalOutsideKey(response) : request.IsPersonal;
         if (fetch.IsPersonal)
             Remember(_personal, fetch.Key);
         return fetch.IsPersonal;
@@ -281,7 +282,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     private bool MayShareError(Fetch fetch, FetchRequest request, int status, HeaderDictionary headers, DateTimeOffset now)
     {
         const int Ok = StatusCodes.Status200OK;
-        if (status is not (StatusCodes.Status403Forbidden or >= 500) || !HarmlessHeaders.AreAllOutsideKey(request.RequestHeaders, headers))
+        if (status is not (StatusCodes.Status403Forbidden or >= 500) || request.IsPersonalOutsideKey(headers))
             return false;
         var freshness = options.Adjust(fetch.Key, Ok, Freshness.Of(Ok, headers, request.Began, now));
 

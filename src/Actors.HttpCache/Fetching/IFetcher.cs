@@ -14,6 +14,9 @@ internal interface IFetcher
     /// <summary>How near to the origin the request is. It joins no fetch of a lower tier, which may be waiting for its sender.</summary>
     int Tier { get; }
 
+    /// <summary>The origin gets the client's <see cref="HttpContext.User"/>.</summary>
+    bool PassesUser => false;
+
     /// <summary>Lets the origin answer the client itself.</summary>
     Task PassAsync(HttpContext client);
 

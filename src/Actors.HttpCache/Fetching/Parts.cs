@@ -28,11 +28,11 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
     public StoredResponse? Find(CacheKey key, IHeaderDictionary request) => store.Find(key.OfParts(), request);
 
     /// <summary>Gets the part in which a range begins, so that <see cref="SendAsync"/> can send it at once.</summary>
-    /// <returns>Whether the part was stored already; null if the origin does not send it by itself.</returns>
+    /// <returns>Whether the part was stored already; null if it cannot be stored.</returns>
     public async Task<bool?> BeginAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin)
     {
         using var part = await OpenAsync(context, key, whole, range.From / Size, origin);
-        return part.Body is null ? null : part.Fetch is null;
+        return part.Fetch is { IsStored: false } ? null : part.Fetch is null;
     }
 
     /// <exception cref="IOException">The rest of the range cannot be had.</exception>
@@ -61,29 +61,40 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
         }
     }
 
-    private async Task<OpenPart> OpenAsync(HttpContext context, CacheKey key, StoredResponse whole, long index, IFetcher origin)
+    private async Task<OpenPart> OpenAsync(
+        HttpContext context, CacheKey key, StoredResponse whole, long index, IFetcher origin, bool mayWait = true)
     {
         var (tag, size) = (whole.Headers["ETag"].ToString(), whole.Headers.ContentLength!.Value);
         var partKey = key.OfPart(tag, index);
         if ((store.Find(partKey, context.Request.Headers) ?? await store.LoadAsync(partKey, context.Request.Headers)) is { } stored)
             return new OpenPart(stored.Body, null);
         var part = new Part(new ByteRange(index * Size, Math.Min(Size, size - (index * Size))), tag, size);
-        if (fetches.JoinOrStart(context, partKey, whole.Vary, null, mayWait: true, origin, out _, part) is not { } fetch)
+        if (fetches.JoinOrStart(context, partKey, whole.Vary, null, mayWait, origin, out var joined, part) is not { } fetch)
             return await OpenAsync(context, key, whole, index, origin);
+        StoredResponse answer;
         try
         {
-            await fetch.Answer.WaitAsync(context.RequestAborted);
-            if (fetch.IsStored)
-                return new OpenPart(fetch.Body, fetch);
-            if (fetch.OriginStatus < StatusCodes.Status500InternalServerError && (!fetch.IsPersonal || fetch.OriginStatus == 200))
-                fetches.Invalidate(key); // the origin has another version, or sends no parts
-            return new OpenPart(null, fetch);
+            answer = await fetch.Answer.WaitAsync(context.RequestAborted);
         }
         catch
         {
             fetch.Body.Release();
             throw;
         }
+
+        var isOfOtherClient = joined && (fetch.IsPersonal || !answer.Vary.Matches(context.Request.Headers));
+        if (isOfOtherClient)
+        {
+            fetch.Body.Release();
+            return await OpenAsync(context, key, whole, index, origin, mayWait: false);
+        }
+
+        var isOwnPart = fetch.IsPersonal && part.IsIn(answer.Status, answer.Headers);
+        if (fetch.IsStored || isOwnPart)
+            return new OpenPart(fetch.Body, fetch);
+        if (fetch.OriginStatus < StatusCodes.Status500InternalServerError && (!fetch.IsPersonal || fetch.OriginStatus == 200))
+            fetches.Invalidate(key); // the origin has another version, or sends no parts
+        return new OpenPart(null, fetch);
     }
 
     /// <param name="Body">Null if the origin did not send the part.</param>

@@ -105,5 +105,5 @@ internal readonly struct PackedHeaders(byte[] bytes)
     private static Group GroupOf(string name) =>
         name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase) || name.Equals("Age", StringComparison.OrdinalIgnoreCase)
             ? Group.OfEachHit
-            : InternalHeaders.Names.Contains(name) ? Group.Internal : Group.Public;
+            : InternalHeaders.Contains(name) ? Group.Internal : Group.Public;
 }

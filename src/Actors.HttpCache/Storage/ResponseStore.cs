@@ -60,6 +60,12 @@ internal sealed class ResponseStore : IDisposable
         if (response.Freshness.Arrived > _options.TimeProvider.GetUtcNow().AddSeconds(1))
             return null;        // the wall clock was set back, so the age is unknown
         response = response with { Freshness = _options.Adjust(key, response.Status, response.Freshness) };
+        if (response.IsLegacy && Storability.MayBePersonalIfLegacy(response.Status, response.Freshness))
+        {
+            _disk.Drop(entry);
+            return null;
+        }
+
         return _disk.IfStillThere(key, entry, response, () => _memory.PutOldest(key, response)) ? _memory.Find(key, request) ?? response : null;
     }
 

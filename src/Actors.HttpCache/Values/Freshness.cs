@@ -28,6 +28,12 @@ internal readonly record struct Freshness(
     /// <summary>The lifetime comes from a setting of the cache, and the origin has not allowed so much.</summary>
     public bool IsImposed { get; init; }
 
+    /// <summary>The origin has stated a positive lifetime, without <c>no-cache</c>. No setting changes this.</summary>
+    public bool OriginAllowsReuse { get; private init; }
+
+    /// <summary>The response may serve other clients even if its request had a personal header outside the key.</summary>
+    public bool IsForAnybody => OriginAllowsReuse && !IsImposed;
+
     /// <summary>The part of <see cref="InitialAge"/> that the header <c>Age</c> states.</summary>
     public TimeSpan StatedAge { get; private init; }
 
@@ -49,6 +55,7 @@ internal readonly record struct Freshness(
             control.StaleWhileRevalidate ?? TimeSpan.Zero,
             control.StaleIfError ?? (control.SharedMaxAge is null ? null : TimeSpan.Zero)) // s-maxage allows no stale response by itself
         {
+            OriginAllowsReuse = stated > TimeSpan.Zero && !control.NoCache,
             StatedAge = age,
             OriginAge = CacheControl.DeltaSeconds(HeaderList.Split(headers[OriginAgeHeader]).FirstOrDefault("")),
         };

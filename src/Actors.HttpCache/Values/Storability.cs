@@ -22,6 +22,15 @@ internal static class Storability
         return AllowsForAnybody(status, response, freshness);
     }
 
+    /// <summary>Whether a copy from commit b994a23 or earlier may be one user's answer.</summary>
+    /// <remarks>That commit looks for personal headers only where a setting gives the lifetime, and never for a part.</remarks>
+    public static bool MayBePersonalIfLegacy(int status, Freshness freshness)
+    {
+        if (freshness.IsExplicit || freshness.AlwaysValidate || status == StatusCodes.Status206PartialContent)
+            return !freshness.OriginAllowsReuse;
+        return !freshness.IsImposed || freshness.Lifetime <= TimeSpan.Zero;
+    }
+
     /// <summary>The part of the answer that does not depend on the request.</summary>
     public static bool AllowsForAnybody(int status, IHeaderDictionary response, Freshness freshness)
     {

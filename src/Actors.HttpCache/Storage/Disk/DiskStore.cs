@@ -106,6 +106,13 @@ internal sealed class DiskStore : IDisposable
         return newest;
     }
 
+    /// <summary>Forgets one response until the next start.</summary>
+    public void Drop(DiskEntry entry)
+    {
+        lock (_gate)
+            _index.Remove(entry);
+    }
+
     /// <summary>Runs the action if the response was not removed since it was found.</summary>
     public bool IfStillThere(CacheKey key, DiskEntry entry, StoredResponse response, Action action)
     {

@@ -6,9 +6,11 @@ using Microsoft.AspNetCore.Http;
 namespace Actors.HttpCache.Storage.Disk;
 
 /// <summary>A response on the disk: its URL, status and headers, the places of its full chunks, and the bytes after them.</summary>
-/// <remarks>A checksum over everything stands at the end.</remarks>
+/// <remarks>The number of the layout follows, which legacy records lack and their versions do not read. A checksum ends both.</remarks>
 internal static class ResponseRecord
 {
+    private const byte Layout = 2;
+
     public static byte[] Write(CacheKey key, StoredResponse response, IReadOnlyList<DiskChunks.Place> places, ReadOnlySpan<byte> tail)
     {
         using var bytes = new MemoryStream(1024 + tail.Length);
@@ -36,6 +38,8 @@ internal static class ResponseRecord
 
         writer.Write(tail.Length);
         writer.Write(tail);
+        if (!response.IsLegacy)
+            writer.Write(Layout);
         writer.Write(XxHash3.HashToUInt64(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
         return bytes.ToArray();
     }
@@ -67,7 +71,10 @@ internal static class ResponseRecord
         }
 
         var body = createBody(places, reader.ReadBytes(reader.ReadInt32()));
-        return new StoredResponse(status, headers, body, vary, Freshness.Of(status, headers, arrived, arrived) with { InitialAge = age });
+        return new StoredResponse(status, headers, body, vary, Freshness.Of(status, headers, arrived, arrived) with { InitialAge = age })
+        {
+            IsLegacy = reader.BaseStream.Position == content.Length,
+        };
     }
 
     public static ulong HashOf(VaryKey vary) =>

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Pattern;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
@@ -18,16 +19,18 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     private readonly PendingChanges _pending = new();
     private readonly WriteReplies _replies = new(Context.Self);
 
-    /// <summary>The settings let Akka's circuit breaker act before the journal's own time-out.</summary>
-    private readonly bool _needsBreaker;
+    /// <summary>For writes. Null unless the settings let a circuit breaker act before the journal's own time-out.</summary>
+    private readonly CircuitBreaker? _breaker;
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
     {
         ArgumentNullException.ThrowIfNull(config);
         (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
-        _needsBreaker = config.GetInt("circuit-breaker.max-failures") < int.MaxValue
-            || config.GetTimeSpan("circuit-breaker.call-timeout") < config.GetTimeSpan("timeout");
+        var maxFailures = config.GetInt("circuit-breaker.max-failures");
+        var callTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
+        if (maxFailures < int.MaxValue || callTimeout < config.GetTimeSpan("timeout"))
+            _breaker = new(Context.System.Scheduler, maxFailures, callTimeout, config.GetTimeSpan("circuit-breaker.reset-timeout"));
     }
 
     /// <summary>Healthy while each group of the journal commits a command.</summary>
@@ -67,20 +70,26 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         => ChangeAsync(persistenceId, journal => journal.DeleteAsync(persistenceId, toSequenceNr));
 
     /// <summary>Answers a write directly. Akka's way costs a timer, several tasks and a second actor for each write.</summary>
+    /// <remarks>Akka would also reject an event whose adapter fails, and the actor would continue after a gap in its numbers.</remarks>
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (message is not WriteMessages request || _needsBreaker)
+        if (message is not WriteMessages request)
             return base.AroundReceive(receive, message);
+        _ = _replies.SendAsync(request, AdaptAndWriteAsync(request));
+        return true;
+    }
+
+    private Task AdaptAndWriteAsync(WriteMessages request)
+    {
         try
         {
-            _ = _replies.SendAsync(request, WriteAsync(PreparePersistentBatch(request.Messages).ToList()), rejection: null);
+            var adapted = PreparePersistentBatch(request.Messages).ToList();
+            return _breaker?.WithCircuitBreaker(_ => WriteAsync(adapted)) ?? WriteAsync(adapted);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _ = _replies.SendAsync(request, Task.CompletedTask, rejection: e);
+            return Task.FromException(e);
         }
-
-        return true;
     }
 
     private async Task WriteAsync(IEnumerable<AtomicWrite> messages)

@@ -10,15 +10,14 @@ internal sealed class WriteReplies(IActorRef journal)
     private readonly Dictionary<IActorRef, Task> _open = [];
 
     /// <summary>An actor may send its next write after the first reply. The replies to that write wait for the earlier ones.</summary>
-    /// <param name="rejection">The failure of an event adapter. The actor continues after it.</param>
-    public async Task SendAsync(WriteMessages request, Task write, Exception? rejection)
+    public async Task SendAsync(WriteMessages request, Task write)
     {
         var (sent, earlier) = (new TaskCompletionSource(), (Task?)null);
         lock (_lock)
             (earlier, _open[request.PersistentActor]) = (_open.GetValueOrDefault(request.PersistentActor), sent.Task);
         await (earlier ?? Task.CompletedTask).ConfigureAwait(false);
         await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Send(request, write, rejection);
+        Send(request, write);
         lock (_lock)
         {
             if (_open[request.PersistentActor] == sent.Task)
@@ -28,7 +27,7 @@ internal sealed class WriteReplies(IActorRef journal)
         sent.SetResult();
     }
 
-    private void Send(WriteMessages request, Task write, Exception? rejection)
+    private void Send(WriteMessages request, Task write)
     {
         var failure = write.IsCanceled ? new TaskCanceledException(write) : write.Exception?.InnerException;
         var (actor, instance) = (request.PersistentActor, request.ActorInstanceId);
@@ -47,9 +46,7 @@ internal sealed class WriteReplies(IActorRef journal)
             for (var i = 0; i < events.Count; i++)
             {
                 var one = events[i];
-                object reply = failure is not null ? new WriteMessageFailure(one, failure, instance)
-                    : rejection is not null ? new WriteMessageRejected(one, rejection, instance)
-                    : new WriteMessageSuccess(one, instance);
+                object reply = failure is null ? new WriteMessageSuccess(one, instance) : new WriteMessageFailure(one, failure, instance);
                 actor.Tell(reply, one.Sender);
             }
         }

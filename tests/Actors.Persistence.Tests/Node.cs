@@ -29,7 +29,6 @@ public sealed class Node : IAsyncLifetime, ICollectionFixture<Node>
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddAkka("test", akka => akka
             .AddHocon("akka { loglevel = ERROR, coordination.lease.replicated { heartbeat-timeout = 2 s, heartbeat-interval = 200 ms } }", HoconAddMode.Prepend)
-            .AddHocon(WriteReplyTests.Adapter, HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", port)
             .WithClustering(new ClusterOptions { SeedNodes = [$"akka.tcp://test@127.0.0.1:{port}"], SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease } })
             .WithReplication(options =>

@@ -32,24 +32,32 @@ public interface IProjection<TCommand> : IProjection where TCommand : class
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "The method is internal.")]
 public abstract class DatabaseProjection(DbDataSource database) : IProjection
 {
-    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => new DatabaseTarget(database, HandleAsync, ClearAsync);
+    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => new DatabaseTarget(database, HandleAsync, ClearAsync, IsTransient);
 
     /// <summary>Makes the changes for some events. Do not commit: the offset is written in the same transaction.</summary>
     protected abstract Task HandleAsync(IReadOnlyList<EventEnvelope> events, DbTransaction transaction, CancellationToken cancellation);
 
     /// <summary>Empties the read model for a rebuild.</summary>
     protected abstract Task ClearAsync(DbTransaction transaction, CancellationToken cancellation);
+
+    /// <summary>True if a failure is not the event's fault. The event then comes again without limit, and is never skipped.</summary>
+    /// <remarks>By default, these are the time-outs, deadlocks and lost connections of PostgreSQL, MySQL, SQL Server and SQLite.</remarks>
+    protected virtual bool IsTransient(Exception failure) => TransientFailures.Include(failure);
 }
 
 /// <summary>Handles each event at least once. The cluster keeps the offset, so the last batch may come again after a failure.</summary>
 [SuppressMessage("Design", "CA1033:Interface methods should be callable by child types", Justification = "The method is internal.")]
 public abstract class AtLeastOnceProjection : IProjection
 {
-    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) => new HandlerTarget(new OffsetsInGroup(group), HandleAsync, ClearAsync);
+    IProjectionTarget IProjection.TargetIn(IReplicatedGroup group) =>
+        new HandlerTarget(new OffsetsInGroup(group), HandleAsync, ClearAsync, IsTransient);
 
     /// <summary>Handles one event. A repetition has the same persistence id and sequence number.</summary>
     protected abstract Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation);
 
     /// <summary>Called before a rebuild repeats all events.</summary>
     protected virtual Task ClearAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <inheritdoc cref="DatabaseProjection.IsTransient"/>
+    protected virtual bool IsTransient(Exception failure) => TransientFailures.Include(failure);
 }

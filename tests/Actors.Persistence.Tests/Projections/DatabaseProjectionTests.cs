@@ -10,6 +10,7 @@ using Actors.Typed;
 using Akka.Persistence.Query;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Actors.Persistence.Tests;
 
@@ -22,6 +23,35 @@ public sealed class DatabaseProjectionTests : ProjectionNode
     {
         await using var sqlite = SqliteFactory.Instance.CreateDataSource($"Data Source={Folder}/model.db;Pooling=false");
         await CheckFencesAsync(sqlite);
+    }
+
+    [Fact]
+    public async Task A_database_that_counts_no_rows_takes_no_commit_of_a_stale_instance()
+    {
+        await using var database = new NoCountDatabase(Folder);
+        await CheckFencesAsync(database);
+    }
+
+    [LongFact]
+    public async Task The_statement_timeout_of_PostgreSQL_skips_no_event()
+    {
+        using var postgres = new Postgres();
+        await UseAsync(postgres.Database, Hasty with { Retries = 0, OnFailure = OnFailure.Skip });
+        await using var other = await postgres.Database.OpenConnectionAsync();
+        await ScalarAsync("ALTER ROLE test SET statement_timeout = 1000");
+        postgres.Database.Clear();
+        await StartAsync();
+
+        await using (await other.BeginTransactionAsync())
+        {
+            await using var locking = new NpgsqlCommand("LOCK TABLE lines", other);
+            await locking.ExecuteNonQueryAsync();
+            await WriteAsync("a", 1, 1);
+            await SliceAsync(slice => slice.Error.StartsWith(PostgresErrorCodes.QueryCanceled, StringComparison.Ordinal));
+        }
+
+        await SliceAsync(slice => slice.Offset == "1");
+        Assert.Equal(1, await RowsAsync());
     }
 
     [LongFact]
@@ -112,6 +142,7 @@ public sealed class DatabaseProjectionTests : ProjectionNode
         PendingEvent[] events = [new(null!, default, new Sequence(7), (_, _, offset) => [new(offset, "a", 1, "text", 0, [])])];
         Assert.Equal("", await target.OpenAsync(stale, default));
         await target.CommitAsync(stale, events, default);
+        await Assert.ThrowsAsync<OperationFailedException>(() => target.CommitAsync(stale, events, default));
         stale = stale.Next;
 
         Assert.Equal(("7", ""), (await target.OpenAsync(present, default), await target.OpenAsync(neighbour, default)));
@@ -138,6 +169,28 @@ public sealed class DatabaseProjectionTests : ProjectionNode
     {
         await using var command = _database.CreateCommand(sql);
         return Convert.ToInt64(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>SQLite, whose commands return -1 as those of SQL Server do after <c>SET NOCOUNT ON</c>.</summary>
+    private sealed class NoCountDatabase(string folder) : DbDataSource
+    {
+        public override string ConnectionString => $"Data Source={folder}/model.db;Pooling=false";
+
+        protected override DbConnection CreateDbConnection() => new NoCountConnection(ConnectionString);
+    }
+
+    private sealed class NoCountConnection(string settings) : SqliteConnection(settings)
+    {
+        protected override DbCommand CreateDbCommand() => new NoCountCommand { Connection = this };
+    }
+
+    private sealed class NoCountCommand : SqliteCommand
+    {
+        public override int ExecuteNonQuery()
+        {
+            base.ExecuteNonQuery();
+            return -1;
+        }
     }
 
     private sealed class Lines(DbDataSource database) : DatabaseProjection(database)

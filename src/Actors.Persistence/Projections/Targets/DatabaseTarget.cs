@@ -9,17 +9,25 @@ using Akka.Persistence.Query;
 namespace Actors.Persistence.Projections;
 
 /// <summary>The database of a <see cref="DatabaseProjection"/>. One transaction has the changes of a batch and their offset.</summary>
+/// <remarks>It never relies on the count of changed rows, which <c>SET NOCOUNT ON</c> and triggers falsify.</remarks>
 internal sealed class DatabaseTarget(
     DbDataSource database,
     Func<IReadOnlyList<EventEnvelope>, DbTransaction, CancellationToken, Task> handle,
-    Func<DbTransaction, CancellationToken, Task> clear) : IProjectionTarget
+    Func<DbTransaction, CancellationToken, Task> clear,
+    Func<Exception, bool> isTransient) : IProjectionTarget
 {
     private const string Row = "projection = @projection AND slice = @slice";
     private const string Probe = "SELECT fence FROM actors_projections WHERE 1 = 0";
     private const string Fence = $"UPDATE actors_projections SET fence = @fence WHERE {Row}";
-    private const string Read = $"SELECT reached FROM actors_projections WHERE {Row}";
-    private const string Advance = $"UPDATE actors_projections SET reached = @reached, fence = fence + 1 WHERE {Row} AND fence = @fence";
+    private const string Read = $"SELECT reached FROM actors_projections WHERE {Row} AND fence = @fence";
     private const string DeleteOthers = "DELETE FROM actors_projections WHERE projection = @projection AND slice <> @slice";
+
+    // Another fence becomes -1 until the rollback. So the row has the next fence only if this very statement has advanced it.
+    private const string Advance = $"""
+        UPDATE actors_projections
+        SET reached = CASE WHEN fence = @fence THEN @reached ELSE reached END, fence = CASE WHEN fence = @fence THEN fence + 1 ELSE -1 END
+        WHERE {Row}
+        """;
 
     private const string Insert =
         "INSERT INTO actors_projections (projection, slice, fence, reached) VALUES (@projection, @slice, @fence, '')";
@@ -30,7 +38,7 @@ internal sealed class DatabaseTarget(
           PRIMARY KEY (projection, slice))
         """;
 
-    // For each slice. A time-out counts as passing, but a batch of the same size may cause it again.
+    // For each slice. A time-out is transient, but a batch of the same size may cause it again.
     private readonly int?[] _mostEvents = new int?[ProjectionControl.MaxSlices];
 
     public async Task<string> OpenAsync(SliceFence fence, CancellationToken stop)
@@ -39,21 +47,21 @@ internal sealed class DatabaseTarget(
         {
             await TransactAsync(transaction => ExecuteAsync(transaction, Probe, fence, "", stop), stop).ConfigureAwait(false);
         }
-        catch (DbException e) when (!e.IsTransient)
+        catch (DbException e) when (!TransientFailures.Include(e))
         {
             // Only now, because the application may lack the right to create tables.
             await TransactAsync(transaction => ExecuteAsync(transaction, Create, fence, "", stop), stop).ConfigureAwait(false);
         }
 
-        var offset = "";
+        string? offset = null;
         await TransactAsync(async transaction =>
         {
-            if (await ExecuteAsync(transaction, Fence, fence, "", stop).ConfigureAwait(false) == 0)
+            await ExecuteAsync(transaction, Fence, fence, "", stop).ConfigureAwait(false);
+            offset = await ReadOffsetAsync(transaction, fence, stop).ConfigureAwait(false);
+            if (offset is null)
                 await ExecuteAsync(transaction, Insert, fence, "", stop).ConfigureAwait(false);
-            using var read = CommandOf(transaction, Read, fence, "");
-            offset = (string)(await read.ExecuteScalarAsync(stop).ConfigureAwait(false))!;
         }, stop).ConfigureAwait(false);
-        return offset;
+        return offset ?? "";
     }
 
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
@@ -77,7 +85,8 @@ internal sealed class DatabaseTarget(
         }
         catch (Exception e) when (hasBegun)
         {
-            if (!IsPassing(e))
+            // A lost fence is never the event's fault, whatever the projection says.
+            if (e is not OperationFailedException { Outcome: Outcome.Unavailable } && !isTransient(e))
                 throw new EventFailedException(e);
             if (events.Count > 1)
                 _mostEvents[fence.Slice] = events.Count / 2;
@@ -92,21 +101,24 @@ internal sealed class DatabaseTarget(
         await AdvanceAsync(transaction, fence, "", stop).ConfigureAwait(false);
     }, stop);
 
-    private static bool IsPassing(Exception failure) =>
-        failure is DbException { IsTransient: true } or OperationFailedException { Outcome: Outcome.Unavailable }
-        || (failure.InnerException is { } inner && IsPassing(inner));
+    /// <returns>Null unless the slice has a row with this fence.</returns>
+    private static async Task<string?> ReadOffsetAsync(DbTransaction transaction, SliceFence fence, CancellationToken stop)
+    {
+        using var command = CommandOf(transaction, Read, fence, "");
+        return (string?)await command.ExecuteScalarAsync(stop).ConfigureAwait(false);
+    }
 
     private static async Task AdvanceAsync(DbTransaction transaction, SliceFence fence, string offset, CancellationToken stop)
     {
-        if (await ExecuteAsync(transaction, Advance, fence, offset, stop).ConfigureAwait(false) == 0)
+        await ExecuteAsync(transaction, Advance, fence, offset, stop).ConfigureAwait(false);
+        if (await ReadOffsetAsync(transaction, fence.Next, stop).ConfigureAwait(false) is null)
             throw new OperationFailedException(Outcome.Unavailable, ProjectedState.Fenced);
     }
 
-    private static async Task<int> ExecuteAsync(
-        DbTransaction transaction, string sql, SliceFence fence, string offset, CancellationToken stop)
+    private static async Task ExecuteAsync(DbTransaction transaction, string sql, SliceFence fence, string offset, CancellationToken stop)
     {
         using var command = CommandOf(transaction, sql, fence, offset);
-        return await command.ExecuteNonQueryAsync(stop).ConfigureAwait(false);
+        await command.ExecuteNonQueryAsync(stop).ConfigureAwait(false);
     }
 
     [SuppressMessage("Security", "CA2100:Review SQL queries for security vulnerabilities", Justification = "All texts are constants.")]

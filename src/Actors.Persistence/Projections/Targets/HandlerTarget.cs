@@ -5,7 +5,10 @@ namespace Actors.Persistence.Projections;
 
 /// <summary>The code of an <see cref="AtLeastOnceProjection"/>. The offset is stored after the events are handled.</summary>
 internal sealed class HandlerTarget(
-    OffsetsInGroup offsets, Func<EventEnvelope, CancellationToken, Task> handle, Func<CancellationToken, Task> clear) : IProjectionTarget
+    OffsetsInGroup offsets,
+    Func<EventEnvelope, CancellationToken, Task> handle,
+    Func<CancellationToken, Task> clear,
+    Func<Exception, bool> isTransient) : IProjectionTarget
 {
     public Task<string> OpenAsync(SliceFence fence, CancellationToken stop) => offsets.OpenAsync(fence);
 
@@ -23,6 +26,9 @@ internal sealed class HandlerTarget(
         }
         catch (Exception e)
         {
+            if (count == 0 && isTransient(e))
+                throw;
+
             // The events before a failing one are committed, so that they are not repeated with it.
             if (count == 0)
                 throw new EventFailedException(e) { IsOfFirst = true };

@@ -74,6 +74,8 @@ public sealed class Simulation : IDisposable
     /// <summary>How good the hints of the membership service are.</summary>
     public HintFaults HintFaults { get => Hints.Faults; set => Hints.Faults = value; }
 
+    internal SearchCounts Searches { get; private set; }
+
     internal World World { get; }
 
     /// <summary>Called with each <see cref="Moment"/>.</summary>
@@ -218,6 +220,14 @@ public sealed class Simulation : IDisposable
         _standingWatchers += watcher;
         if (isFirst)
             Standing.Changed += OnStanding;
+    }
+
+    /// <summary>Fails if the history is not linearizable. Counts the search, so that a sweep can limit the undecided ones.</summary>
+    internal void RequireLinearizable(LinearizabilityResult check, string? subject = null, bool mustDecide = false)
+    {
+        Searches = Searches.Plus(new SearchCounts(1, check.Verdict is LinearizabilityVerdict.Undecided ? 1 : 0));
+        if (check.Verdict is LinearizabilityVerdict.NotLinearizable || (mustDecide && !check.IsLinearizable))
+            Fail("Linearizability", subject is null ? check.Explanation : $"{subject}: {check.Explanation}");
     }
 
     internal SimNode? Find(NodeId id) => _byId.GetValueOrDefault(id);

@@ -113,7 +113,10 @@ internal static class SimulateCommand
             await terminal.Text.WriteAsync(parsed.GetValue(json) ? Json(sweep) : Text(sweep, options.TraceFile));
             foreach (var never in sweep.NeverSeen)
                 await terminal.Error.WriteLineAsync($"these seeds test too little: it never happened that {never}");
-            return sweep.Violations.Count > 0 || sweep.NeverSeen.Count > 0 ? ExitCode.Negative : ExitCode.Ok;
+            if (sweep.Searches.HasTooManyUndecided)
+                await terminal.Error.WriteLineAsync($"these seeds test too little: {sweep.Searches}, and at most 1 % may be");
+            var testsTooLittle = sweep.NeverSeen.Count > 0 || sweep.Searches.HasTooManyUndecided;
+            return sweep.Violations.Count > 0 || testsTooLittle ? ExitCode.Negative : ExitCode.Ok;
         });
         return command;
     }
@@ -190,6 +193,8 @@ internal static class SimulateCommand
         text.WriteLine($"virtual time    {sweep.VirtualTime.TotalHours:N1} h");
         text.WriteLine($"steps           {sweep.Steps:N0}");
         text.WriteLine($"operations      {sweep.Operations:N0} checked");
+        if (sweep.Searches.Total > 0)
+            text.WriteLine($"linearizability {sweep.Searches}");
         text.WriteLine($"faults          {string.Join(", ", sweep.Faults.Select(f => $"{f.Key} {f.Value:N0}"))}");
         foreach (var (name, count) in sweep.Sometimes)
             text.WriteLine($"sometimes       {name}: {count:N0}");
@@ -210,5 +215,7 @@ internal static class SimulateCommand
             faults = sweep.Faults.ToDictionary(f => f.Key.ToString(), f => f.Value),
             violations = sweep.Violations.Select(v => new { seed = v.Seed, property = v.Failure!.Property }),
             traceHash = sweep.TraceHash.ToString("x16", CultureInfo.InvariantCulture),
+            searches = sweep.Searches.Total,
+            undecided = sweep.Searches.Undecided,
         }) + "\n";
 }

@@ -64,11 +64,7 @@ internal sealed class ClusterLoad
     public void RequireLinearizable()
     {
         foreach (var (name, _, load) in _targets)
-        {
-            var check = Linearizability.Check(new KeyValueModel(), load.History, MaxStates);
-            if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
-                _cluster.Simulation.Fail("Linearizability", $"{name}: {check.Explanation}");
-        }
+            _cluster.Simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), load.History, MaxStates), name);
     }
 
     private static async Task<string?> UseAsync(string name, KeyValueClient client, KeyValueLoad load)

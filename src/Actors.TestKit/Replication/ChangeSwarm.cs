@@ -71,8 +71,7 @@ internal static class ChangeSwarm
         }
 
         GroupSwarm.AnswerWrite(simulation, observer);
-        if (Linearizability.Check(new KeyValueModel(), load.History) is { Verdict: not LinearizabilityVerdict.Linearizable } check)
-            simulation.Fail("Linearizability", check.Explanation);
+        simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), load.History), mustDecide: true);
 
         void Change()
         {

@@ -41,9 +41,7 @@ internal static class CraqSwarm
             simulation.Execute(plan);
             group.Hesitations = simulation.RandomFor("hesitations").Chance(0.3) ? 0.01 : 0;
             simulation.RunFor(Duration);
-            var check = Linearizability.Check(new KeyValueModel(), load.History);
-            if (check.Verdict is not LinearizabilityVerdict.Linearizable)
-                simulation.Fail("Linearizability", check.Explanation);
+            simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), load.History), mustDecide: true);
         }
         catch (SimulationFailedException e)
         {

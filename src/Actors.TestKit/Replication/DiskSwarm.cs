@@ -110,8 +110,7 @@ internal sealed class DiskSwarm(Simulation simulation, SimGroupOptions wiring, S
             simulation.RunFor(Duration);
         }
 
-        if (Linearizability.Check(new KeyValueModel(), load.History) is { Verdict: LinearizabilityVerdict.NotLinearizable } check)
-            simulation.Fail("Linearizability", check.Explanation);
+        simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), load.History));
     }
 
     // In half of the runs, the last committed view that the third node knows is an earlier view of two, of which it is a member.

@@ -81,9 +81,7 @@ public static class GroupSwarm
 
             if (options.IsLossy)
                 return Result(null);        // a lossy group promises nothing about its history
-            var check = Linearizability.Check(new KeyValueModel(), load.History, MaxStates);
-            if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
-                simulation.Fail("Linearizability", check.Explanation);
+            simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), load.History, MaxStates));
             if (hasConverged && mayLoseMore)
             {
                 if (!losses.Play())

@@ -48,9 +48,15 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>Messages and timers of typed state machines; see <see cref="BankSwarm"/>.</summary>
     internal static readonly Swarm Bank = new("bank", BankSwarm.Run) { HasMembers = false };
 
+    /// <summary>Transactions and keys that expire; see <see cref="TransactionSwarm"/>.</summary>
+    internal static readonly Swarm Transactions = new("transactions", TransactionSwarm.Run) { HasMembers = false };
+
     /// <summary>All protocols, the default one first.</summary>
     public static readonly IReadOnlyList<Swarm> All =
-        [PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster, Backup, Bank];
+    [
+        PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster, Backup, Bank,
+        Transactions,
+    ];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>
     public bool HasMembers { get; init; } = true;

@@ -14,10 +14,16 @@ public sealed record SwarmRun(
     long Seed, long Steps, TimeSpan VirtualTime, int Operations, IReadOnlyDictionary<FaultKind, long> Faults,
     IReadOnlyDictionary<string, long> Sometimes, ulong TraceHash, SimulationFailedException? Failure, FaultPlan Plan)
 {
+    /// <summary>The searches for linearizability. An undecided one is no <see cref="Failure"/>.</summary>
+    public SearchCounts Searches { get; init; }
+
     /// <summary>True when the group lost disks that it needs. Clients may not have done much before that.</summary>
     internal bool EndedEarly { get; init; }
 
     /// <summary>The result of a simulation that has ended.</summary>
     internal static SwarmRun Of(Simulation run, int operations, SimulationFailedException? failure, FaultPlan plan)
-        => new(run.Seed, run.Steps, run.Now, operations, run.FaultCounts, run.SometimesCounts, run.TraceHash, failure, plan);
+        => new(run.Seed, run.Steps, run.Now, operations, run.FaultCounts, run.SometimesCounts, run.TraceHash, failure, plan)
+        {
+            Searches = run.Searches,
+        };
 }

@@ -64,6 +64,9 @@ public sealed class SwarmSweep
     /// <summary>The number of client operations that were checked.</summary>
     public long Operations { get; private set; }
 
+    /// <summary>The searches for linearizability of all runs.</summary>
+    public SearchCounts Searches { get; private set; }
+
     /// <summary>The smallest number of operations in one run, without failed runs.</summary>
     public long FewestOperations { get; private set; } = long.MaxValue;
 
@@ -139,6 +142,7 @@ public sealed class SwarmSweep
         VirtualTime += run.VirtualTime;
         Steps += run.Steps;
         Operations += run.Operations;
+        Searches = Searches.Plus(run.Searches);
         foreach (var (kind, count) in run.Faults)
             _faults[kind] = _faults.GetValueOrDefault(kind) + count;
         foreach (var (name, count) in run.Sometimes)

@@ -125,9 +125,7 @@ internal sealed class KeyspaceSwarm
             _isCalm = true;
             _load.Think = TimeSpan.FromMilliseconds(5);
             End(_end!, _nodes[Client]);
-            var check = Linearizability.Check(new KeyValueModel(), _load.History, MaxStates);
-            if (check.Verdict is LinearizabilityVerdict.NotLinearizable)
-                _simulation.Fail("Linearizability", check.Explanation);
+            _simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), _load.History, MaxStates));
             return Result(null);
         }
         catch (SimulationFailedException failure)

@@ -15,6 +15,7 @@ public sealed class SimulateCommandTests
         Assert.Equal((0, ""), (exitCode, error));
         foreach (var line in new[] { "seeds           2 (1 to 2)", "virtual time ", "steps ", "operations ", "faults ", "sometimes       a member was kicked: ", "violations      0", "trace hash      " })
             Assert.Contains(line, output, StringComparison.Ordinal);
+        Assert.Contains("linearizability 0 of 2 searches undecided", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -33,7 +34,9 @@ public sealed class SimulateCommandTests
 
         Assert.Equal((0, ""), (exitCode, error));
         using var document = JsonDocument.Parse(output);
-        Assert.Equal(["seeds", "virtualHours", "steps", "operations", "faults", "violations", "traceHash"], document.RootElement.EnumerateObject().Select(field => field.Name));
+        Assert.Equal(
+            ["seeds", "virtualHours", "steps", "operations", "faults", "violations", "traceHash", "searches", "undecided"],
+            document.RootElement.EnumerateObject().Select(field => field.Name));
         Assert.Equal(3, document.RootElement.GetProperty("seeds").GetInt32());
         Assert.Empty(document.RootElement.GetProperty("violations").EnumerateArray());
         Assert.Equal(output, (await RunAsync("simulate --seeds 1-3 --json --parallel 3")).Output);
@@ -80,7 +83,8 @@ public sealed class SimulateCommandTests
     [Theory]
     [InlineData("--random 5 --seeds 1-5", "--random chooses the seeds, so leave out --seed and --seeds.")]
     [InlineData("--time-limit 0", "--time-limit must be a number from 1 to 86400.")]
-    [InlineData("--protocol paxos", "--protocol 'paxos' is unknown; known are: primary-backup, chain, craq, change, disks, lossy, delivery, broadcast, byzantine, plumtree, keyspace, cluster, backup, bank, edges.")]
+    [InlineData("--protocol paxos", "--protocol 'paxos' is unknown; known are: primary-backup, chain, craq, change, disks, lossy, "
+        + "delivery, broadcast, byzantine, plumtree, keyspace, cluster, backup, bank, transactions, edges.")]
     [InlineData("--seeds 9-1", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seeds 1-x", "--seeds must be two numbers of at least 0, the first not above the second, such as 1-10000.")]
     [InlineData("--seed 1-2", "--seed must be a number of at least 0.")]

@@ -23,6 +23,10 @@ internal static class Sweeps
 
         if (sweep.Violations is [var violation, ..])
             Assert.Fail(Explained(sweep, violation));
+        var searches = $"{swarm.Protocol}, seeds {from} to {to}: {sweep.Searches}";
+        if (sweep.Searches.Undecided > 0)
+            Console.WriteLine(searches);
+        Assert.False(sweep.Searches.HasTooManyUndecided, $"{searches}, and at most 1 % may be");
         return sweep;
     }
 

@@ -67,6 +67,22 @@ public sealed class SwarmSweepTests
         Assert.Equal(missed, sweep.NeverSeen.Count);
     }
 
+    [Fact]
+    public async Task A_sweep_fails_when_more_than_one_search_in_a_hundred_is_undecided()
+    {
+        var swarm = SwarmOf(simulation =>
+        {
+            var history = new History<KeyValueOperation, KeyValueResult>(() => simulation.Now);
+            history.Done(history.Begin(0, new KeyValueOperation.Get("a")), new(true));
+            for (var i = 0; i < 50; i++)
+                simulation.RequireLinearizable(Linearizability.Check(new KeyValueModel(), history, i + (int)simulation.Seed - 1));
+        });
+
+        Assert.Equal(new SearchCounts(100, 1), (await Sweeps.RunAsync(swarm, 1, 2, new())).Searches);
+        var failure = await Record.ExceptionAsync(() => Sweeps.RunAsync(swarm, 1, 1, new()));
+        Assert.Contains("1 of 50 searches undecided", failure?.Message, StringComparison.Ordinal);
+    }
+
     private static Swarm SwarmOf(Action<Simulation> play) => new("sample", (seed, _, _, options) =>
     {
         using var simulation = new Simulation(seed, options);

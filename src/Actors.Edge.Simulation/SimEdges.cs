@@ -97,6 +97,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
             ? new ClusterNode(SimParts.Of(context, group.InitialMembers), [group])
             : SimGroup.Run(simulation, context, [.. group.InitialMembers, context.Id, .. DeadNodes], [group], GroupLevel.Newest));
         var cache = new HttpCacheOptions { TimeProvider = host.Node.Time, Begin = host.Process.Begin };
+        cache.Cancel = fetch => host.Process.Post(_ => fetch.Cancel(), null);
         _services.Add(new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddSingleton(typeof(ILogger<>), typeof(NullLogger<>))
             .AddSingleton<IHttpContextFactory, DefaultHttpContextFactory>().AddHttpCache(cache).BuildServiceProvider());
         cache.OriginTimeout = Timeout.InfiniteTimeSpan;     // it would run in real time

@@ -79,6 +79,9 @@ public sealed class HttpCacheOptions
     /// <summary>Begins a fetch without the client's execution context: it holds the client's HttpContext, which the fetch may outlive. The simulator has its own way.</summary>
     internal Action<Func<Task>> Begin { get; set; } = fetch => ThreadPool.UnsafeQueueUserWorkItem(static run => _ = run(), fetch, preferLocal: false);
 
+    /// <summary>Ends a fetch that nobody needs. The caller holds a lock, so callbacks run later. The simulator has its own way.</summary>
+    internal Action<CancellationTokenSource> Cancel { get; set; } = fetch => _ = fetch.CancelAsync();
+
     internal HttpCacheBehavior? BehaviorFor(CacheKey key)
     {
         if (Behaviors.Count == 0)

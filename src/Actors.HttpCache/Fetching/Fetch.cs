@@ -8,12 +8,12 @@ internal sealed class Fetch
 {
     private readonly TaskCompletionSource<StoredResponse> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public Fetch(CacheKey key, VaryKey vary, ResponseStore store, bool mayJoin)
+    public Fetch(CacheKey key, VaryKey vary, ResponseStore store, Action<CancellationTokenSource> cancel, bool mayJoin)
     {
         Key = key;
         Vary = vary;
         MayJoin = mayJoin;
-        Body = store.CreateBody(key, () => _ = Abort.CancelAsync());
+        Body = store.CreateBody(key, () => cancel(Abort));
     }
 
     public CacheKey Key { get; }

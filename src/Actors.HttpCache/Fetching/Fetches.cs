@@ -71,7 +71,12 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 return null;
             if (stored is not null && !IsStillStored(key, stored))
                 stored = null;
-            fetch = new Fetch(key, vary.With(client.Request.Headers), store, mayWait) { AskedAt = options.TimeProvider.GetTimestamp(), Tier = tier, TrustedFrom = trustedFrom };
+            fetch = new Fetch(key, vary.With(client.Request.Headers), store, options.Cancel, mayWait)
+            {
+                AskedAt = options.TimeProvider.GetTimestamp(),
+                Tier = tier,
+                TrustedFrom = trustedFrom,
+            };
             fetch.Body.TryHold();
             running.Add(fetch);
             _running[key] = running;

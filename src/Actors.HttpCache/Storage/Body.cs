@@ -196,7 +196,7 @@ internal sealed class Body
 
             arrival.IsCramped = Length > ChunkSize && !_memory.HasRoom(Bytes);
             if (change is not null)
-                await change.WaitAsync(cancellation);
+                await WaitForReadersAsync(change, cancellation);
             else if (IsKept && (Length > arrival.Limit || arrival.IsCramped || _dropped > 0))
                 await LeaveMemoryAsync(arrival.Window);
         }
@@ -285,6 +285,20 @@ internal sealed class Body
             if (_isBroken || IsComplete)
                 return;
             EndBroken();
+        }
+    }
+
+    /// <summary><c>WaitAsync</c> would continue by way of the thread pool, which the simulator cannot follow.</summary>
+    private async Task WaitForReadersAsync(Task change, CancellationToken cancellation)
+    {
+        using (cancellation.Register(Wake))
+            await change;
+        cancellation.ThrowIfCancellationRequested();
+
+        void Wake()
+        {
+            lock (Gate)
+                Announce();
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class Search<TState, TOperation, TResult>
     private readonly int _maxStates;
     private readonly HistoryEntry<TOperation, TResult>[] _done;
     private readonly HistoryEntry<TOperation, TResult>[] _open;
+    private readonly int[] _equalBefore;    // by open operation: the last equal one that began earlier, or -1
 
     // The list: event 0 is its head, the others are sorted by order. Operation i of _done has two, operation i of _open none.
     private readonly int[] _next;
@@ -34,6 +35,8 @@ internal sealed class Search<TState, TOperation, TResult>
         _maxStates = maxStates;
         _done = [.. entries.Where(entry => entry.Outcome == OperationOutcome.Done).OrderBy(entry => entry.BeganOrder)];
         _open = [.. entries.Where(entry => entry.Outcome == OperationOutcome.Unknown).OrderBy(entry => entry.BeganOrder)];
+        _equalBefore = [.. _open.Select((entry, i) =>
+            i == 0 ? -1 : Array.FindLastIndex(_open, i - 1, other => Equals(other.Operation, entry.Operation)))];
         _state = model.Initial;
         _doneSet = new PlacedSet(_done.Length);
         _openSet = new PlacedSet(_open.Length);
@@ -100,7 +103,9 @@ internal sealed class Search<TState, TOperation, TResult>
 
         for (var firstEnd = _done[~_operationAt[at]].EndedOrder; open < _open.Length && _open[open].BeganOrder < firstEnd; open++)
         {
-            if (!_openSet.Contains(open) && TryPlace(_done.Length + open, 0))
+            // Equal operations, such as increments, can stand for each other. So they are placed only in the order of their starts.
+            var isNext = _equalBefore[open] < 0 || _openSet.Contains(_equalBefore[open]);
+            if (isNext && !_openSet.Contains(open) && TryPlace(_done.Length + open, 0))
                 return true;
         }
 

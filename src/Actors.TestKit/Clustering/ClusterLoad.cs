@@ -9,7 +9,7 @@ namespace Actors.TestKit;
 /// <summary>Gives each group and keyspace of a cluster a user on every node. Create it before the first node.</summary>
 internal sealed class ClusterLoad
 {
-    private const int MaxStates = 200_000;
+    private const int MaxStates = 2_000_000;
 
     private readonly SimCluster _cluster;
     private readonly List<(string Name, Func<ClusterNode, IReplicatedGroup> At, KeyValueLoad Load)> _targets = [];

@@ -16,7 +16,7 @@ public static class GroupSwarm
     /// A history with many unknown outcomes cannot be decided in reasonable time. The search ends after this number of states; the other invariants are still
     /// checked.
     /// </summary>
-    private const int MaxStates = 200_000;
+    private const int MaxStates = 2_000_000;
 
     /// <summary>
     /// How often the states may differ after all replicas reported the same index. The reason may be a late hint, which makes a primary remove a member once

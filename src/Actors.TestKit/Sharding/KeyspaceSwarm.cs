@@ -14,7 +14,7 @@ namespace Actors.TestKit;
 internal sealed class KeyspaceSwarm
 {
     private const string Name = "swarm";
-    private const int MaxStates = 200_000;
+    private const int MaxStates = 2_000_000;
     private const string Moved = "a range moved to another shard";
     private const string GivenUp = "a hand-over was given up";
     private const string Emptied = "a shard had no places left";

@@ -141,6 +141,19 @@ public class LinearizabilityTests
         Assert.Equal(LinearizabilityVerdict.NotLinearizable, Linearizability.Check(new KeyValueModel(), history, maxStates: 10_000).Verdict);
     }
 
+    [Theory]
+    [InlineData("40", LinearizabilityVerdict.Linearizable)]
+    [InlineData("41", LinearizabilityVerdict.NotLinearizable)]
+    public void Many_equal_increments_without_an_answer_are_decided(string sum, LinearizabilityVerdict expected)
+    {
+        var history = Begin();
+        for (var i = 0; i < 40; i++)
+            history.Begin(i, new Op.Increment("k", 1));
+        history.Do(100, new Op.Get("k"), new(true, sum));
+
+        Assert.Equal(expected, Linearizability.Check(new KeyValueModel(), history, maxStates: 100).Verdict);
+    }
+
     [Theory, Seeds(10)]
     public void A_long_history_of_a_correct_store_is_linearizable_and_one_wrong_read_in_it_is_found(int seed)
     {

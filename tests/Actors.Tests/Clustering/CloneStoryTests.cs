@@ -136,6 +136,21 @@ public sealed class CloneStoryTests : IDisposable
     }
 
     [Fact]
+    public void Clones_of_another_quorum_stay_out_when_all_of_production_restarts()
+    {
+        CloneBehindFirewall(2);
+        Network.Heal();
+        _cluster.Wait(30);
+
+        _production.ForEach(node => node.Stop());
+        _production[2].Start();
+        _cluster.Wait(30);
+        _production[..2].ForEach(node => node.Start());
+
+        ShouldBeUnharmed();
+    }
+
+    [Fact]
     public void The_clone_of_a_disk_that_was_replaced_since_stays_out()
     {
         var clones = CloneBehindFirewall(2);

@@ -6,7 +6,7 @@ namespace Actors.Clustering;
 /// Each node decides alone, because all addresses may change while the root has no quorum.
 /// </remarks>
 /// <param name="lastGreeting">The number of this node's last greeting.</param>
-internal sealed class AddressClaims(LocalRoot local, AddressBook book, IMemberNetwork network, Func<long> lastGreeting)
+internal sealed class AddressClaims(LocalRoot local, RootStore store, AddressBook book, IMemberNetwork network, Func<long> lastGreeting)
 {
     /// <summary>How long a former address gets to answer. With the pause before the next greeting, a move takes at most 2 s.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(1_700);
@@ -22,6 +22,9 @@ internal sealed class AddressClaims(LocalRoot local, AddressBook book, IMemberNe
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(10);
 
     private readonly List<Claim> _claims = [];
+
+    // The proven clones are stored. After a restart of the whole cluster, no original would answer in time to prove them again.
+    private NodeCard[] _clones = store.Get(RootStore.Clones, (ref r) => r.List(NodeCard.Read)) ?? [];
 
     /// <summary>The processes that wait for a verdict. Others hear of them early, so that all nodes probe at the same time.</summary>
     public IEnumerable<NodeCard> Undecided => _claims.Where(claim => claim is { Rival: null, HasAnswered: true })
@@ -60,6 +63,8 @@ internal sealed class AddressClaims(LocalRoot local, AddressBook book, IMemberNe
             return claim.HasAnswered ? Admit(card) : (Verdict.Pending, null);
         if (claim.Rival is { } rival)
             return (Verdict.Duplicate, rival);
+        if (_clones.Any(card.IsSameRun))
+            return (Verdict.Duplicate, incumbent);
         if (MissedStart(greeting) is { } recorded)
             return (Verdict.Diverged, recorded);
         var hasEnded = claim.IsAddressReused || incumbent.Address == local.Card.Address || network.HasClosed(incumbent.Address);
@@ -78,7 +83,7 @@ internal sealed class AddressClaims(LocalRoot local, AddressBook book, IMemberNe
             if (from.Incarnation != claim.Incumbent.Incarnation)
                 claim.IsAddressReused = true;
             else if (!local.Copy.HasAddress(claim.Card))
-                claim.Rival = from;
+                ProveClone(claim, from);
         }
     }
 
@@ -95,6 +100,15 @@ internal sealed class AddressClaims(LocalRoot local, AddressBook book, IMemberNe
         }
 
         return addresses;
+    }
+
+    private void ProveClone(Claim claim, NodeCard rival)
+    {
+        claim.Rival = rival;
+        if (_clones.Any(claim.Card.IsSameRun))
+            return;
+        _clones = [.. _clones.TakeLast(RootRules.MaxNodes - 1), claim.Card.WithoutDetails()];
+        store.Put(RootStore.Clones, w => w.List(_clones, clone => clone.Write(w)));
     }
 
     private bool IsOutdated(Claim claim, TimeSpan now) =>

@@ -48,7 +48,7 @@ internal sealed partial class Greeter
         (_random, _start) = (parts.Random, Now);
         _book = new AddressBook(local, _settings);
         _admission = new Admission(local, store);
-        _claims = new AddressClaims(local, _book, Network, () => _number);
+        _claims = new AddressClaims(local, store, _book, Network, () => _number);
         _gate = new PeerGate(node.Id, Network, _admission.HasMoved);
         _report = new OwnReport(local, store, _random);
         _first = new FirstStart(local, _settings, store, Now);
@@ -253,6 +253,7 @@ internal sealed partial class Greeter
             return;
         NoteContact(answer.From);
         _claims.OnAnswer(answer.From, m.Number);
+        Save();     // the answer may have proven a clone
         if (IsStranger(answer) || _isAgreeing)
             return;
         if (_local.Identity is null)

@@ -16,6 +16,7 @@ internal sealed class RootStore(IStore store)
     public const string OnlyAddress = "only-address";      // empty when the folder has had several
     public const string Refusal = "refusal";
     public const string Chosen = "chosen";
+    public const string Clones = "clones";
     public const string Awaited = "awaited";
     public const string Rows = "root/";
     public const string Tickets = "ticket/";

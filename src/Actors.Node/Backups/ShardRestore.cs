@@ -20,9 +20,11 @@ internal static class ShardRestore
         {
             using var local = new LocalTarget(new FolderTarget(folder));
             var progress = new LatestProgress();
-            var import = new ShardFiles(Open, progress, CancellationToken.None).ImportAsync(files, order.Name!, local.Repository);
+            var import = new ShardFiles(Open, progress, CancellationToken.None).ImportAsync(files, local.Repository);
             var manifest = await ProgressView.ShowAsync(context.Terminal, import, progress);
-            var restored = await RemoteRun.RunAsync(context, order with { Backup = manifest.Id }, local);
+            var (saved, wanted) = (manifest.Selection.Name, order.As ?? order.Name);
+            order = order with { Backup = manifest.Id, Name = saved, As = wanted == saved ? null : wanted };
+            var restored = await RemoteRun.RunAsync(context, order, local);
             if (files.Length > 1)
                 await context.Terminal.Error.WriteLineAsync("warning: each file shows its shard at another moment");
             return Answer.Read(restored.Single);

@@ -43,8 +43,10 @@ internal sealed class BackupChoice(BackupRepository repository, BackupSelection 
     private async Task<bool> IsEmptySuccessorAsync(Manifest newest, IEnumerable<string> ids, Manifest lost)
     {
         var beganLater = string.CompareOrdinal(ids.First(), lost.Id) > 0;
-        var hasOtherName = lost.ClusterName is not "" && newest.ClusterName != lost.ClusterName;
-        if (!HasKeys(lost) || !beganLater || hasOtherName)
+
+        // A legacy backup has no name. Only a cluster without any key can then be told from one that has lost some.
+        var fitsName = lost.ClusterName is "" ? newest.Summary.Keys == 0 : newest.ClusterName == lost.ClusterName;
+        if (!HasKeys(lost) || !beganLater || !fitsName)
             return false;
         return await NewestAsync(newest.ClusterId, ids, HasKeys).ConfigureAwait(false) is null;
     }

@@ -77,6 +77,9 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     internal bool IsWhole => Selection.Scope is BackupScope.All && LeftOut.Count == 0;
 
+    /// <summary>False for the result of <see cref="ShardFiles"/>, which has each shard at another moment.</summary>
+    internal bool IsConsistentCut => Generation != ShardFiles.Generation;
+
     internal string Path => PathOf(ClusterId, Id);
 
     /// <summary>A copy that is written first. It only keeps the chunks from being removed.</summary>

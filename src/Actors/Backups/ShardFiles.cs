@@ -13,6 +13,9 @@ namespace Actors.Backups;
 /// <param name="open">Opens a file. Each one is read twice.</param>
 internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
+    /// <summary>The backups of a cluster begin with generation 1.</summary>
+    public const long Generation = 0;
+
     /// <summary>The form of <see cref="ShardMachine.NameOf"/>.</summary>
     private static readonly Regex Header = new(
         "^shard of (?<machine>.+): (no places|places (0|(?<from>([0-9A-F]{2})+)) to (end|(?<to>([0-9A-F]{2})+))), "
@@ -20,14 +23,15 @@ internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProg
 
     /// <summary>The same files give the same id and chunks in any order, so an interrupted restore continues.</summary>
     /// <exception cref="InvalidDataException">A file is damaged, or the files do not have each place exactly once.</exception>
-    public async Task<Manifest> ImportAsync(IReadOnlyList<string> files, string keyspace, BackupRepository repository)
+    public async Task<Manifest> ImportAsync(IReadOnlyList<string> files, BackupRepository repository)
     {
         var all = new List<Shard>();
         foreach (var file in files)
             all.Add(await ReadAsync(file, null).ConfigureAwait(false));
         var shards = InOrder(all);
+        var keyspace = shards[0].Keyspace.Name;
         var (time, hash) = (shards.Max(shard => shard.Info.Time), shards.Aggregate(UInt128.Zero, (sum, shard) => sum ^ shard.Id));
-        var begun = new Manifest($"{Manifest.IdOf(time, 0)}-{(ulong)hash:x16}", $"{hash:x32}", time, 0, repository.Cipher.KeyId)
+        var begun = new Manifest($"{Manifest.IdOf(time, 0)}-{(ulong)hash:x16}", $"{hash:x32}", time, Generation, repository.Cipher.KeyId)
         {
             ClusterName = string.Join(", ", shards.Select(shard => shard.Info.Cluster).Distinct()),
         };

@@ -118,6 +118,30 @@ public sealed class RestoredChannelTests : DiaryStory
         Assert.NotEqual(other, restored.Other);
     }
 
+    [Fact]
+    public void A_new_message_arrives_although_the_file_of_its_target_is_later_than_that_of_its_sender()
+    {
+        var files = new Dictionary<string, byte[]>();
+        Save("diaries.s1");
+        Do(_sender, $"send {_target} note a");
+        Assert.Equal("a", Notes(_target));
+        Save("diaries.s2");
+        Cluster.Await(new ShardFiles(name => new MemoryStream(files[name]), null, default).ImportAsync([.. files.Keys], Bucket.Direct));
+        Begin(Diaries());
+
+        Cluster.Await(Restore(OnlyDiaries));
+        Do(_sender, $"send {_target} note b");
+
+        Assert.Equal("a b", Notes(_target, after: 15));
+
+        void Save(string shard)
+        {
+            using var file = new MemoryStream();
+            Cluster.Await(Admin.BackupAsync(new GroupId(shard), file));
+            files[shard] = file.ToArray();
+        }
+    }
+
     private (UInt128 Own, UInt128 Other) ChannelsOfNear()
     {
         var rows = Bucket.RowsOf(Cluster.Await(BackUp(new() { Selection = new(BackupScope.Group, "near") })).Id);

@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Tests.ClusteringTests;
@@ -23,6 +24,22 @@ public sealed class ReplacedKeyspaceTests : BackupStory
         Assert.Equal(OrdersIn(backup), OrdersIn(Cluster.Await(BackUp())));
         Assert.Equal(("saved", "later"), (Get("orders"), Get("stock")));
         Assert.True(Put("orders", "k2", "new") > last);
+    }
+
+    [Fact]
+    public void A_replacement_begins_again_after_one_that_had_opened_the_keyspace_without_recording_its_end()
+    {
+        var options = Replacing(BeginAndBackUp());
+        Cluster.Await(Restore(options));
+        var table = Cluster["n1"].Node.Root!.Table;
+        var copy = Cluster.Await(table.ReadAsync());
+        var unfinished = RestoreRecord.In(copy, $"{RestoreRecord.Prefix}{Orders}/")! with { Phase = RestorePhase.Ending };
+        Assert.True(Cluster.Await(table.TryWriteAsync(copy, [unfinished.ToRow()])));
+        Put("orders", "k1", "damaged");
+
+        Cluster.Await(Restore(options));
+
+        Assert.Equal("saved", Get("orders"));
     }
 
     [Fact]

@@ -27,8 +27,9 @@ internal sealed class RestoreRun(
             throw Refused($"the cluster has the data of backup {record.Backup} already: name that one");
         Select(options);
         var earlier = record;
-        var wasDropped = record.Phase is RestorePhase.Ending && _targets.Exists(target => !target.Exists);
-        if (record.Backup != _manifest.Id || wasDropped)
+        var needsKeys = options.Replace || _targets.Exists(target => !target.Exists);
+        var beginsAgain = record.Phase is RestorePhase.Ending && needsKeys;     // the groups may have served since, or were deleted
+        if (record.Backup != _manifest.Id || beginsAgain)
             record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value);
         if (record.Phase is RestorePhase.Filling)
         {
@@ -134,6 +135,8 @@ internal sealed class RestoreRun(
             command += " --replace";
         if (repository.Name != self.Admin.Backups?.Name)
             command += " --from TARGET";
+        if (!_manifest.IsConsistentCut)
+            command = $"actors restore --keyspace {target.Name} FILE...";
         return new RestoredCopy(target.Name, isKeyspace, generation, key, command);
     }
 
@@ -143,7 +146,9 @@ internal sealed class RestoreRun(
     private Task CloseAllAsync(RestoreRecord record)
     {
         var ownNames = _targets.Where(target => !target.IsCopy && !target.IsOfWholeCluster).Select(target => target.Name);
-        var plan = new RestorePlan(record.Id).WithTargets(ownNames);
+
+        // Without a cut, a target may have counted further than its sender. It would take new messages of that channel for copies.
+        var plan = new RestorePlan(record.Id).WithTargets(_manifest.IsConsistentCut ? ownNames : []);
         return Task.WhenAll(_targets.Select(target => target.BeginAsync(plan)));
     }
 

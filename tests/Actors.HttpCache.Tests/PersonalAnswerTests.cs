@@ -30,18 +30,24 @@ public sealed class PersonalAnswerTests
         Assert.Equal(expected, (await site.GetAsync("/", (Key, "b"))).Text);
     }
 
-    [Fact]
-    public async Task A_user_who_is_signed_in_without_a_header_gets_a_personal_answer()
+    [Theory]
+    [InlineData("Accept-Language")]
+    [InlineData("X-Tenant")]
+    public async Task A_user_who_is_signed_in_without_a_header_gets_a_personal_answer(string header)
     {
         var users = new Queue<string>(["a", "b"]);
         await using var site = await Site.StartCachedApplicationAsync(
-            app => app.Run(context => SendAsync(context, context.User.Identity!.Name)),
+            app => app.Run(context =>
+            {
+                context.Response.Headers.Vary = header;
+                return SendAsync(context, context.User.Identity!.Name);
+            }),
             before: (context, next) =>
             {
                 context.User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, users.Dequeue())], "Certificate"));
                 return next(context);
             });
-        Assert.Equal(["a", "b"], [(await site.GetAsync("/")).Text, (await site.GetAsync("/")).Text]);
+        Assert.Equal(["a", "b"], [(await site.GetAsync("/", (header, "en"))).Text, (await site.GetAsync("/", (header, "en"))).Text]);
     }
 
     [Fact]

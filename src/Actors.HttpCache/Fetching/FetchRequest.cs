@@ -38,9 +38,6 @@ internal sealed class FetchRequest
     public bool IsPersonal => IsSignedIn || !HarmlessHeaders.AreAllOf(RequestHeaders);
 
     /// <summary>Something that is not in the key of the response may have told the origin who asks.</summary>
-    public bool IsPersonalOutsideKey(IHeaderDictionary response)
-    {
-        var isSignedInWithoutHeader = IsSignedIn && HarmlessHeaders.AreAllOf(RequestHeaders);
-        return isSignedInWithoutHeader || !HarmlessHeaders.AreAllOutsideKey(RequestHeaders, response);
-    }
+    public bool IsPersonalOutsideKey(IHeaderDictionary response) =>
+        IsSignedIn || !HarmlessHeaders.AreAllOutsideKey(RequestHeaders, response);
 }

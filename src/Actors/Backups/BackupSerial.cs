@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Actors.Backups;
 
-/// <summary>The end of a backup's id. With it, a listing shows who has made each backup.</summary>
+/// <summary>The end of a backup's id. With it, a listing shows which process has made each backup.</summary>
 /// <param name="Writer">A random number of the process that has made the backup.</param>
 /// <param name="Number">Counts the backups of the cluster, from 1.</param>
 internal readonly record struct BackupSerial(int Writer, long Number)

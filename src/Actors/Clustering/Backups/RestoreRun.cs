@@ -76,7 +76,7 @@ internal sealed class RestoreRun(
         }
 
         if (options.Replace && _manifest.LeftOut.FirstOrDefault(name => ShardNames.IsKeptFor(options.Selection.Name, name)) is { } shard)
-            throw Refused($"backup {_manifest.Id} lacks {shard}, whose keys would be lost: name another backup, or use --as");
+            throw Refused($"backup {_manifest.Id} lacks {shard}, so its keys would be lost: name another backup, or use --as");
         if (_manifest.LeftOut.Count > 0)
             _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
     }

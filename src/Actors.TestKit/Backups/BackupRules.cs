@@ -22,7 +22,7 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
     /// <summary>True when a backup has had the copy with <see cref="LaterKey"/>.</summary>
     public bool HasSavedCopy { get; private set; }
 
-    /// <summary>True for the request with which a backup begins. It comes again after the draft.</summary>
+    /// <summary>True for the request with which a backup begins. It comes again after the listings of chunks.</summary>
     public static bool ListsBackups(string verb, string path) => verb is "list" && path.EndsWith("/backups", StringComparison.Ordinal);
 
     public static bool IsManifest(string path) => path.EndsWith(".json", StringComparison.Ordinal);
@@ -30,13 +30,15 @@ internal sealed class BackupRules(SimCluster cluster, SimBucket bucket, CauseCha
     /// <summary>The target for the node with this time. It notes when each backup began.</summary>
     public BackupRepository TargetFor(TimeProvider time)
     {
-        var begun = 0;
+        var (listed, begun) = (0, 0);
         return bucket.From(cluster.Simulation, time, (verb, path) =>
         {
             if (ListsBackups(verb, path))
-                begun = chains.Answers;
-            else if (verb is "write" && path.EndsWith(Manifest.DraftExtension, StringComparison.Ordinal))
-                _begun[Path.ChangeExtension(path, ".json")] = begun;
+                listed = chains.Answers;
+            else if (path.Contains("/chunks/", StringComparison.Ordinal) && verb is "list")
+                begun = listed;
+            else if (verb is "write" && IsManifest(path))
+                _begun[path] = begun;
         });
     }
 

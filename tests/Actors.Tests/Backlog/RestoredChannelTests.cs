@@ -122,10 +122,10 @@ public sealed class RestoredChannelTests : DiaryStory
     public void A_new_message_arrives_although_the_file_of_its_target_is_later_than_that_of_its_sender()
     {
         var files = new Dictionary<string, byte[]>();
-        Save("diaries.s1");
+        Save("diaries.s1", "n2");
         Do(_sender, $"send {_target} note a");
         Assert.Equal("a", Notes(_target));
-        Save("diaries.s2");
+        Save("diaries.s2", "n3");
         Cluster.Await(new ShardFiles(name => new MemoryStream(files[name]), null, default).ImportAsync([.. files.Keys], Bucket.Direct));
         Begin(Diaries());
 
@@ -134,10 +134,10 @@ public sealed class RestoredChannelTests : DiaryStory
 
         Assert.Equal("a b", Notes(_target, after: 15));
 
-        void Save(string shard)
+        void Save(string shard, string leader)
         {
             using var file = new MemoryStream();
-            Cluster.Await(Admin.BackupAsync(new GroupId(shard), file));
+            Cluster.Await(Cluster[leader].Admin.BackupAsync(new GroupId(shard), file));
             files[shard] = file.ToArray();
         }
     }

@@ -80,10 +80,10 @@ public interface IGroupCatalog
     Task<DeletionPlan> PlanDeletionAsync(string name, bool isKeyspace, CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot delete");
 
-    /// <summary>Deletes a created group or keyspace with all its data. Once it has begun, the cluster completes it by itself.</summary>
+    /// <summary>Deletes a created or retired group or keyspace with all its data. Once it has begun, the cluster completes it.</summary>
     /// <param name="plan">From <see cref="PlanDeletionAsync"/>, or just the name.</param>
     /// <param name="cancellation">Ends the waiting, and takes nothing back.</param>
-    /// <exception cref="KeyNotFoundException">Nothing with this name was created.</exception>
+    /// <exception cref="KeyNotFoundException">Nothing with this name was created or is retired.</exception>
     /// <exception cref="OperationFailedException">As in <see cref="IClusterAdmin"/>. A name of the configuration is refused.</exception>
     Task DeleteAsync(DeletionPlan plan, CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot delete");

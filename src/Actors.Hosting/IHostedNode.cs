@@ -1,5 +1,6 @@
 using Actors.Clustering;
 using Actors.Hosting.Clients;
+using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
 using Akka.Actor;
@@ -13,6 +14,9 @@ internal interface IHostedNode
 
     /// <summary>See <see cref="NodeSettings.GroupKeys"/>.</summary>
     IReadOnlyDictionary<Type, KeyedGroup> GroupKeys { get; }
+
+    /// <summary>Null on a node without the root, such as a client node.</summary>
+    ProjectionRoster? Projections => null;
 
     static IHostedNode Of(ActorSystem system) =>
         system.Settings.Setup.Get<ClientSetup>().HasValue ? ClientExtension.Of(system) : ReplicationExtension.Of(system);

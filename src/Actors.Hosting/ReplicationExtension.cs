@@ -5,6 +5,7 @@ using Actors.Clustering;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
 using Actors.Hosting.Platform;
+using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -53,6 +54,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Peers.OnDetours(text => _labels["detours"] = text);
 
         Node = new ClusterNode(PartsOf(system, store, incarnation), Settings.Groups);
+        Projections = Node.Root is { } root ? new ProjectionRoster(root.Local, root.Table, root.RetiredDeletions, Node.Replication) : null;
         Probes = new NodeProbes(Node);
         if (Node.Root is not null)
             new ClusterMeter(Node).Start();
@@ -90,6 +92,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
     public NodeProbes Probes { get; }
 
+    public ProjectionRoster? Projections { get; }
+
     /// <summary>Completes when the cluster refuses this process. Its replicas have stopped then.</summary>
     public Task<string> Refusal => _refusal.Task;
 
@@ -125,7 +129,14 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     {
         if (Settings.Groups.Any(group => group.Id == id))
             throw new ConfigurationException($"actors.groups.{id}: the name is taken by a group of the application itself: choose another name for yours");
-        return Node.AddGroup(Settings.LaterGroup(id, make, with));
+        return Node.AddDeclaredGroup(Settings.LaterGroup(id, make, with));
+    }
+
+    /// <summary>Called when all features have added their groups and projections. From then on, the node reports what it lacks.</summary>
+    public void EndStart()
+    {
+        Node.Root?.Absences.Start(Node.Jobs);
+        Projections?.Start(Node.Jobs);
     }
 
     private void Prepare(ExtendedActorSystem system)

@@ -25,9 +25,11 @@ internal static class ReplicationHealth
         var copies = RestoredCopy.UnfinishedIn(root?.Copy);
         var statuses = (await replication.StatusAsync(Limit).ConfigureAwait(false)).ToLookup(status => status.Group);
         copies.AddRange(RestoredCopy.UnfinishedIn(root?.Copy));     // a restore may begin or end while the replicas answer
+        var retired = RetiredGroup.In(root?.Copy);
         var keyspaces = replication.AllKeyspaces().Where(keyspace => Counts(new GroupId(keyspace.Name))).ToList();
+        keyspaces.RemoveAll(keyspace => retired.Exists(each => each.Is(keyspace.Name, isKeyspace: true)));
         var shards = keyspaces.SelectMany(keyspace => keyspace.Shards);
-        var troubles = replication.Groups.Where(Counts).Select(OfAny)
+        var troubles = replication.Groups.Where(group => Counts(group) && !retired.Exists(each => each.Has(group))).Select(OfAny)
             .Concat(shards.Select(Of))
             .Concat(keyspaces.OfType<Keyspace>().Select(OfKeyspace))
             .Where(result => result.Status is not HealthStatus.Healthy)

@@ -107,6 +107,7 @@ public static class ReplicationHosting
             .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
             .AddSetup(setup)
             .WithActors((system, registry) => registry.Register<IReplication>(ReplicationExtension.Of(system).Node.Replicas))
+            .AddStartup((system, _) => ReplicationExtension.Of(system).EndStart())      // after every WithActors
             .WithHealthCheck("replication", (system, _, _) => ReplicationHealth.Ready(system), tags: ReadyTags)
             .WithHealthCheck("replication-live", (system, _, _) => ReplicationHealth.Live(system), tags: LiveTags);
     }

@@ -74,6 +74,8 @@ internal sealed class PersistenceGroups : IExtension
                 return data;
             if (Settings.IsFixed(id))
                 return _plugins[id] = new PluginData(Own());
+            foreach (var group in Settings.NamesOf(Settings.GroupOf(id)))
+                IHostedNode.Of(_system).Node.Root?.Absences.Expect(group);      // it starts only when the first journal answers
             _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, AwaitsRestore, Jobs.Stopping);
             Jobs.Start($"find the groups of {id}", _ => ReportAsync(id, data));
             return data;

@@ -20,9 +20,7 @@ internal static class DeletionEndpoint
     public static Task DeleteAsync(ApiRequest request) => WithTargetAsync(request, async target =>
     {
         var query = new Query(request.Context, "confirm", "generation", "force");
-        var advice = $"write confirm={Uri.EscapeDataString(target.Name)} to delete all its data";
-        if (query.Required("confirm", advice) != target.Name)
-            throw new ProblemException(Problem.BadParameter("confirm", $"is another name: {advice}"));
+        RequireConfirmed(query, target.Name);
         var plan = target with
         {
             Generation = (int)query.Number("generation", 1, GroupId.MaxGeneration, 0),
@@ -31,6 +29,13 @@ internal static class DeletionEndpoint
         await request.Get<IGroupCatalog>().DeleteAsync(plan, request.Context.RequestAborted);
         request.Context.Response.StatusCode = 204;
     });
+
+    public static void RequireConfirmed(Query query, string name)
+    {
+        var advice = $"write confirm={Uri.EscapeDataString(name)} to delete all its data";
+        if (query.Required("confirm", advice) != name)
+            throw new ProblemException(Problem.BadParameter("confirm", $"is another name: {advice}"));
+    }
 
     private static async Task WithTargetAsync(ApiRequest request, Func<DeletionPlan, Task> operation)
     {

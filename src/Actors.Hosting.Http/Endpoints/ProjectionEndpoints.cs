@@ -27,6 +27,8 @@ internal static class ProjectionEndpoints
             r => OrderAsync(r, ProjectionOrder.Resume)) { Answer = Json<ProjectionEntry>() },
         new("POST", One + "/rebuild", Right.Operate, "rebuildProjection", "Empties a read model, and projects all events again.",
             r => OrderAsync(r, ProjectionOrder.Rebuild)) { Answer = Json<ProjectionEntry>() },
+        new("DELETE", One, Right.Operate, "deleteProjection", "Deletes a retired projection. The parameter confirm repeats the name.",
+            DeleteAsync) { Parameters = [ApiParameter.Required("confirm")] },
     ];
 
     private static async Task ListAsync(ApiRequest request)
@@ -36,15 +38,34 @@ internal static class ProjectionEndpoints
         await request.Context.AnswerAsync(new ProjectionList([.. projections.Select(EntryOf)]));
     }
 
-    private static async Task OrderAsync(ApiRequest request, ProjectionOrder order)
+    private static Task OrderAsync(ApiRequest request, ProjectionOrder order) => WithNameAsync(request, async name =>
     {
         _ = new Query(request.Context);
-        var name = (string)request.Context.Request.RouteValues["name"]!;
+        var admin = AdminOf(request) ?? throw NoProjections(name);
+        await request.Context.AnswerAsync(EntryOf(await admin.OrderAsync(name, order)));
+    });
+
+    private static Task DeleteAsync(ApiRequest request) => WithNameAsync(request, async name =>
+    {
+        DeletionEndpoint.RequireConfirmed(new Query(request.Context, "confirm"), name);
+        if (AdminOf(request) is { } admin)
+            await admin.DeleteAsync(name, request.Context.RequestAborted);
+        else if (RosterOf(request) is not { IsControlRetired: true } roster)
+            throw NoProjections(name);
+        else if (!await roster.DeleteGroupAsync(name))
+            throw new KeyNotFoundException("no projection is left: delete all their offsets with 'actors group delete projections --yes'");
+        request.Context.Response.StatusCode = 204;
+    });
+
+    private static KeyNotFoundException NoProjections(string name) => new($"there is no projection '{name}': no node calls WithProjection");
+
+    private static ProjectionRoster? RosterOf(ApiRequest request) => IHostedNode.Of(request.Get<ActorSystem>()).Projections;
+
+    private static async Task WithNameAsync(ApiRequest request, Func<string, Task> operation)
+    {
         try
         {
-            var admin = AdminOf(request)
-                ?? throw new KeyNotFoundException($"there is no projection '{name}': no node calls WithProjection");
-            await request.Context.AnswerAsync(EntryOf(await admin.OrderAsync(name, order)));
+            await operation((string)request.Context.Request.RouteValues["name"]!);
         }
         catch (KeyNotFoundException e)
         {
@@ -55,7 +76,7 @@ internal static class ProjectionEndpoints
     /// <summary>Null in a cluster without projections. Its application may have a group of that name.</summary>
     private static ProjectionAdmin? AdminOf(ApiRequest request) =>
         IHostedNode.Of(request.Get<ActorSystem>()).Node.SettingsOf(ProjectionControl.Group)?.StateMachine() is ProjectionControl
-            ? new ProjectionAdmin(request.Replication.Group(ProjectionControl.Group), TimeProvider.System)
+            ? new ProjectionAdmin(request.Replication.Group(ProjectionControl.Group), TimeProvider.System, RosterOf(request))
             : null;
 
     private static ProjectionEntry EntryOf(ProjectionStatus status) => new(status.Name, status.Source, [.. status.Slices.Select(EntryOf)]);

@@ -100,6 +100,13 @@ internal sealed record WeakestEntry(string Group, int Survives);
 /// <summary>See <see cref="Trouble"/>.</summary>
 internal sealed record TroubleEntry(string Group, string Kind, string Line);
 
+/// <summary>See <see cref="RetiredGroup"/>. The kind is group or keyspace.</summary>
+internal sealed record RetiredEntry(string Name, string Kind, long Bytes, IReadOnlyList<string> Awaited, string Line)
+{
+    public static RetiredEntry Of(RetiredGroup group) =>
+        new(group.Name, Definition.KindOf(group.IsKeyspace), group.Bytes, [.. group.Awaited.Select(node => node.Value)], group.Line);
+}
+
 /// <summary>The answer of <c>GET /v1/status</c>.</summary>
 internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups)
 {
@@ -110,6 +117,10 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     /// <summary>Left out while nothing is stuck.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
+
+    /// <summary>Left out while the programs have all groups and keyspaces.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RetiredEntry>? Retired { get; init; }
 
     /// <summary>Null when there is nothing to report. Also null for one group, because a token may be limited to it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -145,6 +156,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         {
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
             Stuck = stuck.Count > 0 ? stuck : null,
+            Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
             Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
         };
     }

@@ -68,6 +68,7 @@ internal sealed class LiveEndpoint(
             events.Add("nodes", document.Nodes);
             events.Add("groups", document.Groups.Select(group => group.Name));
             events.AddChanged("group", document.Groups, group => group.Name);
+            events.Add("retired", document.Retired ?? []);
             var backlogs = BacklogEntry.Lines(document);
             events.Add("health", new { document.Weakest, Stuck = document.Stuck ?? [], document.Backup, Backlogs = backlogs });
         }

@@ -5,7 +5,7 @@ using Actors.Typed;
 
 namespace Actors.Hosting.Projections;
 
-/// <summary>Shows, pauses, resumes and rebuilds the projections of a cluster.</summary>
+/// <summary>Shows, pauses, resumes, rebuilds and deletes the projections of a cluster.</summary>
 /// <remarks>
 /// An order is stored at once. Its call then waits up to 5 s until the nodes follow it, and returns the status.
 /// Each call throws an <see cref="OperationFailedException"/> when the group <c>projections</c> does not answer.
@@ -16,14 +16,32 @@ public sealed class ProjectionAdmin
 
     private readonly TypedGroup<ControlRequest, ControlReply> _control;
     private readonly TimeProvider _time;
+    private readonly ProjectionRoster? _roster;
 
-    internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time) => (_control, _time) = (new(control), time);
+    internal ProjectionAdmin(IReplicatedGroup control, TimeProvider time, ProjectionRoster? roster = null)
+    {
+        _control = new(control);
+        _time = time;
+        _roster = roster;
+    }
 
-    /// <summary>All projections that a node of the cluster has ever started.</summary>
+    /// <summary>All projections that a node of the cluster has started, until they are deleted.</summary>
     public async Task<IReadOnlyList<ProjectionStatus>> ListAsync(CancellationToken cancellation = default)
     {
         var names = await NamesAsync(cancellation).ConfigureAwait(false);
-        return await Task.WhenAll(names.Select(name => StatusAsync(name, cancellation))).ConfigureAwait(false);
+        return [.. (await Task.WhenAll(names.Select(FindAsync)).ConfigureAwait(false)).OfType<ProjectionStatus>()];
+
+        async Task<ProjectionStatus?> FindAsync(string name)
+        {
+            try
+            {
+                return await StatusAsync(name, cancellation).ConfigureAwait(false);
+            }
+            catch (KeyNotFoundException)
+            {
+                return null;        // it was deleted meanwhile
+            }
+        }
     }
 
     /// <summary>The status of one projection.</summary>
@@ -56,6 +74,19 @@ public sealed class ProjectionAdmin
     /// <inheritdoc cref="StatusAsync"/>
     public Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default) =>
         OrderAsync(name, ProjectionOrder.Rebuild, cancellation);
+
+    /// <summary>Deletes a projection that no program has any more: its offsets, and the retired group with its name.</summary>
+    /// <remarks>An SQL database keeps its tables and offsets. Repeat the call if it fails half-way.</remarks>
+    /// <inheritdoc cref="StatusAsync"/>
+    public async Task DeleteAsync(string name, CancellationToken cancellation = default)
+    {
+        var roster = _roster ?? throw GroupOperator.Refused("a client node cannot delete a projection: use a node with a disk");
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        var workers = record.Workers.Where(worker => !worker.IsSilentAt(_time.GetUtcNow())).Select(worker => worker.Node);
+        await roster.RequireRetiredAsync(name, [.. workers], _time).WaitAsync(cancellation).ConfigureAwait(false);
+        await roster.DeleteGroupAsync(name).WaitAsync(cancellation).ConfigureAwait(false);
+        await _control.SubmitAsync(new ControlRequest.Delete(name), cancellation).ConfigureAwait(false);
+    }
 
     internal async Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order, CancellationToken cancellation = default)
     {

@@ -19,8 +19,19 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
 
     private StateDictionary<string, ProjectionRecord> Records => Dictionary<string, ProjectionRecord>("projections");
 
+    // Until the group has that level, a deletion gets the same refusal as from a version that cannot read it.
+    protected override int LevelOf(ControlRequest command) =>
+        command is Delete && Call.State.LibraryLevel < GroupLevel.ProjectionDeletions ? int.MaxValue : GroupLevel.First;
+
     protected override ControlReply Apply(ControlRequest command)
     {
+        if (command is Delete)
+        {
+            Records.Remove(command.Name);
+            new Cells(Call, CellKind.Offsets, command.Name).Clear();
+            return new ControlReply();
+        }
+
         if (command is ListNames)
             return new ControlReply(Names: [.. Records.Keys]);
         if (command is Beat { Shape.Slices: < 1 or > MaxSlices })

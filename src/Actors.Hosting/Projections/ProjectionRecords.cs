@@ -5,6 +5,7 @@ namespace Actors.Hosting.Projections;
 /// <summary>A request to the <see cref="ProjectionControl"/>. All names in this file are in logs, so they stay.</summary>
 [JsonDerivedType(typeof(Beat), "beat"), JsonDerivedType(typeof(Leave), "leave"), JsonDerivedType(typeof(Note), "note")]
 [JsonDerivedType(typeof(Order), "order"), JsonDerivedType(typeof(Look), "look"), JsonDerivedType(typeof(ListNames), "names")]
+[JsonDerivedType(typeof(Delete), "delete")]
 internal abstract record ControlRequest(string Name)
 {
     /// <summary>A node can run the projection. The reply has its turns.</summary>
@@ -16,6 +17,9 @@ internal abstract record ControlRequest(string Name)
     public sealed record Note(string Name, Turn Turn, SliceNews News, string Error = "") : ControlRequest(Name);
 
     public sealed record Order(string Name, ProjectionOrder What) : ControlRequest(Name);
+
+    /// <summary>Forgets the projection, and the offsets that this group has of it.</summary>
+    public sealed record Delete(string Name) : ControlRequest(Name);
 
     public sealed record Look(string Name) : ControlRequest(Name);
 

@@ -41,7 +41,7 @@ internal static class CatalogCommands
     {
         var name = NameOf(kind);
         var yes = new Option<bool>("--yes") { Description = "Deletes without a question, for scripts" };
-        var description = $"Deletes a created {kind} with all its data, and frees the disks. Asks for the name again";
+        var description = $"Deletes a created or retired {kind} with all its data, and frees the disks. Asks for the name again";
         return ClientCommand.Create(terminal, "delete", description, [name, yes], async context =>
         {
             var wanted = context.Parsed.GetValue(name)!;

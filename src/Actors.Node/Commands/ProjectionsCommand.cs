@@ -4,7 +4,7 @@ using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors projections [pause|resume|rebuild NAME]</c>.</summary>
+/// <summary><c>actors projections [pause|resume|rebuild|delete NAME]</c>.</summary>
 internal static class ProjectionsCommand
 {
     private const string Path = "/v1/projections";
@@ -17,7 +17,26 @@ internal static class ProjectionsCommand
         command.Add(Order(terminal, "pause", "Lets a projection wait, also after restarts"));
         command.Add(Order(terminal, "resume", "Lets a paused or stopped projection continue"));
         command.Add(Order(terminal, "rebuild", "Empties a read model, and projects the events that the journal still has", erases: true));
+        command.Add(Delete(terminal));
         return command;
+    }
+
+    private static Command Delete(Terminal terminal)
+    {
+        const string Description = "Deletes a projection that the program no longer has, with its offsets and its group";
+        var name = new Argument<string>("NAME") { Description = "The projection" };
+        var yes = new Option<bool>("--yes") { Description = "Confirms that a rollback cannot bring its data back" };
+        return ClientCommand.Create(terminal, "delete", Description, [name, yes], async context =>
+        {
+            var wanted = context.Parsed.GetValue(name)!;
+            if (!Membership.Name.IsValid(wanted))
+                throw new CommandException(ExitCode.Usage, $"'{wanted}' is not the name of a projection: see 'actors projections'");
+            if (!context.Parsed.GetValue(yes))
+                throw new CommandException(ExitCode.Usage, "a deletion removes the projection's offsets and group for good: add --yes");
+            await context.Client.RequireAsync(HttpMethod.Delete, $"{Path}/{wanted}?confirm={wanted}");
+            await terminal.Error.WriteLineAsync($"projection {wanted} is deleted; what it has written outside the cluster stays");
+            return ExitCode.Ok;
+        }, hasGroup: false, timeoutSeconds: 60);
     }
 
     private static Command Order(Terminal terminal, string verb, string description, bool erases = false)

@@ -45,6 +45,8 @@ internal static class StatusCommand
             yield return trouble.Line;
         if (status.Stuck?.Count(trouble => trouble.Kind is "no-quorum" or "lost") > 1)
             yield return "'actors accept-loss --all' takes these groups in the right order";
+        foreach (var retired in status.Retired ?? [])
+            yield return $"{retired.Line} ({Sizes.Size(retired.Bytes)} on disk)";
     }
 
     private static IEnumerable<string> Losses(GroupEntry group)

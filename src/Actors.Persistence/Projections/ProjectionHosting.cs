@@ -45,7 +45,8 @@ public static class ProjectionHosting
     }
 
     /// <summary>The operations on the projections of an actor system that was started with <see cref="WithProjection"/>.</summary>
-    public static ProjectionAdmin GetProjections(this ActorSystem system) => new(Projections.Of(system).Control, TimeProvider.System);
+    public static ProjectionAdmin GetProjections(this ActorSystem system) =>
+        new(Projections.Of(system).Control, TimeProvider.System, IHostedNode.Of(system).Projections);
 
     /// <summary>The projections of one actor system.</summary>
     private sealed class Projections(ExtendedActorSystem system) : IExtension
@@ -92,6 +93,7 @@ public static class ProjectionHosting
                 Log = Logging.GetLogger(system, typeof(T)),
             }, journals.Jobs);
             worker.Start();
+            _host.Projections?.Add(name);
             ProjectionMeter.Observe(worker, journals.Jobs.Stopping);
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, $"projection-{name}", async () =>
             {

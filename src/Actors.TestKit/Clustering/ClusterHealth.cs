@@ -70,7 +70,7 @@ internal sealed class ClusterHealth(SimCluster cluster)
 
     private List<GroupId> Groups() =>
     [
-        .. cluster.Running.SelectMany(member => member.Settings.AllGroups().Select(group => group.Id)
+        .. cluster.Running.SelectMany(member => member.Settings.AllGroups().Select(group => cluster.Root.PresentOf(group.Id))
             .Concat(member.Node.Replication.Groups.Select(name => member.Node.SettingsOf(name)!.Id))
             .Concat(member.Node.SettingsOf(ShardMaps.Group) is null ? [] : [ShardMaps.Group])
             .Concat(member.Node.Balancers.SelectMany(each => each.Keyspace.Map?.Groups.Select(shard => shard.Group) ?? [])))

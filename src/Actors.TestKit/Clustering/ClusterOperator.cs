@@ -7,7 +7,8 @@ namespace Actors.TestKit;
 
 /// <summary>Maintains a cluster at random, and often does the wrong thing. Each method runs the simulation while it waits.</summary>
 /// <remarks>A disk is destroyed only while all groups are whole, because no replication survives the loss of most copies.</remarks>
-internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, ClusterCreations creations, SeededRandom random)
+internal sealed class ClusterOperator(
+    SimCluster cluster, ClusterRules rules, ClusterCreations creations, ClusterReleases releases, SeededRandom random)
 {
     private const int MostNodes = 6;
     private const string Retired = "a node was decommissioned";
@@ -54,7 +55,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
         Action[] all =
         [
             Add, Decommission, Wipe, Lose, DeclareDeadWrongly, UseImage, MoveAll, MoveOne, LoseRoot, RemoveCopy, Split, StopInOrder,
-            StartRemoved, StartTwice, CreateOrDelete, CreateOrDelete,
+            StartRemoved, StartTwice, CreateOrDelete, CreateOrDelete, Release, Release,
         ];
         return [.. all.Where(_ => random.Chance(0.5)).DefaultIfEmpty(Decommission)];
     }
@@ -160,6 +161,16 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
             LosesWrites?.Invoke(group);
         if (AcceptLoss(group))
             Simulation.Reached(Stranded);
+    }
+
+    /// <summary>Tries to delete what a release has removed. Returns what is left, or null.</summary>
+    public string? DeleteRetired()
+    {
+        if (!releases.HasLeftovers)
+            return null;
+        _leaving.AddRange([.. _lost.Except(_leaving)]);     // a lost machine cannot say what its program lacks
+        Order("delete what is retired", releases.DeleteAsync);
+        return "a removed group is not deleted";
     }
 
     private void Pursue(SimMember member)
@@ -335,6 +346,23 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
 
     private void CreateOrDelete() => Order("create or delete", at => creations.ToggleAsync(at, isForced: random.Chance(0.3)));
 
+    // Some releases follow each other, so that a group is added, removed and brought back within one run.
+    private void Release()
+    {
+        for (var count = 1 + random.Next(3); count > 0 && (releases.HasLeftovers || BecomesWhole()); count--)
+        {
+            releases.RollOut(() =>
+            {
+                Simulation.RunFor(Seconds(1.5));
+                if (random.Chance(0.1))
+                    DeleteRetired();
+            });
+            Simulation.RunFor(TimeSpan.FromSeconds(3) + Seconds(5));
+            if (random.Chance(0.4))
+                DeleteRetired();
+        }
+    }
+
     private void StopInOrder()
     {
         var stopped = cluster.Running.Where(_ => random.Chance(0.4)).ToList();
@@ -356,7 +384,7 @@ internal sealed class ClusterOperator(SimCluster cluster, ClusterRules rules, Cl
 
     private bool BecomesWhole()
     {
-        for (var tries = 0; tries < 4 && _doomed.Count == 0; tries++, Simulation.RunFor(Seconds(2)))
+        for (var tries = 0; tries < 4 && _doomed.Count == 0 && !releases.HasLeftovers; tries++, Simulation.RunFor(Seconds(2)))
         {
             if (new ClusterHealth(cluster).Weakness() is null && cluster.Root.Groups.Values.All(group => group.Nodes.Count > 2))
                 return true;

@@ -30,14 +30,16 @@ internal sealed class ClusterSwarm
         _load = new ClusterLoad(cluster, TimeSpan.FromSeconds(4 + _random.Next(16)));
         _creations = new ClusterCreations(cluster, _simulation.RandomFor("creations"));
         _broadcast = _random.Chance(0.2) ? new ClusterBroadcast(cluster, _simulation.RandomFor("broadcast")) : null;
-        _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _creations, _simulation.RandomFor("operator"));
+        var releases = new ClusterReleases(cluster, _simulation.RandomFor("releases"));
+        _operator = new ClusterOperator(cluster, new ClusterRules(cluster), _creations, releases, _simulation.RandomFor("operator"));
         _operator.LosesWrites += _load.OnLoss;
         _operator.LosesWrites += _creations.OnLoss;
+        _operator.LosesWrites += releases.OnLoss;
         _clients = hasClients ? new ClusterClients(cluster, _load, _simulation.RandomFor("clients")) : null;
         string[] events =
         [
             .. ClusterOperator.Events, Upgraded, WithoutRoot, ClusterRules.CopyDeleted, ClusterRules.StrangerMet,
-            ClusterCreations.CreatedAgain, ClusterBroadcast.Moved,
+            ClusterCreations.CreatedAgain, ClusterBroadcast.Moved, .. ClusterReleases.Events,
         ];
         foreach (var name in events)
             _simulation.Sometimes(name);
@@ -229,7 +231,8 @@ internal sealed class ClusterSwarm
         var (health, late) = (new ClusterHealth(_cluster), _simulation.Now + (Duration / 2));
         _cluster.Require("The Cluster Becomes Whole", () =>
         {
-            var flaw = _operator.Tend() ?? _creations.Flaw() ?? health.Flaw() ?? _broadcast?.Flaw();
+            var retired = _operator.DeleteRetired();        // a decommission may wait for it
+            var flaw = _operator.Tend() ?? retired ?? _creations.Flaw() ?? health.Flaw() ?? _broadcast?.Flaw();
             if (flaw is null || _simulation.Now < late)
                 return flaw;
             _operator.FollowStatus();

@@ -120,12 +120,21 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
         _life = context.Node.CurrentLife;
         foreach (var keyspace in file.Keyspaces)
             Node.AddKeyspace(keyspace with { IsOpen = file.IsOpen, Nodes = [.. file.Listed.Union([Name])] });
+        Node.Jobs.Start("end the start", stop => EndStartAsync(Node, file, stop));
         context.OnHint(hint =>
         {
             foreach (var peer in Node.Nodes.Where(peer => network.AddressOf(peer) == hint.Peer.Value))
                 Node.Hint(peer, hint.Suspected);
         });
         return true;
+    }
+
+    private static async Task EndStartAsync(ClusterNode node, SimSettings file, CancellationToken stop)
+    {
+        await Task.Delay(file.StartTime, node.Time, stop).ConfigureAwait(false);
+        foreach (var group in file.LateGroups)
+            node.AddDeclaredGroup(group);
+        node.Root?.Absences.Start(node.Jobs);
     }
 
     private static NodeDisk? Open(SimNodeContext context, IStore store)

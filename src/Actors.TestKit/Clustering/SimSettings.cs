@@ -35,6 +35,12 @@ internal sealed record SimSettings
 
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
 
+    /// <summary>The groups that the program adds at the end of its start, as a projection does.</summary>
+    public IReadOnlyList<GroupSettings> LateGroups { get; init; } = [];
+
+    /// <summary>How long the program takes to start. Until then, the node does not report what it lacks.</summary>
+    public TimeSpan StartTime { get; init; }
+
     /// <summary>True when the nodes need the register for the views of broadcast groups.</summary>
     public bool HasAgreedViews { get; init; }
 

@@ -71,6 +71,10 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
 
     public IReadOnlyList<string> LeftOut { get; init; } = [];
 
+    /// <summary>The groups and keyspaces that the cluster had, but its program lacked. Their last backups stay. Null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Retired { get; init; }
+
     public long UploadedBytes { get; init; }
 
     public IReadOnlyList<SavedPart> Parts { get; init; } = [];

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Membership;
 using Actors.Replication.Operations;
 
 namespace Actors.Backups;
@@ -7,7 +8,7 @@ namespace Actors.Backups;
 internal static class Retention
 {
     /// <summary>The paths of its own manifests and drafts that are too old, and of the chunks that no other one names.</summary>
-    /// <param name="last">The last good backup. It stays.</param>
+    /// <param name="last">The last good backup. It stays, and so does the last one of each <see cref="Manifest.Retired"/> name.</param>
     /// <param name="ownGeneration">The folder that gets the cluster's new chunks.</param>
     public static async Task<(List<string> Expired, List<string> Unused)> FindAsync(
         BackupRepository repository, Manifest last, TimeSpan keep, long ownGeneration, CancellationToken cancellation)
@@ -17,6 +18,7 @@ internal static class Retention
         var backups = await repository.IdsAsync(cluster, cancellation).ConfigureAwait(false);
         var files = backups.Where(id => id != last.Id).Select(id => (id, Manifest.PathOf(cluster, id)));
         var ofTwin = backups.Concat(drafts).Where(id => repository.IsOfTwin(cluster, id)).ToHashSet();
+        var lastOfRetired = new Dictionary<string, Manifest>();
         foreach (var (id, path) in files.Concat(drafts.Select(id => (id, Manifest.DraftPathOf(cluster, id)))))
         {
             try
@@ -24,6 +26,8 @@ internal static class Retention
                 if (await target.ReadAsync(path, Manifest.MaxBytes, cancellation).ConfigureAwait(false) is not { } file)
                     continue;
                 var manifest = Manifest.Decode(path, file, repository.Ciphers);
+                if (path == manifest.Path && !ofTwin.Contains(id))
+                    NoteRetired(manifest);
                 if (last.Time - manifest.Time > keep && !ofTwin.Contains(id))
                     expired.Add(path);
                 else
@@ -33,6 +37,12 @@ internal static class Retention
             {
                 expired.Add(path);
             }
+        }
+
+        foreach (var kept in lastOfRetired.Values)
+        {
+            expired.Remove(kept.Path);
+            used.UnionWith(PathsOf(kept));
         }
 
         var (chunks, unused) = ($"{cluster}/chunks", new List<string>());
@@ -49,10 +59,22 @@ internal static class Retention
 
         return (expired, unused);
 
+        void NoteRetired(Manifest manifest)
+        {
+            foreach (var name in (last.Retired ?? []).Where(name => HasAllOf(manifest, name)))
+            {
+                if (!lastOfRetired.TryGetValue(name, out var other) || other.Time < manifest.Time)
+                    lastOfRetired[name] = manifest;
+            }
+        }
+
         // A twin's running backup has chunks that no manifest names yet. The twin that notices the other first takes a higher folder.
         bool MayClean(string name) => long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
             && (ofTwin.Count > 0 ? generation == ownGeneration : generation <= ownGeneration);
     }
+
+    private static bool HasAllOf(Manifest manifest, string name) => manifest.Parts.Any(part => part.Name == name)
+        && !manifest.LeftOut.Any(group => GroupId.Parse(group) is { } shard && ShardNames.OwnerOf(shard).Keyspace == name);
 
     private static IEnumerable<string> PathsOf(Manifest manifest) => manifest.Chunks.Select(name => $"{manifest.ChunkFolder}/{name}");
 }

@@ -91,6 +91,12 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     public Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default) => Groups.PurgeAsync(CopyLimit, cancellation);
 
+    public Task DeleteRetiredAsync(string name, bool isKeyspace = false, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return Root(cancellation).RetiredDeletions.DeleteAsync(new DeletionPlan(name, isKeyspace)).WaitAsync(cancellation);
+    }
+
     public Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(string name, BacklogList list, int limit, CancellationToken cancellation) =>
         new BacklogReviews(self, name, list).ListAsync(limit, cancellation);
 

@@ -20,6 +20,7 @@ internal sealed class ClusterNode
     private readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];      // by name
     private readonly ConcurrentDictionary<GroupId, GroupMode> _modes = [];      // of the groups that were changed
     private readonly ConcurrentDictionary<GroupId, ReplicaRole> _roles = [];
+    private readonly ConcurrentDictionary<GroupId, DeclaredGroup> _declared = [];       // by name
     private readonly Lock _starting = new();        // so that no group starts after it was dropped
     private readonly Dictionary<GroupId, IActorRef> _nearHolders = [];
     private volatile IReadOnlyList<ShardBalancer> _balancers = [];
@@ -39,6 +40,7 @@ internal sealed class ClusterNode
         if (parts.Disk is { } disk)
         {
             Root = parts.Cluster is { } cluster ? new ClusterRoot(this, parts, cluster, disk) : null;
+            groups = [.. groups.Select(Declare)];
             Replicas = parts.ActorOf(ReplicationNode.Props(EnvironmentOf(disk), groups, parts.Client), ReplicationNode.Name);
             Root?.Start();
         }
@@ -87,11 +89,18 @@ internal sealed class ClusterNode
     /// <summary>Starts another group. Nothing changes if the node has it already.</summary>
     public GroupHandle AddGroup(GroupSettings group) => Start(group, isShard: false);
 
+    /// <summary>Starts another group of the program. Unlike a created group, it begins again when its name was deleted.</summary>
+    public GroupHandle AddDeclaredGroup(GroupSettings group)
+    {
+        lock (_starting)
+            return AddGroup(Declare(group));
+    }
+
     /// <summary>The client of a group that this node has, or that a node without replicas knows only by its name.</summary>
     public GroupHandle Connect(GroupId group) => _parts.Disk is null ? ClientOf(group) : Replication.Find(group);
 
     /// <summary>The client of any group, also of one that is not in the settings of this node.</summary>
-    public GroupHandle ClientOf(GroupId group) => HandleOf(group, _send);
+    public GroupHandle ClientOf(GroupId group) => HandleOf(() => group);
 
     /// <summary>The settings of a group, with its present mode as far as this node knows it. Null for an unknown group.</summary>
     public GroupSettings? SettingsOf(GroupId group) =>
@@ -144,8 +153,14 @@ internal sealed class ClusterNode
                 _settings.TryRemove(name, out _);
                 _modes.TryRemove(group.Id, out _);
                 _roles.TryRemove(group.Id, out _);
-                Replication.Remove(name);
+                var declared = _declared.GetValueOrDefault(name);
+                var keepsClient = declared?.Id == group.Id && !copy.IsDeleted(declared.Follow(copy).Id);
+                if (!keepsClient)
+                    Replication.Remove(name);
             }
+
+            foreach (var (_, declared) in _declared.Where(each => !_settings.ContainsKey(each.Key)).OrderBy(each => each.Key))
+                AddGroup(declared.Follow(copy));
 
             Root.Greeter.ForgetDeleted();
             _send(new DropDeleted());
@@ -258,7 +273,7 @@ internal sealed class ClusterNode
         lock (_starting)
         {
             if (Root?.Local.IsDeleted(group.Id) is true)
-                return ClientOf(group.Id);
+                return ApplicationClientOf(group.Id);
             _send(new StartGroup(group.Validated()));
             return Know(group, isShard, isLate: true);
         }
@@ -266,7 +281,7 @@ internal sealed class ClusterNode
 
     private GroupHandle Know(GroupSettings group, bool isShard, bool isLate)
     {
-        var handle = Replication.Add(HandleOf(group.Id, _send), isShard);
+        var handle = Replication.Add(ApplicationClientOf(group.Id), isShard);
         _settings.TryAdd(group.Id.Name, group);
         Root?.Greeter.Add(group, isLate);
         return handle;
@@ -274,8 +289,13 @@ internal sealed class ClusterNode
 
     private MemoryBudget? Memory => _parts.Disk is { } disk ? disk.Memory : _parts.ClientMemory;
 
-    private GroupHandle HandleOf(GroupId group, Action<object> send) =>
-        new(group.Name, message => send(new ForClient(group, message)), message => send(new ForReplica(group, message)))
+    private GroupSettings Declare(GroupSettings group) => _declared.GetOrAdd(group.Id, new DeclaredGroup(group)).Follow(Root?.Local.Copy);
+
+    private GroupHandle ApplicationClientOf(GroupId group) =>
+        _declared.TryGetValue(group.Name, out var declared) && declared.Id == group ? HandleOf(() => declared.Id) : ClientOf(group);
+
+    private GroupHandle HandleOf(Func<GroupId> group) =>
+        new(group().Name, message => _send(new ForClient(group(), message)), message => _send(new ForReplica(group(), message)))
         {
             Time = Time,
             Continuations = _parts.Continuations,

@@ -33,6 +33,9 @@ internal sealed class ClusterRoot : IShardNodes
         Greeter = new Greeter(self, parts, Local, store);
         Decommissions = new Decommissions(self, this);
         Backups = new ClusterBackups(self, parts);
+        Absences = new AbsenceReporter(Local, Table, self.Replication, disk.Store, self.ClientOf);
+        RetiredDeletions = new RetiredDeletions(Local, Table, self.ClientOf, parts.Time);
+        self.Replication.CompletePurge = new PurgeList(Local, Table, self.ClientOf).CompleteAsync;
     }
 
     public ClusterSettings Settings { get; }
@@ -48,6 +51,10 @@ internal sealed class ClusterRoot : IShardNodes
     public Decommissions Decommissions { get; }
 
     public ClusterBackups Backups { get; }
+
+    public AbsenceReporter Absences { get; }
+
+    public RetiredDeletions RetiredDeletions { get; }
 
     public IEnumerable<NodeId> Leaving => Local.Copy.Nodes.Values.Where(node => node.IsLeaving).Select(node => node.Name);
 

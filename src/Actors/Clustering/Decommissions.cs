@@ -13,6 +13,12 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     /// <summary>Why the draining nodes cannot leave before there is a new one; usually null.</summary>
     public string? Shortage => Copy.Draining is [_, ..] draining ? WhyTooFew(Copy, draining) : null;
 
+    /// <summary>One line for each retired group or keyspace that keeps a living node from leaving. Its copies cannot move.</summary>
+    public IEnumerable<string> RetiredObstacles =>
+        from retired in Copy.Draining.Count > 0 ? RetiredGroup.In(Copy) : []
+        where retired.IsRetired && retired.Records.SelectMany(record => record.Nodes).Intersect(retired.Nodes).Any(Copy.IsLeaving)
+        select retired.Line;
+
     private RootCopy Copy => root.Local.Copy;
 
     /// <summary>Marks the nodes, so that the placers move their copies. Nothing changes when the call is refused.</summary>
@@ -158,10 +164,11 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     // The groups that the records name come first. All others are asked only once, at the end.
     private async Task<IReadOnlyList<string>> ObstaclesAsync(NodeRecord node)
     {
+        var retired = RetiredGroup.In(Copy);
         foreach (var groups in Copy.Groups.Values.GroupBy(group => group.Nodes.Contains(node.Name)).OrderByDescending(named => named.Key))
         {
             if ((await Task.WhenAll(groups.Select(ObstacleAsync)).ConfigureAwait(false)).OfType<string>().ToList() is [_, ..] obstacles)
-                return obstacles;
+                return [.. obstacles.Distinct()];
         }
 
         return self.BroadcastMoves is { } moves ? await BroadcastObstaclesAsync(moves, node.Name).ConfigureAwait(false) : [];
@@ -169,7 +176,9 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
         async Task<string?> ObstacleAsync(PlaceRecord group)
         {
             var departure = await Departure.CheckAsync(self.ClientOf(group.Group), group, node.Name).ConfigureAwait(false);
-            return departure.Obstacle is null || (departure.IsUnknown && node.IsDead) ? null : $"{group.Group}: {departure.Obstacle}";
+            if (departure.Obstacle is null || (departure.IsUnknown && node.IsDead))
+                return null;
+            return retired.Find(each => each.Has(group.Group))?.Line ?? $"{group.Group}: {departure.Obstacle}";
         }
     }
 }

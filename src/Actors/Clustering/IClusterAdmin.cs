@@ -87,6 +87,10 @@ public interface IClusterAdmin
     /// <summary>Removes all deleted and overwritten data from the files of all members. Waits at most an hour.</summary>
     Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default);
 
+    /// <summary>Deletes a group or keyspace of <see cref="ClusterReport.Retired"/> with all its data. It takes no other.</summary>
+    Task DeleteRetiredAsync(string name, bool isKeyspace = false, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot delete");
+
     /// <summary>The oldest items in one list of the backlog of a group or keyspace.</summary>
     Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(
         string name, BacklogList list, int limit = 100, CancellationToken cancellation = default);

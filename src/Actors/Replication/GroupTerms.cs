@@ -34,6 +34,7 @@ internal static class GroupLevel
     public const int SessionEnds = 4;
     public const int Backups = 4;
     public const int Backlogs = 4;
+    public const int ProjectionDeletions = 5;
     public const int RestorePlans = 5;
     public const int EffectJumps = 5;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
+using Actors.Replication.KeyValue;
 using Actors.Tests.NodeTests;
 
 namespace Actors.Tests.HttpHostingTests;
@@ -80,7 +81,7 @@ public sealed class CatalogApiTests
         await using var n1 = new WebNode
         {
             Cluster = ports,
-            Replication = options => options.StateMachines["only-here"] = () => new Actors.Replication.KeyValue.KeyValueMachine(),
+            Replication = options => options.StateMachines["only-here"] = () => new KeyValueMachine(),
         };
         await using var n2 = new WebNode { Name = "n2", Cluster = ports };
         await Task.WhenAll(new[] { n1, n2 }.Select(node => node.StartWorkerAsync(akka => akka.WithReplicationApi(node.Port))));
@@ -91,6 +92,37 @@ public sealed class CatalogApiTests
         Assert.Equal(HttpStatusCode.OK, (await n1.SendAsync("GET /healthz/ready")).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await n1.SendAsync("GET /healthz/serving")).StatusCode);
         await RunAsync(n2, "group delete carts --yes", 0, "is deleted");
+    }
+
+    [Fact]
+    public async Task What_the_program_no_longer_has_is_listed_and_fails_a_purge_until_it_is_deleted()
+    {
+        await using var first = new WebNode
+        {
+            Replication = options =>
+            {
+                options.AddGroup("carts", () => new KeyValueMachine());
+                options.AddKeyspace("orders", () => new KeyValueMachine(), keyspace => keyspace with { Shards = 1 });
+            },
+        };
+        await first.StartWorkerAsync(akka => akka.WithReplicationApi(first.Port));
+        await first.ReadyAsync("");
+        await RunAsync(first, "put --group carts k old", 0, "");
+        await first.StopAsync();
+        await using var node = new WebNode { Cluster = first.Cluster, Replication = next => next.DataDirectory = first.FileOf("data") };
+        await node.StartWorkerAsync(akka => akka.WithReplicationApi(node.Port));
+        await node.ReadyAsync("");
+
+        await RunAsync(node, "group delete carts", 2, "nothing was done: add --yes");
+        await RunAsync(node, "status", 0, "group 'carts' is retired: delete it with 'actors group delete carts --yes'");
+        await RunAsync(node, "status", 0, "kB on disk)");
+        await RunAsync(node, "projections delete carts", 2, "add --yes");
+        await RunAsync(node, "projections delete carts --yes", 2, "there is no projection 'carts'");
+        await RunAsync(node, "group delete carts --yes", 0, "group carts is deleted");
+        await RunAsync(node, "purge", 1, "the purge is not complete: keyspace 'orders' is retired");
+        await RunAsync(node, "keyspace delete orders --yes", 0, "keyspace orders is deleted");
+        await RunAsync(node, "purge", 0, "deleted data is purged");
+        Assert.DoesNotContain("retired", await RunAsync(node, "status --json", 0, ""), StringComparison.Ordinal);
     }
 
     private static async Task<WebNode> StartAsync()

@@ -5,6 +5,7 @@ using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using Akka.Configuration;
@@ -152,6 +153,33 @@ public sealed class ProjectionTests : ProjectionNode
         var akka = new Akka.Hosting.AkkaConfigurationBuilder(new ServiceCollection(), "test");
         var refusal = Assert.Throws<ConfigurationException>(() => akka.WithProjection<Counts>(name, Source.All, new() { Slices = slices }));
         Assert.StartsWith(line, refusal.Message);
+    }
+
+    [LongFact]
+    public async Task Removed_projections_are_deleted_with_their_data_and_begin_again_when_they_return()
+    {
+        var inbox = new Inbox { Room = 100 };
+        Services = services => services.AddSingleton(inbox);
+        var first = More = akka => akka.WithProjection<Counts>(Name, Source.All).WithProjection<Mails>("mails", Source.All);
+        await StartAsync();
+        await WriteAsync("a", 1, 3);
+        await CountedAsync(3);
+        await UntilAsync(() => Admin.ListAsync(), all => all.Count(each => each.Slices[0].Offset == "3") == 2);
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => Admin.DeleteAsync("mails"));
+        Assert.Equal("projection 'mails' stays: it is still in the program of n1", refusal.Message);
+
+        More = akka => akka.WithProjection<Counts>("next", Source.All);
+        await StartAsync();
+        await CountedAsync(3);
+        await Admin.DeleteAsync(Name);
+        await Admin.DeleteAsync("mails");
+        Assert.Equal("next", Assert.Single(await Admin.ListAsync()).Name);
+        await (await JournalAsync("a")).DeleteAsync("a", 1);
+
+        More = first;
+        await StartAsync();
+        await CountedAsync(2);
+        await Eventually.TrueAsync("the mails are sent again", () => inbox.Numbers.SequenceEqual([1, 2, 3, 2, 3]));
     }
 
     private Task<long> CountedAsync(long events) => UntilAsync(() => Model.QueryAsync(""), count => count == events);

@@ -83,7 +83,7 @@ function showHealth(all) {
 }
 
 /**
- * Shows how many more failures the weakest group survives, what is stuck, and the backlogs.
+ * Shows how many more failures the weakest group survives, what is stuck, the retired groups and the backlogs.
  * @returns {void}
  */
 function showMargin() {
@@ -99,6 +99,8 @@ function showMargin() {
   const lasting = [awaitedRestore, twin, failure && `the last scheduled backup has failed: ${failure}`].filter(Boolean);
   const shown = performance.now() - wholeAt < STUCK_AFTER_MS ? lasting : [...lasting, ...lines];
   keyed(byId("stuck"), shown, (_, i) => i, () => html("li", {}), say);
+  const retired = cluster.retired.map(group => `${group.line} (${bytes(group.bytes)} on disk)`);
+  keyed(byId("retired"), retired, (_, i) => i, () => html("li", {}), say);
   keyed(byId("backlogs"), cluster.backlogs, (_, i) => i, () => html("li", {}), say);
 }
 

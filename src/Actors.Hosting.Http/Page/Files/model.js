@@ -23,11 +23,14 @@ export const cluster = {
   backup: null,
   /** @type {string[]} */
   backlogs: [],
+  /** @type {{bytes: number, line: string}[]} */
+  retired: [],
 
   /** Takes an event of /v1/live. */
   take(name, data) {
     switch (name) {
       case "nodes": this.nodes = data; break;
+      case "retired": this.retired = data; break;
       case "health":
       case "trials": Object.assign(this, data); break;
       case "groups": this.names = data; break;

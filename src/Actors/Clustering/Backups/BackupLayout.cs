@@ -16,7 +16,8 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
     /// <summary>In the order of their ranges.</summary>
     public IReadOnlyList<GroupId> Owners => Map is null ? [Id] : [.. Map.Shards.Select(shard => shard.Group)];
 
-    public static GroupId IdOf(RootCopy copy, string name, bool isKeyspace) => copy.DefinitionOf(name, isKeyspace)?.Group ?? new(name);
+    public static GroupId IdOf(RootCopy copy, string name, bool isKeyspace) =>
+        isKeyspace ? copy.DefinitionOf(name, isKeyspace)?.Group ?? new(name) : copy.PresentOf(new(name));
 
     public static ShardMapTable TableOf(ClusterNode self, GroupId id) => new(self.ClientOf(ShardMaps.Group), id.Name.Value, id.Generation);
 
@@ -35,7 +36,7 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
 /// <param name="Unknown">Each keyspace without a readable map, and the reason.</param>
 internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, IReadOnlyList<(string Name, string Why)> Unknown)
 {
-    /// <summary>The keyspaces that were taken from all configurations.</summary>
+    /// <summary>The retired groups and keyspaces, and the keyspaces that no node names.</summary>
     public IReadOnlyList<string> Unused { get; private init; } = [];
 
     /// <summary>A backup of everything is whole without these copies.</summary>
@@ -45,7 +46,8 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
     {
         var root = await self.Root!.Table.ReadAsync().ConfigureAwait(false);
         Catalog.RequireSettled(root, self.Root.Local);
-        var keyspaces = KeyspacesIn(root);
+        var keyspaces = root.Keyspaces();
+        var retired = RetiredGroup.In(root).FindAll(each => each.IsRetired && selection.Includes(each.Name, each.IsKeyspace));
         var unfinished = selection.Scope is BackupScope.All ? RestoredCopy.UnfinishedIn(root) : [];
         List<DataSet> sets =
         [
@@ -56,7 +58,7 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
         ];
         List<(string, string)> unknown = [];
         var wanted = keyspaces.Where(name => IsWanted(name, isKeyspace: true)).ToList();
-        var unused = wanted.Except(NamedByNodes(root)).Except(self.Replication.Keyspaces)
+        var unused = wanted.Except(root.KeyspacesOfNodes()).Except(self.Replication.Keyspaces)
             .Where(name => root.DefinitionOf(name, isKeyspace: true) is null).ToList();
         foreach (var name in wanted.Except(unused))
         {
@@ -72,22 +74,12 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
         }
 
         return sets.Count + unknown.Count == 0 && selection.Scope is not BackupScope.All
-            ? throw GroupOperator.Refused($"the cluster has no durable {selection}: see 'actors status'")
-            : new BackupLayout(root, sets, unknown) { Unused = unused, Unfinished = unfinished };
+            ? throw GroupOperator.Refused(retired.FirstOrDefault()?.Line ?? $"the cluster has no durable {selection}: see 'actors status'")
+            : new BackupLayout(root, sets, unknown) { Unused = [.. retired.Select(each => each.Name), .. unused], Unfinished = unfinished };
 
         bool IsWanted(string name, bool isKeyspace) =>
             selection.Includes(name, isKeyspace) && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live }
-            && !unfinished.Exists(copy => copy.Name == name);
-    }
-
-    /// <summary>The keyspaces of which a shard has begun.</summary>
-    public static SortedSet<string> KeyspacesIn(RootCopy root)
-    {
-        // The root learns the placing of an adopted group only from its leader.
-        var named = NamedByNodes(root).ToHashSet();
-        var shards = root.Groups.Values.Select(group => (group.Placing, ShardNames.OwnerOf(group.Group).Keyspace))
-            .Where(each => each.Placing is Placing.Shard || named.Contains(each.Keyspace));
-        return new(shards.Select(each => each.Keyspace), StringComparer.Ordinal);
+            && !unfinished.Exists(copy => copy.Name == name) && !retired.Exists(each => each.Is(name, isKeyspace));
     }
 
     /// <summary>The present map, unless an accepted loss may have set it back.</summary>
@@ -101,7 +93,4 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
 
     public bool IsUnchangedSince(BackupLayout earlier) =>
         Sets.Count == earlier.Sets.Count && Sets.Zip(earlier.Sets).All(pair => pair.First.IsUnchangedSince(pair.Second));
-
-    private static IEnumerable<string> NamedByNodes(RootCopy root) =>
-        root.Nodes.Values.Where(node => !root.IsGone(node.Name)).SelectMany(node => node.Card.Keyspaces).Select(keyspace => keyspace.Name);
 }

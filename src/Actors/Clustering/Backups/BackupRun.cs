@@ -86,8 +86,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
             var time = cut.Time - skew;
             if (skew != TimeSpan.Zero)
                 _warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {time:u}: correct it");
-            foreach (var name in cut.Unused.Select(group => group.Name.Value).Concat(cut.Layout.Unused))
-                _warnings.Add($"'{name}' is not saved, because no node has it in its settings any more");
+            _warnings.AddRange(cut.Retired.Select(name => $"'{name}' is not saved, because the program lacks it: see 'actors status'"));
             _warnings.AddRange(cut.Layout.Unfinished.Select(copy => $"{copy} is not saved, because its restore is not complete"));
             reader = new CutReader(self, clients, cut, Stop);
             keeping.Repeat("keep the frozen states", FrozenStates.Patience / 6, _ => reader.TellAsync(FrozenRequest.Keep));
@@ -96,6 +95,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
             {
                 ClusterName = self.Replicas.Path.Address.System,
                 TwinBackup = _twins.Newest,
+                Retired = cut.Retired.Any() ? [.. cut.Retired] : null,
             };
             var writer = new ChunkWriter(repository, begun with { Selection = options.Selection, LeftOut = [.. cut.LeftOut] }, Stop);
             var meter = new StepMeter("saving", progress is null ? 0 : await EstimateAsync(cut).ConfigureAwait(false), progress, self.Time);

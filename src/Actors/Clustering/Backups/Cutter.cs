@@ -10,8 +10,12 @@ namespace Actors.Clustering;
 /// <param name="Marks">For each group that is not left out.</param>
 internal sealed record Cut(UInt128 Id, DateTimeOffset Time, BackupLayout Layout, IReadOnlyDictionary<GroupId, StateFacts> Marks)
 {
-    /// <summary>The groups that were taken from all configurations. The root keeps their records, and they must fail no backup.</summary>
+    /// <summary>The groups that have stopped because programs lack them, with the other shards of their keyspaces.</summary>
     public IReadOnlyList<GroupId> Unused { get; init; } = [];
+
+    /// <summary>See <see cref="Manifest.Retired"/>.</summary>
+    public IEnumerable<string> Retired => Layout.Sets.Where(set => set.Owners.Any(Unused.Contains)).Select(set => set.Name)
+        .Union(Layout.Unused);
 
     public IEnumerable<string> LeftOut => Layout.Sets.SelectMany(set => set.Owners).Except(Marks.Keys).Except(Unused)
         .Select(group => group.Name.Value).Concat(Layout.Unknown.Select(keyspace => keyspace.Name));
@@ -72,9 +76,14 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
         var answers = await Task.WhenAll(layout.Sets.SelectMany(set => set.Owners).Select(AskAsync)).ConfigureAwait(false);
         var down = answers.Where(answer => answer.Why is not null).ToList();
         var unused = new List<GroupId>();
+        var removed = RetiredGroup.In(self.Root!.Local.Copy);
         foreach (var (group, _) in options.Selection.Scope is BackupScope.All ? down : [])
         {
-            if (layout.Root.Group(group) is { Placing: not Placing.Shard } record && await IsUnusedAsync(record).ConfigureAwait(false))
+            if (unused.Contains(group))
+                continue;
+            if (removed.Find(each => each.Has(group)) is { } set)
+                unused.AddRange(set.Records.Select(shard => shard.Group).Union([group]));
+            else if (layout.Root.Group(group) is { Placing: not Placing.Shard } record && await IsUnusedAsync(record).ConfigureAwait(false))
                 unused.Add(group);
         }
 
@@ -96,7 +105,7 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
         }
     }
 
-    // All its nodes answer, but none of them for this group.
+    // All its nodes answer, but none of them for this group. Nodes of b994a23 do not report what their program lacks.
     private async Task<bool> IsUnusedAsync(PlaceRecord record)
     {
         var root = self.Root!;

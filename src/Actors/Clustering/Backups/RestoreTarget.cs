@@ -41,7 +41,7 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
     public ShardMap? Map => _set.Map;
 
     public bool Exists => Root.DefinitionOf(name, part.IsKeyspace) is { IsDeleted: false } || (part.IsKeyspace
-        ? BackupLayout.KeyspacesIn(Root).Contains(name) || self.Replication.Keyspaces.Contains(name)
+        ? Root.Keyspaces().Contains(name) || self.Replication.Keyspaces.Contains(name)
         : Root.Group(Id) is not null || self.SettingsOf(Id) is not null);
 
     private RootCopy Root => self.Root!.Local.Copy;

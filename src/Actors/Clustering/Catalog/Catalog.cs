@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Sharding;
 using Akka.Event;
 
 namespace Actors.Clustering;
@@ -75,12 +78,28 @@ internal sealed class Catalog
             if (news.Exists(each => each.IsKeyspace))
                 _self.AddGroup(_reader.Maps);
             news.FindAll(each => !each.IsDeleted).ForEach(Start);
+            KeepMetadataGroups(_self.Root.Local.Copy);
+        }
+    }
+
+    // These outlive the last keyspace, chain or broadcast group of the program. Otherwise they would block roll-outs and decommissions.
+    private void KeepMetadataGroups(RootCopy copy)
+    {
+        foreach (var id in (GroupId[])[ShardMaps.Group, GroupSettings.Directory, ReplicatedRegister.Views])
+        {
+            if (_self.Replication.Has(id) || copy.Group(id) is not { } record)
+                continue;
+            if (!record.Nodes.Contains(_self.Id) && !copy.IsReplacing(record))
+                continue;
+            _self.AddGroup(id == GroupSettings.Directory
+                ? DirectoryMachine.Group(record.Nodes) with { HasDefaultMembers = record.Placing is Placing.System }
+                : _reader.Maps with { Id = id });
         }
     }
 
     private void End(List<Definition> ended)
     {
-        foreach (var named in ended.Where(IsConfigured))
+        foreach (var named in ended.Where(each => each.Successor is null && IsConfigured(each)))
             _log.Error("{0} of the configuration is ignored, because one with this name was deleted: choose another name", named);
         _self.DropDeleted();
         ended.ForEach(each => _started.TryRemove(each.Key, out _));

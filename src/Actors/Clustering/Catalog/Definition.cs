@@ -46,6 +46,12 @@ internal sealed record Definition(string Name, bool IsKeyspace, IReadOnlyDiction
     /// <summary>The id of the group, unless this is a keyspace.</summary>
     public GroupId Group => new GroupId(Name).InGeneration(Generation);
 
+    /// <summary>The id that a deleted group gets when a program declares its name; otherwise null.</summary>
+    public GroupId? Successor =>
+        this is { IsDeleted: true, IsKeyspace: false, Generation: < GroupId.MaxGeneration } && !Replication.ReservedGroups.Contains(Group)
+            ? Group.InGeneration(Generation + 1)
+            : null;
+
     public static string KeyOf(string name, bool isKeyspace) => $"{Prefix}{KindOf(isKeyspace)}/{name}";
 
     public static string KindOf(bool isKeyspace) => isKeyspace ? "keyspace" : "group";

@@ -17,9 +17,11 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
     /// <summary>Finds out whether the groups can commit a deletion. Changes nothing.</summary>
     public async Task<DeletionPlan> PlanAsync(string name, bool isKeyspace)
     {
-        var target = await FindAsync(new DeletionPlan(name, isKeyspace)).ConfigureAwait(false);
+        var plan = new DeletionPlan(name, isKeyspace);
+        if (await FindAsync(plan).ConfigureAwait(false) is not { } target)
+            return await Root.RetiredDeletions.PlanAsync(plan).ConfigureAwait(false);
         var stuck = await StuckOfAsync(target).ConfigureAwait(false);
-        return new DeletionPlan(name, isKeyspace)
+        return plan with
         {
             Generation = target.Generation,
             IsForced = stuck.Count > 0,
@@ -32,7 +34,9 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
     public async Task DeleteAsync(DeletionPlan plan)
     {
         var target = await FindAsync(plan).ConfigureAwait(false);
-        if (target.IsDeleted)
+        if (target is null)
+            await Root.RetiredDeletions.DeleteAsync(plan).ConfigureAwait(false);
+        if (target is null or { IsDeleted: true })
             return;
         if (!plan.IsForced && target.State is DefinitionState.Live && await StuckOfAsync(target).ConfigureAwait(false) is [_, ..] stuck)
             throw Refused($"{target} stays. {CannotCommit(stuck)}: start the missing nodes, or force the deletion");
@@ -59,25 +63,28 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
         $"Too few nodes answer to commit the deletion in {string.Join(", ", stuck.Take(NamedGroups).Select(group => group.Name))}"
         + (stuck.Count > NamedGroups ? $" and {stuck.Count - NamedGroups} more shards" : "");
 
-    private async Task<Definition> FindAsync(DeletionPlan plan)
+    /// <summary>Null for what a program has declared: see <see cref="RetiredDeletions"/>.</summary>
+    private async Task<Definition?> FindAsync(DeletionPlan plan)
     {
         var named = Definition.Named(plan.Name, plan.IsKeyspace);
         if (catalog.IsConfigured(named))
         {
             throw Refused(!plan.IsKeyspace && self.Replication.IsShard(named.Group)
                 ? $"{named} is a shard: delete its keyspace, or merge it into another shard"
-                : $"{named} is part of the configuration of {self.Id}: only what was created while the cluster ran can be deleted");
+                : $"{named} is part of the configuration of {self.Id}: only what was created or is retired can be deleted");
         }
 
         await catalog.Released.CopyAsync().ConfigureAwait(false);
         var copy = await Root.Table.ReadAsync().ConfigureAwait(false);
         Catalog.RequireSettled(copy, Root.Local);
+        if (RetiredDeletions.Find(copy, plan) is not null)
+            return null;
         return copy.Created.GetValueOrDefault(named.Key) switch
         {
             { } found when found.Generation == plan.Generation || (plan.Generation == 0 && !found.IsDeleted) => found,
             { IsDeleted: false } other =>
                 throw Refused($"{named} is in generation {other.Generation}, and the deletion is for {plan.Generation}: plan it again"),
-            _ => throw new KeyNotFoundException($"there is no created {named}"),
+            _ => throw new KeyNotFoundException($"there is no created {named}, and no retired one"),
         };
     }
 

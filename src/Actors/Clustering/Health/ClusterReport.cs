@@ -59,6 +59,9 @@ public sealed record ClusterReport(
     IReadOnlyList<NodeStatus> Nodes, IReadOnlyList<ReplicaStatus> Replicas, IReadOnlyList<GroupHealth> Groups,
     IReadOnlyList<Trouble> Troubles)
 {
+    /// <summary>The groups and keyspaces that the programs of their nodes no longer have. Empty in the report of one group.</summary>
+    public IReadOnlyList<RetiredGroup> Retired { get; init; } = [];
+
     /// <summary>The group that survives the fewest failures; null while none has begun. Among equals, system groups come last.</summary>
     public GroupHealth? Weakest => Groups.MinBy(group => (group.Survives, ReservedGroups.Contains(group.Group), group.Group));
 }

@@ -22,17 +22,30 @@ internal sealed class Examination(ClusterNode self)
         var byGroup = answers.ToLookup(replica => replica.Group);
 
         var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(ReplicaStatus.Leads);
-        var diagnoses = groups.Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
+        var retired = only is null ? RetiredGroup.In(self.Root?.Local.Copy) : [];
+        var diagnoses = groups.Where(group => !retired.Exists(each => each.IsRetired && each.Has(group.Id)))
+            .Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
             .Select(group => new GroupDiagnosis(group, self.Root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
         var copies = RestoredCopy.UnfinishedIn(self.Root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
-        List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>()];
+        List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>().Select(WithoutLoss)];
         stuck.RemoveAll(trouble => trouble.Kind is TroubleKind.Waiting && IsOfCopy(trouble.Group));
         stuck.AddRange(copies.Select(copy => copy.Trouble));
         return new ClusterReport(
             await NodesAsync([self.Id, .. answers.Select(replica => replica.Node)]).ConfigureAwait(false),
             answers,
             [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>().Where(health => !IsOfCopy(health.Group))],
-            only is null ? [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))] : stuck);
+            only is null ? [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))] : stuck)
+        {
+            Retired = retired,
+        };
+
+        // The nodes whose program lacks the group still have its data.
+        Trouble WithoutLoss(Trouble trouble) => trouble.MayNeedLoss && retired.Find(each => each.Has(trouble.Group)) is { } removed
+            ? new Trouble(
+                trouble.Group,
+                TroubleKind.Waiting,
+                $"group {trouble.Group} waits: the program of {string.Join(", ", removed.Nodes)} lacks it")
+            : trouble;
 
         bool IsOfCopy(GroupId group) => copies.Exists(copy => copy.Has(group));
 
@@ -64,6 +77,8 @@ internal sealed class Examination(ClusterNode self)
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Cluster, condition);
         if (root.Decommissions.Shortage is { } shortage)
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Decommission, $"a decommission waits: {shortage}");
+        foreach (var line in root.Decommissions.RetiredObstacles)
+            yield return new Trouble(ReservedGroups.Root, TroubleKind.Decommission, $"a decommission waits: {line}");
         foreach (var group in self.Broadcast?.Groups ?? [])
         {
             if (GoneMembers.TroubleOf(self.Broadcast!.Group(group).Settings, root.Local.Copy) is { } trouble)

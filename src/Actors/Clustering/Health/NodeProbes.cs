@@ -45,12 +45,13 @@ internal sealed class NodeProbes(ClusterNode self)
         _hasServed |= reasons.Count == 0;
         return reasons;
 
-        bool Counts(GroupId group) => !copies.Exists(copy => copy.Has(group));
+        bool Counts(GroupId group) => !copies.Exists(copy => copy.Has(group)) && !report.Retired.Any(each => each.Has(group));
 
         bool IsLed(GroupId group) => groups[group].Any(ReplicaStatus.Leads);
     }
 
     /// <summary>A group that has lost its quorum does not count, because waiting would not help it.</summary>
+    /// <remarks>Nor does one that a node's program lacks, because the release that removes a group must get to its end.</remarks>
     public async Task<IReadOnlyList<string>> WhyNeededAsync()
     {
         var report = await new Examination(self).RunAsync(null).ConfigureAwait(false);
@@ -58,6 +59,7 @@ internal sealed class NodeProbes(ClusterNode self)
         return
         [
             .. from each in report.Groups.IntersectBy(own, each => each.Group)
+               where !report.Retired.Any(retired => retired.Has(each.Group))
                let waiting = report.Troubles.FirstOrDefault(trouble => trouble.Group == each.Group && trouble.Kind is TroubleKind.Waiting)
                where each.Survives == 0 || waiting is not null
                select waiting?.Line ?? $"group {each.Group} would stop without {self.Id}",

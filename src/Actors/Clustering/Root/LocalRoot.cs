@@ -69,7 +69,7 @@ internal sealed class LocalRoot : IRoot
     public bool LeadsRoot => Refusal is null && _replicas.TryGetValue(ReservedGroups.Root, out var root) && root.Leads;
 
     /// <summary>True when the root has recorded this start. The copy then has all rows from before it.</summary>
-    public bool IsRegistered => Copy.Node(Card.Name)?.Card.IsSameRun(Card) is true;
+    public bool IsRegistered => Copy.IsLastStart(Card);
 
     /// <summary>True until <c>actors.restore-from</c> is done, and while the root has not said whether that setting counts.</summary>
     public bool MayAwaitRestore => Copy is var copy && RestoreRecord.In(copy, RestoreRecord.First) is { } restore

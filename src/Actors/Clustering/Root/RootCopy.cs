@@ -67,10 +67,32 @@ internal sealed record RootCopy
     /// <summary>True while the root has to choose the first nodes of a group. A lossy group gets new ones when all are gone.</summary>
     public bool NeedsNodes(GroupId group, bool isLossy) => MayBegin(group) && !(isLossy && Group(group)?.Nodes.All(IsGone) is false);
 
-    public Definition? DefinitionOf(string name, bool isKeyspace) => Created.GetValueOrDefault(Definition.KeyOf(name, isKeyspace));
+    /// <summary>Null for a name that a program declares, also when an earlier generation was deleted.</summary>
+    public Definition? DefinitionOf(string name, bool isKeyspace) =>
+        LastDefinitionOf(name, isKeyspace) is { } last && BegunSuccessorOf(last) is null ? last : null;
 
     /// <inheritdoc cref="Replication.IRoot.PresentOf"/>
-    public GroupId PresentOf(GroupId name) => DefinitionOf(name.Value, isKeyspace: false)?.Group ?? name;
+    public GroupId PresentOf(GroupId name) =>
+        LastDefinitionOf(name.Value, isKeyspace: false) is { } last ? BegunSuccessorOf(last) ?? last.Group : name;
+
+    /// <summary>The keyspaces of which a shard has begun.</summary>
+    public SortedSet<string> Keyspaces()
+    {
+        // The root learns the placing of an adopted group only from its leader.
+        var named = KeyspacesOfNodes().ToHashSet();
+        var shards = Groups.Values.Select(group => (group.Placing, ShardNames.OwnerOf(group.Group).Keyspace))
+            .Where(each => each.Placing is Replication.Placing.Shard || named.Contains(each.Keyspace));
+        return new(shards.Select(each => each.Keyspace), StringComparer.Ordinal);
+    }
+
+    public IEnumerable<string> KeyspacesOfNodes() =>
+        Nodes.Values.Where(node => !node.IsGone).SelectMany(node => node.Card.Keyspaces).Select(keyspace => keyspace.Name);
+
+    /// <summary>True when this start is the last one that the root has registered for its node.</summary>
+    public bool IsLastStart(NodeCard run) => Node(run.Name)?.Card.IsSameRun(run) is true;
+
+    /// <summary>True when writing the row would change nothing.</summary>
+    public bool Has(RootRow row) => Rows.TryGetValue(row.Key, out var known) && known.Value.AsSpan().SequenceEqual(row.Value);
 
     /// <summary>True for a group, or the shard of a keyspace, that was created after the end of the census.</summary>
     public bool IsCreatedLater(GroupId group) =>
@@ -79,8 +101,8 @@ internal sealed record RootCopy
 
     /// <inheritdoc cref="Replication.IRoot.IsDeleted"/>
     public bool IsDeleted(GroupId group) => !Created.IsEmpty
-        && (DefinitionOf(group.Name.Value, isKeyspace: false)?.HasDeleted(group.Generation) is true
-            || (ShardNames.OwnerOf(group) is ([_, ..] name, var number) && DefinitionOf(name, true)?.HasDeleted(number) is true));
+        && (LastDefinitionOf(group.Name.Value, isKeyspace: false)?.HasDeleted(group.Generation) is true
+            || (ShardNames.OwnerOf(group) is ([_, ..] name, var number) && LastDefinitionOf(name, true)?.HasDeleted(number) is true));
 
     public long VersionOf(NodeId node) => Rows.TryGetValue(NodeRecord.Prefix + node, out var row) ? row.Version : 0;
 
@@ -91,6 +113,10 @@ internal sealed record RootCopy
     /// <exception cref="Wire.MalformedException">A row cannot be read.</exception>
     public RootCopy With(RootPage page) =>
         page.After > Cursor || page.Cursor <= Cursor ? this : page.Rows.Aggregate(this with { Cursor = page.Cursor }, WithNewer);
+
+    private Definition? LastDefinitionOf(string name, bool isKeyspace) => Created.GetValueOrDefault(Definition.KeyOf(name, isKeyspace));
+
+    private GroupId? BegunSuccessorOf(Definition last) => last.Successor is { } next && Groups.ContainsKey(next) ? next : null;
 
     // After a loss, this copy may have a later version of a row than the root.
     private static RootCopy WithNewer(RootCopy copy, RootRow row)

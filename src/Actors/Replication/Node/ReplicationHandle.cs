@@ -26,6 +26,9 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     /// <summary>Finds the keys of a group or keyspace that is a key-value map; null for any other name.</summary>
     public Func<string, IReplicatedGroup?> FindKeys { get; set; } = _ => null;
 
+    /// <summary>Adds the groups to a purge that this node does not know.</summary>
+    public Func<PurgeScope, Task<PurgeScope>> CompletePurge { get; set; } = Task.FromResult;
+
     public IReadOnlyCollection<GroupId> Groups => [.. _groups.Keys.Where(id => !ReservedGroups.Contains(id)).Order()];
 
     /// <summary>The groups with the shards and the reserved ones.</summary>
@@ -37,6 +40,8 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
     public GroupHandle Add(GroupHandle group, bool isShard) => (isShard ? _shards : _groups).GetOrAdd(group.Id, group);
 
     public bool IsShard(GroupId id) => _shards.ContainsKey(id);
+
+    public bool Has(GroupId name) => _groups.ContainsKey(name) || _shards.ContainsKey(name);
 
     public void AddKeyspace(IKeyspace keyspace) => _keyspaces[keyspace.Name] = keyspace;
 
@@ -95,10 +100,14 @@ internal sealed class ReplicationHandle(NodeId node, Func<IReadOnlyList<NodeId>>
 
     public Task<GroupCheck> CheckAsync(GroupId id, TimeSpan timeout, CancellationToken cancellation) => Find(id).Operations.CheckAsync(timeout, cancellation);
 
-    public Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation) => OpenGroup is not null
-        ? Task.FromException<PurgeResult>(GroupOperator.Refused("a client node does not know all groups: purge on a node with a disk"))
-        : new Purge(nodes(), timeout, cancellation)
-            .RunAsync(_groups.Values.Concat(_shards.Values).Where(group => ReservedGroups.HasUserData(group.Id)));
+    public async Task<PurgeResult> PurgeAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (OpenGroup is not null)
+            throw GroupOperator.Refused("a client node does not know all groups: purge on a node with a disk");
+        var known = new PurgeScope([.. All.Where(group => ReservedGroups.HasUserData(group.Id))], []);
+        var scope = await CompletePurge(known).WaitAsync(cancellation).ConfigureAwait(false);
+        return await new Purge(nodes(), timeout, cancellation).RunAsync(scope).ConfigureAwait(false);
+    }
 
     public Task<string> AcceptLossAsync(GroupId id, LogPosition last) =>
         ReasonAsync(Find(id).Operator.AcceptLossAsync(Node, last, default));

@@ -13,6 +13,10 @@ namespace Actors.Replication.Operations;
 /// </param>
 public sealed record PurgeResult(IReadOnlyList<GroupId> Groups, IReadOnlyList<NodeId> Nodes, IReadOnlyList<string> Remains);
 
+/// <summary>What a purge must clean.</summary>
+/// <param name="Obstacles">One line for each part that it cannot clean. The purge cleans the groups, and then fails.</param>
+internal sealed record PurgeScope(IReadOnlyList<GroupHandle> Groups, IReadOnlyList<string> Obstacles);
+
 /// <summary>Asks groups to purge, and waits until each member reports that its files are clean.</summary>
 /// <param name="nodes">All nodes of the cluster.</param>
 /// <param name="timeout">How long the members may take.</param>
@@ -30,9 +34,9 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
     private readonly long _start = Stopwatch.GetTimestamp();
 
     /// <exception cref="OperationFailedException">A member has not completed the purge.</exception>
-    public async Task<PurgeResult> RunAsync(IEnumerable<GroupHandle> groups)
+    public async Task<PurgeResult> RunAsync(PurgeScope scope)
     {
-        var reports = await Task.WhenAll(groups.OrderBy(group => group.Id).Select(RunAsync)).ConfigureAwait(false);
+        var reports = await Task.WhenAll(scope.Groups.OrderBy(group => group.Id).Select(RunAsync)).ConfigureAwait(false);
         var quarantines = reports.SelectMany(report => report.Statuses)
             .Where(status => status.Labels.GetValueOrDefault(QuarantinesLabel) is { Length: > 0 })
             .DistinctBy(status => status.Node)
@@ -40,8 +44,9 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
         var idle =
             nodes.Where(node => reports.All(report => !report.Members.Contains(node) && report.Of(node)?.Purge is { HasData: false }))
             .Select(node => $"{node} is in no group, so its files are not purged of copies that it has deleted");
-        List<string> remains = [.. quarantines, .. Lines(reports, RemainsOf), .. idle];
-        if (Lines(reports, report => report.Failures) is [_, ..] open)
+        List<string> remains = [.. quarantines, .. Lines(reports, RemainsOf, NamedGroups), .. idle];
+        List<string> open = [.. scope.Obstacles, .. Lines(reports, report => report.Failures, named: int.MaxValue)];
+        if (open.Count > 0)
             throw new OperationFailedException(Outcome.Unknown, $"the purge is not complete: {string.Join("; ", [.. open, .. remains])}");
         return new PurgeResult([.. reports.Select(r => r.Group)], [.. reports.SelectMany(r => r.Members).Distinct().Order()], remains);
     }
@@ -114,13 +119,13 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
     }
 
     /// <summary>Each text once, with the groups that it holds for.</summary>
-    private static List<string> Lines(Report[] reports, Func<Report, IEnumerable<string>> texts) =>
+    private static List<string> Lines(Report[] reports, Func<Report, IEnumerable<string>> texts, int named) =>
     [
         .. from report in reports
            from text in texts(report)
            group report.Group by text into same
-           let rest = same.Count() - NamedGroups
-           select $"{same.Key} ({string.Join(", ", same.Take(NamedGroups))}{(rest > 0 ? $" and {rest} more groups" : "")})",
+           let rest = same.Count() - named
+           select $"{same.Key} ({string.Join(", ", same.Take(named))}{(rest > 0 ? $" and {rest} more groups" : "")})",
     ];
 
     /// <summary>What the nodes have said about one group.</summary>

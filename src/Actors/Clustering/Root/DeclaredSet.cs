@@ -1,0 +1,28 @@
+using Actors.Membership;
+using Actors.Replication;
+
+namespace Actors.Clustering;
+
+/// <summary>A group or keyspace that a program has declared, as the root knows it. It has no <see cref="Definition"/>.</summary>
+/// <param name="Groups">The record of the group, or those of the shards.</param>
+internal sealed record DeclaredSet(string Name, bool IsKeyspace, IReadOnlyList<PlaceRecord> Groups)
+{
+    public static IEnumerable<DeclaredSet> In(RootCopy copy)
+    {
+        var keyspaces = copy.Keyspaces();
+        return from record in copy.Groups.Values
+               where ReservedGroups.HasUserData(record.Group)
+               let owner = ShardNames.OwnerOf(record.Group).Keyspace
+               let isShard = keyspaces.Contains(owner)
+               group record by (Name: isShard ? owner : record.Group.Name.Value, IsKeyspace: isShard) into set
+               where copy.DefinitionOf(set.Key.Name, set.Key.IsKeyspace) is null
+               select new DeclaredSet(set.Key.Name, set.Key.IsKeyspace, [.. set]);
+    }
+
+    /// <summary>The nodes that must lack it before it is retired: its own, or all when its own are gone.</summary>
+    public List<NodeId> WitnessesIn(RootCopy copy)
+    {
+        List<NodeId> holders = [.. Groups.SelectMany(group => group.Nodes).Distinct().Where(node => !copy.IsGone(node)).Order()];
+        return holders.Count > 0 ? holders : [.. copy.Usable.Select(node => node.Name)];
+    }
+}

@@ -159,7 +159,7 @@ internal sealed class SwarmOperator
     private void BackUp(NodeId node)
     {
         var answered = _group.LastAnswered;
-        var point = new Operation(OperationKind.Point, 0, 0, default).Encode();
+        var point = Operation.Point.Encode();
         _client.Tell(new Submit(point, default, null, OnPoint, IsOperation: true), ActorRefs.NoSender);
 
         void OnPoint(GroupReply reply)

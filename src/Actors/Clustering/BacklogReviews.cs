@@ -61,7 +61,7 @@ internal sealed class BacklogReviews(ClusterNode node, string name, BacklogList 
         byte[] from = [];
         do
         {
-            var operation = new Operation(OperationKind.BacklogReview, 0, 0, new BacklogReview(list, step, id, from).Encode());
+            var operation = Operation.Review(new BacklogReview(list, step, id, from));
             var page = BacklogPage.Decode((await group.OperateAsync(operation, cancellation).ConfigureAwait(false)).Payload);
             yield return page;
             from = page.Next;

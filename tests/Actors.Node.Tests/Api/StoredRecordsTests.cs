@@ -130,7 +130,7 @@ public sealed class StoredRecordsTests
             new(EntryKind.View, default, 0, 0, default, FirstView.Encode()),
             new(EntryKind.Register, default, 0, 0, default, default),
             new(EntryKind.Command, At(1, 2), 3, 2, "token"u8.ToArray(), "command"u8.ToArray()),
-            new(EntryKind.Operation, At(1, 2), 4, 2, default, new Operation(OperationKind.RestoreChunk, 5, 6, "chunk"u8.ToArray()).Encode()),
+            new(EntryKind.Operation, At(1, 2), 4, 2, default, Operation.RestoreChunk(5, 6, "chunk"u8.ToArray()).Encode()),
             new(EntryKind.Terms, default, 0, 0, default, Terms.Encode()),
             new(EntryKind.Change, default, 0, 0, default, default),
         ];
@@ -165,13 +165,13 @@ public sealed class StoredRecordsTests
     {
         using var store = new InMemoryStore();
         var applier = new Applier(machine, new StateSpace(store, Keys.State(0)), eventsKept: 10);
-        var begin = new Operation(OperationKind.BeginRestore, 5, 6, Encoding.UTF8.GetBytes(applier.StateMachine)).Encode();
+        var begin = Operation.BeginFileRestore(5, 6, applier.StateMachine).Encode();
         EntryDraft[] drafts =
         [
             new(EntryKind.View, default, 0, 0, default, FirstView.Encode()),
             new(EntryKind.Register, default, 0, 0, default, default),
             new(EntryKind.Operation, At(1, 2), 1, 1, default, begin),
-            new(EntryKind.Operation, At(1, 2), 2, 1, default, new Operation(OperationKind.EndRestore, 5, 0, default).Encode()),
+            new(EntryKind.Operation, At(1, 2), 2, 1, default, Operation.EndRestore(5, 0, null).Encode()),
             .. commands.Select((command, i) => new EntryDraft(EntryKind.Command, At(1, 2), i + 3, 2, Encoding.UTF8.GetBytes($"token {i}"), command)),
         ];
         foreach (var (i, draft) in drafts.Index())
@@ -229,7 +229,7 @@ public sealed class StoredRecordsTests
             new(EntryKind.Register, default, 0, 0, default, default),
             new(EntryKind.Command, At(1, 2), 1, 1, default, "\u0001\"send bob hi\""u8.ToArray()),
             new(EntryKind.Command, At(1, 2), 2, 1, default, "\u0001\"after 9 hi\""u8.ToArray()),
-            new(EntryKind.Operation, At(1, 2), 3, 1, default, new Operation(OperationKind.BacklogSteps, 0, 0, steps.Memory).Encode()),
+            new(EntryKind.Operation, At(1, 2), 3, 1, default, Operation.BacklogSteps(steps.Memory).Encode()),
         ];
         var entries = drafts.Select((draft, i) => LogEntry.Create(At(1, i + 1), 0, Time, draft with { WallTime = Time })).ToList();
         Assert.All(entries, entry => Assert.Equal("", applier.Apply(entry).Error));

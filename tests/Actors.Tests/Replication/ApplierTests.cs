@@ -132,8 +132,8 @@ public sealed class ApplierTests
         if (hasTerms)
             replica.Change(new GroupTerms(GroupLevel.Newest, Limits, 1_000));
         var session = replica.Register();
-        replica.Operate(session, 1, new Operation(OperationKind.BeginRestore, 7, 1_000, Encoding.UTF8.GetBytes(replica.Applier.StateMachine)));
-        replica.Operate(session, 2, new Operation(OperationKind.EndRestore, 7, 0, BitConverter.GetBytes(1_700_000_000_000_000)));
+        replica.Operate(session, 1, Operation.BeginFileRestore(7, 1_000, replica.Applier.StateMachine));
+        replica.Operate(session, 2, Operation.EndRestore(7, 0, 1_700_000_000_000_000));
         Assert.Equal(revision, replica.Applier.Revision);
         Assert.Equal(revision + 1, replica.Command(session, 3, "count c").Index);
         replica.FlushAndReload();

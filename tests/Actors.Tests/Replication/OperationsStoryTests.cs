@@ -16,7 +16,7 @@ public sealed class OperationsStoryTests
     {
         using var story = new Story(3);
         story.Simulation.RunUntil(() => !story.Primary.IsNone, Seconds(30));
-        var begin = new Operation(OperationKind.BeginRestore, 7, 0, MachineOf(story));
+        var begin = Operation.BeginFileRestore(7, 0, MachineOf(story));
         Assert.Equal(0, Next(story, begin));
         Assert.Equal(1, Next(story, Chunk(0, ("a", "1"))));
         Assert.Equal(1, Next(story, Chunk(0, ("a", "1"))));      // a copy changes nothing
@@ -33,7 +33,7 @@ public sealed class OperationsStoryTests
 
         Assert.Equal(1, Next(story, begin));
         Assert.Equal(2, Next(story, Chunk(1, ("b", "2"))));
-        var end = new Operation(OperationKind.EndRestore, 7, 2, default);
+        var end = Operation.EndRestore(7, 2, null);
         Assert.Equal(Restore.Complete, Next(story, end));
         Assert.Equal(Restore.Complete, Next(story, end));        // the first answer may be lost, and a repetition does no harm
         Assert.Equal(Outcome.Ok, story.Ended(story.Put(story.Primary, "c", "3")).Outcome);
@@ -46,7 +46,7 @@ public sealed class OperationsStoryTests
     {
         using var story = new Story(3, s => s with { LogLimitBytes = 2_000, TransferChunkBytes = 256 });
         story.Simulation.RunUntil(() => !story.Primary.IsNone, Seconds(30));
-        Assert.Equal(0, Next(story, new Operation(OperationKind.BeginRestore, 7, 1_000, MachineOf(story))));
+        Assert.Equal(0, Next(story, Operation.BeginFileRestore(7, 1_000, MachineOf(story))));
         var away = story.Backup;
         story.Node(away).Crash();
         var offers = 0;
@@ -66,7 +66,7 @@ public sealed class OperationsStoryTests
         for (var round = 0; round < 5; round++)
         {
             var writes = Enumerable.Range(0, 50).Select(i => story.Put(story.Primary, $"k{i}", $"{round}")).ToList();
-            var check = story.Operate(story.Backup, new Operation(OperationKind.Check, 0, 0, default));
+            var check = story.Operate(story.Backup, Operation.Check);
             var more = Enumerable.Range(0, 50).Select(i => story.Put(story.Primary, $"m{i}", $"{round}")).ToList();
             var index = story.Ended(check).Reply!.Value.Index;
             story.Repeatedly(() => story.Statuses(story.Primary).Count(s => s.Check?.Index == index) == 3);
@@ -86,19 +86,19 @@ public sealed class OperationsStoryTests
     }
 
     // The simulation wraps the state machine, and a backup names the machine by its type.
-    private static byte[] MachineOf(Story story)
+    private static string MachineOf(Story story)
     {
-        var refusal = story.Ended(story.Operate(story.Primary, new Operation(OperationKind.BeginRestore, 1, 1, "?"u8.ToArray()))).Reply!.Value.Error;
+        var refusal = story.Ended(story.Operate(story.Primary, Operation.BeginFileRestore(1, 1, "?"))).Reply!.Value.Error;
         var machine = refusal[(refusal.LastIndexOf(' ') + 1)..];
         Assert.StartsWith(Machine, machine, StringComparison.Ordinal);
-        return System.Text.Encoding.UTF8.GetBytes(machine);
+        return machine;
     }
 
     private static Operation Chunk(long number, params (string Key, string Value)[] pairs)
     {
         var writer = new ByteWriter();
         StateRange.Write(writer, [.. pairs.Select(p => new StatePiece(Key(p.Key), 0, p.Value.Length, System.Text.Encoding.UTF8.GetBytes(p.Value)))]);
-        return new Operation(OperationKind.RestoreChunk, 7, number, writer.ToArray());
+        return Operation.RestoreChunk(7, number, writer.ToArray());
 
         static byte[] Key(string key) => [StateSpace.MachineSpace, .. System.Text.Encoding.UTF8.GetBytes(key)];
     }

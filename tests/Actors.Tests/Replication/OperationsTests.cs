@@ -138,7 +138,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     public async Task A_restore_removes_the_rest_of_another_backup()
     {
         var first = new LocalCluster(Sys, 1);
-        for (var i = 0; i < Restore.KeysPerEntry + 200; i++)
+        for (var i = 0; i < RestoreOperations.KeysPerEntry + 200; i++)
             await OkAsync(() => KeyValue(first, "n1").PutAsync($"first-{i}", new string('x', 100)));
         var second = new LocalCluster(Sys, 1);
         await OkAsync(() => KeyValue(second, "n1").PutAsync("second", "2"));

@@ -106,7 +106,7 @@ public sealed class PurgeStoryTests
     private static long Purge(Story story, NodeId at) => PurgeStep.Decode(Ask(story, at).Payload).Point!.Value.Index;
 
     private static GroupReply Ask(Story story, NodeId at) =>
-        story.Ended(story.Operate(at, new Operation(OperationKind.Purge, 0, 0, default))).Reply!.Value;
+        story.Ended(story.Operate(at, Operation.Purge(default))).Reply!.Value;
 
     private static bool HasSecret(Story story, NodeId node) => Enum.GetValues<Table>()
         .SelectMany(table => story.Node(node).Disk.Scan(table, [], null))

@@ -125,10 +125,10 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
     }
 
     private Task<Step> HoldAsync(GroupId group, UInt128 id) =>
-        SubmitAsync(group, new Operation(OperationKind.Hold, id, (long)holdLimit.TotalMilliseconds, default));
+        SubmitAsync(group, Operation.Hold(id, holdLimit));
 
     private Task<Step> ReleaseAsync(Step hold, UInt128 id) =>
-        SubmitAsync(hold.Group, new Operation(OperationKind.Release, id, hold.Reply.Index, default));
+        SubmitAsync(hold.Group, Operation.Release(id, hold.Reply.Index));
 
     private async Task<Step> SubmitAsync(GroupId group, Operation operation)
     {

@@ -163,7 +163,7 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
                 return;
             var isReady = own.Backup == id && (isFilled || own.Next == 0);
             var isSpare = !set.Owners.Contains(group);      // an earlier try may have closed it under another id
-            var end = new Operation(OperationKind.EndRestore, own.Backup, own.Next, BitConverter.GetBytes(Revision));
+            var end = Operation.EndRestore(own.Backup, own.Next, Revision);
             if (isReady || isSpare)
                 await OperateAsync(group, end).ConfigureAwait(false);
         }
@@ -209,11 +209,11 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
     {
         if (!facts.SavesKeys)
         {
-            await OperateAsync(group, new Operation(OperationKind.Advance, id, Revision, default)).ConfigureAwait(false);
+            await OperateAsync(group, Operation.Advance(id, Revision)).ConfigureAwait(false);
             return 0;
         }
 
-        var begin = new Operation(OperationKind.BeginRestore, id, IsOfWholeCluster ? Restore.OfWholeCluster : 0, default);
+        var begin = Operation.BeginClusterRestore(id, IsOfWholeCluster);
         var begun = OperationsOf(group).BeginRestoreAsync(begin, stop);
         await NamedAsync(group, begun).ConfigureAwait(false);
         var (next, _) = await begun.ConfigureAwait(false);
@@ -225,7 +225,7 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
     {
         var facts = await Task.WhenAll(_set.Owners.Select(DescribeAsync)).ConfigureAwait(false);
         await held.RequireHeldAsync().WaitAsync(stop).ConfigureAwait(false);
-        var fence = new Operation(OperationKind.FenceBacklog, 0, facts.Max(each => each.Revision), default);
+        var fence = Operation.FenceBacklog(facts.Max(each => each.Revision));
         await Task.WhenAll(_set.Owners.Select(group => OperateAsync(group, fence))).ConfigureAwait(false);
     }
 

@@ -35,7 +35,7 @@ internal sealed class Lane
         foreach (var (step, _) in _steps.Take(BatchSteps).TakeWhile(next => w.Length + next.Step.Bytes <= BatchBytes))
             step.Write(w);
         _isBusy = true;
-        return new Operation(OperationKind.BacklogSteps, 0, 0, w.Memory);
+        return Operation.BacklogSteps(w.Memory);
     }
 
     /// <summary>Removes the answered steps. A full reply leaves some for the next batch, and a failure drops all.</summary>

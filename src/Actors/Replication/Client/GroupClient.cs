@@ -176,7 +176,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private void OnEndSession(EndSession m)
     {
-        var operation = new Operation(OperationKind.EndSession, 0, 0, default);
+        var operation = Operation.EndSession;
         if (_session == LogPosition.Zero || _whyWaits.Length > 0)
             m.Complete();
         else

@@ -18,7 +18,8 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     private TimeProvider Time => group.Time;
 
     /// <summary>An index above all writes that were answered before the call.</summary>
-    public async Task<long> PointAsync(CancellationToken cancellation) => (await OperateAsync(new Operation(OperationKind.Point, 0, 0, default), cancellation).ConfigureAwait(false)).Index;
+    public async Task<long> PointAsync(CancellationToken cancellation) =>
+        (await OperateAsync(Operation.Point, cancellation).ConfigureAwait(false)).Index;
 
     /// <summary>Writes the state of this node's replica, after the replica has applied everything that was answered before the call.</summary>
     public async Task<BackupInfo> BackupAsync(Stream to, CancellationToken cancellation)
@@ -44,7 +45,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         var start = from.Position;
         var (info, id) = await BackupFile.ReadAsync(from, null, cancellation).ConfigureAwait(false);
         var revision = RevisionAfter(info);
-        var begin = new Operation(OperationKind.BeginRestore, id, revision, System.Text.Encoding.UTF8.GetBytes(info.StateMachine));
+        var begin = Operation.BeginFileRestore(id, revision, info.StateMachine);
         var (next, begunAt) = await BeginRestoreAsync(begin, cancellation).ConfigureAwait(false);
         if (info.Group.Name == group.Id.Name)
             await KeepOwnChannelAsync(new RestorePlan(id, begunAt), cancellation).ConfigureAwait(false);
@@ -53,12 +54,10 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         var feed = new RestoreFeed(this, id, next, cancellation);
         await BackupFile.ReadAsync(from, (_, pieces) => feed.AddAsync(pieces), cancellation).ConfigureAwait(false);
         await feed.FlushAsync().ConfigureAwait(false);
-        if (await StepAsync(OperationKind.EndRestore, info.Chunks, BitConverter.GetBytes(revision)).ConfigureAwait(false) != Restore.Complete)
+        var ended = await OperateAsync(Operation.EndRestore(id, info.Chunks, revision), cancellation).ConfigureAwait(false);
+        if (Operation.ReadNumber(ended.Payload) != Restore.Complete)
             throw new OperationFailedException(Outcome.Failed, "another restore of the same backup ran at the same time: run the restore again, and it continues from there");
         return info;
-
-        async Task<long> StepAsync(OperationKind kind, long number, ReadOnlyMemory<byte> content)
-            => Operation.ReadNumber((await OperateAsync(new Operation(kind, id, number, content), cancellation).ConfigureAwait(false)).Payload);
     }
 
     /// <summary>Repeats the step until the earlier keys are removed. Returns the number of the next chunk, and the revision.</summary>
@@ -99,7 +98,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     /// <summary>Asks all replicas to check log and state at one index, and waits for those that can be reached.</summary>
     public async Task<GroupCheck> CheckAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        var index = (await OperateAsync(new Operation(OperationKind.Check, 0, 0, default), cancellation).ConfigureAwait(false)).Index;
+        var index = (await OperateAsync(Operation.Check, cancellation).ConfigureAwait(false)).Index;
         for (var start = Time.GetTimestamp(); ; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var all = await group.StatusAsync(TimeSpan.FromMilliseconds(500)).ConfigureAwait(false);
@@ -118,7 +117,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         var step = default(PurgeStep);
         while (step.Point is null)
         {
-            var operation = new Operation(OperationKind.Purge, 0, 0, step.Next);
+            var operation = Operation.Purge(step.Next);
             step = PurgeStep.Decode((await OperateAsync(operation, cancellation, AbsenceLimit).ConfigureAwait(false)).Payload);
         }
 
@@ -132,9 +131,10 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     /// <remarks>A refusal is tried again too, because a group that has just begun reaches the level of deletions within moments.</remarks>
     public async Task<long?> DeleteAsync(OperationKind kind, int generation, CancellationToken cancellation)
     {
+        var operation = kind is OperationKind.Delete ? Operation.Delete(generation) : Operation.MayDelete(generation);
         for (var start = Time.GetTimestamp(); AbsenceLimit - Time.GetElapsedTime(start) is { Ticks: > 0 } left;)
         {
-            var reply = await SubmitAsync(new Operation(kind, 0, generation, default), left).ConfigureAwait(false);
+            var reply = await SubmitAsync(operation, left).ConfigureAwait(false);
             if (reply is { Outcome: Outcome.Ok } or { Error: Applier.Deleted })
                 return reply.Index;
             await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false);
@@ -146,7 +146,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     /// <summary>Waits some seconds for a leader, and for the level that a new group reaches within moments.</summary>
     public async Task<StateFacts> DescribeAsync(bool looksForKeys, CancellationToken cancellation)
     {
-        var (describe, limit) = (new Operation(OperationKind.Describe, 0, looksForKeys ? 1 : 0, default), 2 * AbsenceLimit);
+        var (describe, limit) = (Operation.Describe(looksForKeys), 2 * AbsenceLimit);
         for (var start = Time.GetTimestamp(); ; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var reply = await SubmitAsync(describe, limit).WaitAsync(cancellation).ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using System.Text;
+using Actors.Replication.Backlog;
 using Actors.Wire;
 
 namespace Actors.Replication.Operations;
@@ -46,7 +48,7 @@ internal enum OperationKind : byte
     /// <summary>All later revisions are above this number.</summary>
     Advance = 13,
 
-    /// <summary>The content is a row of <see cref="Backlog.BacklogStep"/>s. The reply has the results of as many as fit.</summary>
+    /// <summary>The content is a row of <see cref="BacklogStep"/>s. The reply has the results of as many as fit.</summary>
     /// <remarks>Within a keyspace, the number is the revision of the sender. Otherwise it is 0.</remarks>
     BacklogSteps = 14,
 
@@ -61,32 +63,129 @@ internal enum OperationKind : byte
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
-/// <param name="Kind">The kind of the request.</param>
-/// <param name="Backup">The id of the backup that is restored, see <see cref="BackupFile"/>, or of the cut that is held.</param>
-/// <param name="Number">For a chunk its number from 0; at the end the number of chunks; at the beginning the revision from which a group at the first level continues.</param>
-/// <param name="Content">
-/// For a chunk its pieces, see <see cref="StateTransfer.StateRange"/>; at the beginning the type of the backup's state machine; at the end the revision from which the group continues. That revision is
-/// above all that clients of the original group may have seen.
-/// </param>
-internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, long Number, ReadOnlyMemory<byte> Content)
+/// <remarks>All kinds have the same fields. The factories and accessors say what a field means for each kind.</remarks>
+internal readonly record struct Operation
 {
     public const int HeaderBytes = 1 + 16 + 8;
 
     public static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(10);
 
-    /// <summary>True for an encoded operation that changes no key of the state machine.</summary>
-    public static bool KeepsState(ReadOnlySpan<byte> payload) => payload.Length > 0 && (OperationKind)payload[0]
-        is OperationKind.Point or OperationKind.Check or (>= OperationKind.EndSession and <= OperationKind.Release);
+    private readonly long _number;
+
+    private Operation(OperationKind kind, UInt128 backup = default, long number = 0, ReadOnlyMemory<byte> content = default)
+    {
+        Kind = kind;
+        Backup = backup;
+        _number = number;
+        Content = content;
+    }
+
+    public static Operation Point => new(OperationKind.Point);
+
+    public static Operation Check => new(OperationKind.Check);
+
+    public static Operation EndSession => new(OperationKind.EndSession);
+
+    public OperationKind Kind { get; }
+
+    /// <summary>The id of the backup that is restored, see <see cref="BackupFile"/>, or of the cut that is held.</summary>
+    public UInt128 Backup { get; }
+
+    public ReadOnlyMemory<byte> Content { get; }
+
+    /// <summary>For each kind whose factory takes a revision, except the end of a restore.</summary>
+    public long Revision => _number;
+
+    /// <summary>For a chunk its number from 0. At the end of a restore, the number of chunks.</summary>
+    public long ChunkNumber => _number;
+
+    /// <summary>For the end of a restore; null when the first release has sent it.</summary>
+    public long? FinalRevision => Content.IsEmpty ? null : ReadNumber(Content);
+
+    /// <summary>For the beginning of a restore: the state machine of the backup file. Empty for the restore of a cluster.</summary>
+    public string StateMachine => Encoding.UTF8.GetString(Content.Span);
+
+    public long Generation => _number;
+
+    public bool LooksForKeys => _number == 1;
+
+    public TimeSpan HoldLimit => TimeSpan.FromMilliseconds(Math.Clamp(_number, 1, (long)LongestHold.TotalMilliseconds));
+
+    /// <summary>The <see cref="GroupLevel"/> that introduced the kind.</summary>
+    public int Level => Kind switch
+    {
+        OperationKind.Point or OperationKind.Check => GroupLevel.First,
+        OperationKind.BeginRestore or OperationKind.RestoreChunk or OperationKind.EndRestore => GroupLevel.First,
+        OperationKind.Purge => GroupLevel.Purges,
+        OperationKind.MayDelete or OperationKind.Delete => GroupLevel.Deletions,
+        OperationKind.EndSession => GroupLevel.SessionEnds,
+        OperationKind.Describe or OperationKind.Hold or OperationKind.Release or OperationKind.Advance => GroupLevel.Backups,
+        OperationKind.BacklogSteps or OperationKind.BacklogReview => GroupLevel.Backlogs,
+        OperationKind.PlanRestore or OperationKind.FenceBacklog => GroupLevel.RestorePlans,
+        _ => throw new InvariantViolation($"the operation {Kind} has no level"),
+    };
+
+    /// <param name="revision">A group at the first level continues from it.</param>
+    public static Operation BeginFileRestore(UInt128 backup, long revision, string stateMachine) =>
+        new(OperationKind.BeginRestore, backup, revision, Encoding.UTF8.GetBytes(stateMachine));
+
+    public static Operation BeginClusterRestore(UInt128 backup, bool isOfWholeCluster) =>
+        new(OperationKind.BeginRestore, backup, isOfWholeCluster ? Restore.OfWholeCluster : 0);
+
+    /// <param name="pieces">See <see cref="StateTransfer.StateRange"/>.</param>
+    public static Operation RestoreChunk(UInt128 backup, long number, ReadOnlyMemory<byte> pieces) =>
+        new(OperationKind.RestoreChunk, backup, number, pieces);
+
+    /// <param name="finalRevision">The group continues from it. It is above all that clients of the original group may have seen.</param>
+    public static Operation EndRestore(UInt128 backup, long chunks, long? finalRevision) =>
+        new(OperationKind.EndRestore, backup, chunks, finalRevision is { } revision ? BitConverter.GetBytes(revision) : []);
+
+    public static Operation PlanRestore(UInt128 backup, long revision, ReadOnlyMemory<byte> plan) =>
+        new(OperationKind.PlanRestore, backup, revision, plan);
+
+    public static Operation Purge(ReadOnlyMemory<byte> cursor) => new(OperationKind.Purge, content: cursor);
+
+    public static Operation MayDelete(int generation) => new(OperationKind.MayDelete, number: generation);
+
+    public static Operation Delete(int generation) => new(OperationKind.Delete, number: generation);
+
+    public static Operation Describe(bool looksForKeys) => new(OperationKind.Describe, number: looksForKeys ? 1 : 0);
+
+    public static Operation Hold(UInt128 cut, TimeSpan limit) => new(OperationKind.Hold, cut, (long)limit.TotalMilliseconds);
+
+    public static Operation Release(UInt128 cut, long revision) => new(OperationKind.Release, cut, revision);
+
+    public static Operation Advance(UInt128 backup, long revision) => new(OperationKind.Advance, backup, revision);
+
+    public static Operation BacklogSteps(ReadOnlyMemory<byte> steps, long revision = 0) =>
+        new(OperationKind.BacklogSteps, number: revision, content: steps);
+
+    public static Operation Review(BacklogReview review) => new(OperationKind.BacklogReview, content: review.Encode());
+
+    public static Operation FenceBacklog(long revision) => new(OperationKind.FenceBacklog, number: revision);
+
+    /// <summary>The kind of an encoded operation; null when it is empty.</summary>
+    public static OperationKind? KindOf(ReadOnlySpan<byte> payload) => payload.IsEmpty ? null : (OperationKind)payload[0];
+
+    /// <summary>Null for an entry that is no operation.</summary>
+    public static OperationKind? KindOf(in LogEntry entry) => entry.Kind is EntryKind.Operation ? KindOf(entry.Payload.Span) : null;
+
+    /// <summary>Null for a request that is no operation.</summary>
+    public static OperationKind? KindOf(in Request request) => request.Kind is RequestKind.Operation ? KindOf(request.Payload.Span) : null;
+
+    /// <summary>True for an operation that changes no key of the state machine.</summary>
+    public static bool KeepsState(OperationKind? kind) => kind is OperationKind.Point or OperationKind.Check or OperationKind.EndSession
+        or OperationKind.Describe or OperationKind.Hold or OperationKind.Release;
 
     public static bool IsOfBacklog(ReadOnlySpan<byte> payload) =>
-        payload is [(byte)OperationKind.BacklogSteps or (byte)OperationKind.BacklogReview, ..];
+        KindOf(payload) is OperationKind.BacklogSteps or OperationKind.BacklogReview;
 
     public byte[] Encode()
     {
         var writer = new ByteWriter(32 + Content.Length);
         writer.Byte((byte)Kind);
         writer.UInt128(Backup);
-        writer.Int64(Number);
+        writer.Int64(_number);
         writer.Raw(Content.Span);
         return writer.ToArray();
     }
@@ -96,12 +195,12 @@ internal readonly record struct Operation(OperationKind Kind, UInt128 Backup, lo
     {
         var reader = new ByteReader(payload);
         var kind = (OperationKind)reader.Byte();
-        if (kind is < OperationKind.Point or > OperationKind.FenceBacklog)
+        if (!Enum.IsDefined(kind))
             throw new MalformedException($"the operation {(byte)kind} is unknown");
         return new Operation(kind, reader.UInt128(), reader.Int64(), payload[^reader.Remaining..]);
     }
 
-    /// <summary>Reads a number: the next chunk from the reply to an operation of a restore (see <see cref="Restore.Apply"/>), or the revision from the content of the last operation.</summary>
+    /// <summary>Reads a number, such as that of the next chunk from the reply to a step of a restore.</summary>
     public static long ReadNumber(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);

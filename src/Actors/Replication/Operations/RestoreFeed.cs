@@ -11,8 +11,8 @@ internal sealed class RestoreFeed(GroupOperations group, UInt128 id, long next, 
 
     public async Task AddAsync(ReadOnlyMemory<byte> pieces)
     {
-        var chunk = new Operation(OperationKind.RestoreChunk, id, _number++, pieces);
-        if (chunk.Number >= next)
+        var chunk = Operation.RestoreChunk(id, _number++, pieces);
+        if (chunk.ChunkNumber >= next)
             _sent.Enqueue((chunk, group.SubmitAsync(chunk, null)));
         if (_sent.Count == Window)
             await ConfirmAsync().ConfigureAwait(false);
@@ -26,7 +26,8 @@ internal sealed class RestoreFeed(GroupOperations group, UInt128 id, long next, 
     }
 
     private static bool IsAdded(in Operation chunk, in GroupReply reply) =>
-        reply.Outcome is Outcome.Ok && Operation.ReadNumber(reply.Payload) is var has && (has > chunk.Number || has == Restore.Complete);
+        reply.Outcome is Outcome.Ok && Operation.ReadNumber(reply.Payload) is var has
+        && (has > chunk.ChunkNumber || has == Restore.Complete);
 
     // The group ignores the chunks after a gap, so all of them are sent again.
     private async Task ConfirmAsync()

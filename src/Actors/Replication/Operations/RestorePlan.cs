@@ -24,7 +24,7 @@ internal sealed record RestorePlan(UInt128 Id, long Fence = 0)
     public static RestorePlan Of(in Operation operation)
     {
         var r = new ByteReader(operation.Content);
-        return new RestorePlan(operation.Backup, operation.Number)
+        return new RestorePlan(operation.Backup, operation.Revision)
         {
             Replaces = r.Bool(),
             TargetHashes = ByteReader.Array(ref r, sizeof(long), (ref each) => each.Int64()),
@@ -46,7 +46,7 @@ internal sealed record RestorePlan(UInt128 Id, long Fence = 0)
         w.Int32(TargetHashes.Length);
         foreach (var hash in TargetHashes)
             w.Int64(hash);
-        return new Operation(OperationKind.PlanRestore, Id, Fence, w.Memory);
+        return Operation.PlanRestore(Id, Fence, w.Memory);
     }
 
     private static long HashOf(string name) => unchecked((long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(name)));

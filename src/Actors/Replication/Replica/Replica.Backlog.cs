@@ -75,7 +75,7 @@ internal abstract partial class Replica
     private void SubmitSteps(Courier courier, GroupId group, Operation batch)
     {
         if (_settings.Placing is Placing.Shard && ShardNames.OwnerOf(group) == ShardNames.OwnerOf(_settings.Id))
-            batch = batch with { Number = _applier.Revision };      // see OperationKind.FenceBacklog
+            batch = Operation.BacklogSteps(batch.Content, _applier.Revision);      // see OperationKind.FenceBacklog
         var self = Self;
         Context.Parent.Tell(new ForClient(group, new Submit(batch.Encode(), default, null, Complete, IsOperation: true)));
 

@@ -17,7 +17,7 @@ internal abstract partial class Replica
     private bool Defer(Requests m, in Request request)
     {
         if (_holding?.Epoch != Epoch || request.Kind is RequestKind.Register
-            || (request.Kind is RequestKind.Operation && Operation.KeepsState(request.Payload.Span)))
+            || Operation.KeepsState(Operation.KindOf(request)))
         {
             return false;
         }
@@ -52,7 +52,7 @@ internal abstract partial class Replica
         }
 
         _holding = (operation.Backup, Epoch);
-        var limit = TimeSpan.FromMilliseconds(Math.Clamp(operation.Number, 1, (long)Operation.LongestHold.TotalMilliseconds));
+        var limit = operation.HoldLimit;
         Timers.StartSingleTimer(nameof(HoldEnds), new HoldEnds(operation.Backup), limit);
     }
 

@@ -1,3 +1,5 @@
+using Actors.Replication.Backlog;
+using Actors.Storage;
 using Actors.Wire;
 
 namespace Actors.Replication;
@@ -29,4 +31,18 @@ internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Pa
         var index = reader.Int64();
         return new Applied(outcome, reader.Block(), index, reader.Text());
     }
+
+    /// <summary>False for an exception of this replica alone. The other replicas would not get the same result for the command.</summary>
+    public static bool IsDeterministic(Exception e) => e is not (StoreFailedException or InvariantViolation or OutOfMemoryException);
+
+    /// <summary>The result of a command or query that has thrown.</summary>
+    public static Applied Failure(Exception e, long revision) => e switch
+    {
+        NotNowException => new(Outcome.Overloaded, default, 0, e.Message),
+        ElsewhereException => new(Outcome.Elsewhere, default, revision, Shortened(e.Message)),
+        CommandRejectedException => new(Outcome.Failed, default, revision, Shortened(e.Message)),
+        _ => new(Outcome.Failed, default, revision, Shortened($"the state machine failed: {e.GetType().Name}")),
+    };
+
+    private static string Shortened(string line) => line.Length <= 512 ? line : line[..512];
 }

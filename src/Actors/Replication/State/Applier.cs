@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text;
 using Actors.Membership;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
@@ -11,13 +13,16 @@ namespace Actors.Replication;
 /// All changes of an entry go into one <see cref="StateSpace"/>, together with the applied position. So each flush writes state, position, sessions, tokens and view
 /// in one atomic batch, and a crash cannot separate them.
 /// </remarks>
-internal sealed partial class Applier
+internal sealed class Applier
 {
     /// <summary>The largest reply to a command. Replies are kept for retries, as many as fit a session's window.</summary>
     public const int MaxReplyBytes = 8 << 10;
 
     /// <summary>The refusal of each request after a deletion.</summary>
     public const string Deleted = "the group is deleted";
+
+    /// <summary>The refusal of an operation that the group's level lacks.</summary>
+    public const string UnknownOperation = $"the state machine failed: {nameof(MalformedException)}";
 
     /// <summary>The key of the record that holds the applied position.</summary>
     public static readonly byte[] PositionKey = [StateSpace.CoreSpace, 0];
@@ -35,9 +40,13 @@ internal sealed partial class Applier
     private readonly ByteWriter _reply = new();
     private long _revisionsAhead;
     private bool _isDeleted;
-    private Restore? _restore;      // the last one that was begun
+    private long _wallTime;
     private readonly int _levelKnown;
     private readonly Context _context;
+    private readonly PendingEvents _published;
+    private readonly RestoreOperations _restores;
+    private readonly BackupOperations _backups;
+    private readonly BacklogOperations _backlog;
 
     public Applier(IStateMachine machine, StateSpace space, int eventsKept, int levelKnown = GroupLevel.Newest)
     {
@@ -48,6 +57,10 @@ internal sealed partial class Applier
         _tokens = new Tokens(space);
         Events = new EventRing(eventsKept);
         _context = new Context(this);
+        _published = new PendingEvents(Events);
+        _restores = new RestoreOperations(machine, space, _context, Events);
+        _backups = new BackupOperations(machine, space, _context, _restores);
+        _backlog = new BacklogOperations(space, _context, _published, _restores);
     }
 
     /// <summary>The id of the group, with its generation. Two groups may have equal logs.</summary>
@@ -98,8 +111,19 @@ internal sealed partial class Applier
     /// <summary>The name of the state machine, usually its type.</summary>
     public string StateMachine => _machine is INamedMachine named ? named.NameOf(_space) : _machine.GetType().FullName!;
 
-    /// <summary>The restore that is under way; null when there is none. The group serves nothing during a restore.</summary>
-    public Restore? Restoring => _restore is { IsUnderWay: true } ? _restore : null;
+    /// <inheritdoc cref="RestoreOperations.UnderWay"/>
+    public Restore? Restoring => _restores.UnderWay;
+
+    /// <inheritdoc cref="BackupOperations.Released"/>
+    public (UInt128 Cut, long Index) Released => _backups.Released;
+
+    /// <summary>Says why the group must not serve yet; usually null. See <see cref="IRoot.WhyClosed"/>.</summary>
+    public Func<string?> WhyClosed { get; init; } = () => null;
+
+    /// <summary>Null when the state machine has no backlog.</summary>
+    public BacklogIndex? Backlog => _space.Backlog;
+
+    public bool TakesSteps => Level >= GroupLevel.Backlogs && Restoring is null && !_isDeleted;
 
     /// <summary>What an operator should know about the state, in one line; usually nothing.</summary>
     public string Condition => Restoring?.Line ?? WhyClosed() ?? (_machine as ILossAware)?.ConditionOf(_space) ?? "";
@@ -141,7 +165,7 @@ internal sealed partial class Applier
             ViewIndex = reader.Int64();
             View = ViewRecord.Read(ref reader);
             _revisionsAhead = reader.Int64();
-            _restore = reader.Bool() ? new Restore(reader.UInt128(), reader.Int64(), reader.Int64()) : null;
+            _restores.Load(ref reader);
         }
 
         if (_space.GetFull(TermsKey) is { } terms)
@@ -153,10 +177,8 @@ internal sealed partial class Applier
         }
 
         _isDeleted = Level >= GroupLevel.Deletions && _space.GetFull(DeletedKey) is not null;
-        _hold = Level >= GroupLevel.Backups ? _space.GetFull(HoldKey) : null;
-        var fence = Level >= GroupLevel.RestorePlans ? _space.GetFull(BacklogFenceKey) : null;
-        _backlogFence = fence is null ? 0 : BitConverter.ToInt64(fence);
-        Backlog?.Load();
+        _backups.Load();
+        _backlog.Load();
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         StoredIndex = FlushedIndex = Position.Index;
@@ -188,8 +210,7 @@ internal sealed partial class Applier
         InvariantViolation.Require(entry.Index == Position.Index + 1, $"entry {entry.Position} applied after {Position}");
         (Position, Hash, Timestamp) = (entry.Position, entry.Hash, entry.Timestamp);
         EntryBytes += entry.Bytes;
-        if (_hold is not null)
-            EndHoldBefore(entry);
+        _backups.EndHoldBefore(entry);
         switch (entry.Kind)
         {
             case EntryKind.View:
@@ -218,7 +239,7 @@ internal sealed partial class Applier
         {
             return entry.Kind switch { EntryKind.Command => _machine.KeysOf(entry.Payload.Span), EntryKind.Register => [], _ => null };
         }
-        catch (Exception e) when (IsOfTheCommand(e))
+        catch (Exception e) when (Applied.IsDeterministic(e))
         {
             return null;
         }
@@ -240,9 +261,9 @@ internal sealed partial class Applier
             _machine.Query(query.Span, through ?? _space, _reply);
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }
-        catch (Exception e) when (IsOfTheCommand(e))
+        catch (Exception e) when (Applied.IsDeterministic(e))
         {
-            return Failed(e);
+            return Applied.Failure(e, Revision);
         }
     }
 
@@ -291,6 +312,17 @@ internal sealed partial class Applier
             (_machine as ILossAware)?.OnAcceptedLoss(_context);
     }
 
+    /// <summary>Receivers may have seen the numbers of lost effects. New numbers follow the revisions, so these must jump.</summary>
+    private bool JumpsAfterLoss => Level >= GroupLevel.EffectJumps && Backlog is { Rows.MayHaveEffects: true };
+
+    private void JumpAfterLoss()
+    {
+        if (!JumpsAfterLoss)
+            return;
+        _context.ContinueFrom(RevisionJumps.AfterLoss(_context));
+        Events.StartAfter(Revision);        // a watch that has seen lost changes is no longer ahead of the group, and must still end
+    }
+
     private GroupTerms Adopt(ReadOnlyMemory<byte> bytes)
     {
         var terms = GroupTerms.Decode(bytes, _levelKnown);
@@ -319,8 +351,7 @@ internal sealed partial class Applier
                 return new Applied(Outcome.Expired, default, 0, "the session has expired");
         }
 
-        if (entry.Kind is EntryKind.Operation && entry.Payload.Span is [(byte)OperationKind.EndSession, ..]
-            && Level >= GroupLevel.SessionEnds)
+        if (Operation.KindOf(entry) is OperationKind.EndSession && Level >= GroupLevel.SessionEnds)
         {
             _sessions.End(entry.Session);
             return new Applied(Outcome.Ok, default, Revision, "");
@@ -335,6 +366,12 @@ internal sealed partial class Applier
         _sessions.Store(entry.Session, entry.Sequence, ReplyToKeep(entry, applied));
         return applied;
     }
+
+    // A review names keys, which must not outlive a purge in a session.
+    private static Applied ReplyToKeep(in LogEntry entry, in Applied reply) =>
+        Operation.KindOf(entry) is OperationKind.BacklogReview && reply.Outcome is Outcome.Ok
+            ? new Applied(Outcome.Unknown, default, 0, "the reply was lost: ask again")
+            : reply;
 
     private Applied RunOncePerToken(in LogEntry entry)
     {
@@ -371,7 +408,7 @@ internal sealed partial class Applier
     {
         _wallTime = entry.WallTime;
         _reply.Truncate(0);
-        _context.Start();
+        _published.Clear();
         _space.Begin();
         try
         {
@@ -382,85 +419,44 @@ internal sealed partial class Applier
             if (_reply.Length > MaxReplyBytes)
                 throw new CommandRejectedException($"the state machine's reply of {_reply.Length} bytes is over the limit of {MaxReplyBytes}");
             _space.Commit();
-            _context.Announce();
+            _published.Announce();
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }
-        catch (Exception e) when (IsOfTheCommand(e))
+        catch (Exception e) when (Applied.IsDeterministic(e))
         {
             _space.Undo();
-            return Failed(e);
+            return Applied.Failure(e, Revision);
         }
     }
 
     private void Operate(in Operation operation)
     {
-        if (operation.Kind is OperationKind.EndSession)
-            throw new MalformedException("no session ends at this level");      // older programs store the same refusal
-        if (operation.Kind is OperationKind.Point or OperationKind.Check)
-        {
-            if (Restoring is { } restoring)
-                throw new CommandRejectedException(restoring.Line);
-            return;
-        }
-
-        if (operation.Kind is OperationKind.PlanRestore)
-        {
-            PlanRestore(operation);
-            return;
-        }
-
-        if (operation.Kind is OperationKind.FenceBacklog)
-        {
-            FenceBacklog(operation.Number);
-            return;
-        }
-
-        if (operation.Kind >= OperationKind.BacklogSteps)
-        {
-            OperateOnBacklog(operation);
-            return;
-        }
-
-        if (operation.Kind >= OperationKind.Describe)
-        {
-            OperateForBackup(operation);
-            return;
-        }
-
-        if (operation.Kind is OperationKind.Purge)
-        {
-            ContinuePurge(operation.Content.Span).Write(_reply);
-            return;
-        }
-
-        if (operation.Kind is OperationKind.MayDelete or OperationKind.Delete)
-        {
-            Delete(operation);
-            return;
-        }
-
-        var wasUnderWay = Restoring is not null;
-        _restore = Restore.Apply(_restore, operation, StateMachine, _context, _reply);
-        if (!wasUnderWay || _restore.IsUnderWay)
-            return;
-        var revision = Terms is not null && operation.Content.Length > 0 ? Operation.ReadNumber(operation.Content) : _restore.Revision;
-        _revisionsAhead = Math.Max(_revisionsAhead, revision - Position.Index);
-        Events.StartAfter(Revision);        // the restored changes were published in another cluster
-        (_machine as ILossAware)?.OnRestored(_context);
-        if (_restore.Revision <= 0 && Level >= GroupLevel.Backups)      // only the restore of a cluster begins without a revision
-            (_machine as IBackupAware)?.OnClusterRestored(_context);
-    }
-
-    private void RequireLevel(int level)
-    {
-        if (Level < level)
+        if (Level < operation.Level)
             throw new MalformedException("the operation is unknown at this level");     // older programs store the same refusal
+        switch (operation.Kind)
+        {
+            case OperationKind.Point or OperationKind.Check: _restores.RequireNoneUnderWay(); break;
+            case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;
+            case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, StateMachine)); break;
+            case OperationKind.RestoreChunk: _reply.Int64(_restores.Add(operation)); break;
+            case OperationKind.EndRestore: _reply.Int64(_restores.End(operation)); break;
+            case OperationKind.Advance: _context.ContinueFrom(operation.Revision); break;
+            case OperationKind.Describe: _backups.Describe(operation.LooksForKeys, StateMachine).Write(_reply); break;
+            case OperationKind.Hold: _backups.Hold(operation.Backup, StateMachine).Write(_reply); break;
+            case OperationKind.Release: _backups.Release(operation, Position.Index); break;
+            case OperationKind.BacklogSteps: _backlog.TakeSteps(operation, _reply); break;
+            case OperationKind.BacklogReview: _backlog.Review(operation).Write(_reply); break;
+            case OperationKind.FenceBacklog: _backlog.Fence(operation.Revision); break;
+            case OperationKind.Purge: ContinuePurge(operation.Content.Span).Write(_reply); break;
+            case OperationKind.MayDelete or OperationKind.Delete: Delete(operation); break;
+            case OperationKind.EndSession:      // ApplyCommand takes it, because no session is left for its reply
+            default: throw new InvariantViolation($"the operation {operation.Kind} has no handler");
+        }
     }
 
     private void Delete(in Operation operation)
     {
-        RequireLevel(GroupLevel.Deletions);
-        if (operation.Number != Group.Generation)
+        if (operation.Generation != Group.Generation)
             throw new CommandRejectedException(Deleted);        // a late request for the first generation, whose id is the name
         if (operation.Kind is OperationKind.MayDelete)
             return;
@@ -470,7 +466,6 @@ internal sealed partial class Applier
 
     private PurgeStep ContinuePurge(ReadOnlySpan<byte> from)
     {
-        RequireLevel(GroupLevel.Purges);
         if (_machine is IQuotesData machine)
         {
             if (_tokens.Shorten(machine, from, PurgeStep.Tokens) is { Length: > 0 } next)
@@ -483,18 +478,6 @@ internal sealed partial class Applier
         Purge.Write(record);
         _space.Set(PurgeKey, record.ToArray());
         return new PurgeStep(Purge, default);
-    }
-
-    // These exceptions come from this replica alone. The other replicas would not get the same result for the command.
-    private static bool IsOfTheCommand(Exception e) => e is not (StoreFailedException or InvariantViolation or OutOfMemoryException);
-
-    private Applied Failed(Exception e) => e is NotNowException ? new(Outcome.Overloaded, default, 0, e.Message)
-        : new(e is ElsewhereException ? Outcome.Elsewhere : Outcome.Failed, default, Revision, Line(e));
-
-    private static string Line(Exception e)
-    {
-        var line = e is CommandRejectedException or ElsewhereException ? e.Message : $"the state machine failed: {e.GetType().Name}";
-        return line.Length <= 512 ? line : line[..512];
     }
 
     private void SaveCore()
@@ -512,21 +495,12 @@ internal sealed partial class Applier
         writer.Int64(ViewIndex);
         View.Write(writer);
         writer.Int64(_revisionsAhead);
-        writer.Bool(_restore is not null);
-        if (_restore is { } restore)
-        {
-            writer.UInt128(restore.Backup);
-            writer.Int64(restore.Next);
-            writer.Int64(restore.Revision);
-        }
-
+        _restores.Save(writer);
         _space.Set(PositionKey, writer.ToArray());
     }
 
     private sealed class Context(Applier applier) : ApplyContext
     {
-        private readonly List<GroupEvent> _published = [];
-
         public override IStateSpace State => applier._space;
 
         public override long Index => applier.Revision;
@@ -537,20 +511,12 @@ internal sealed partial class Applier
 
         internal override long WaitingMessages => applier.Backlog!.CountOf(BacklogList.Messages);
 
-        internal override UInt128 UniqueId => applier.UniqueId;
-
-        public void Start() => _published.Clear();
+        internal override UInt128 UniqueId => applier.Hash ^ XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(applier.Group.Value), Index);
 
         internal override void ContinueFrom(long revision) => applier._revisionsAhead = Math.Max(applier._revisionsAhead, revision - applier.Position.Index);
 
         internal override void KeepToken(KeptToken token) => applier._tokens.Keep(token, applier.Timestamp, applier.Position.Index);
 
-        public override void Publish(byte[] key, byte[] payload) => _published.Add(new GroupEvent(Index, key, payload));
-
-        public void Announce()
-        {
-            foreach (var change in _published)
-                applier.Events.Add(change);
-        }
+        public override void Publish(byte[] key, byte[] payload) => applier._published.Add(new GroupEvent(Index, key, payload));
     }
 }

@@ -1,0 +1,115 @@
+using System.Text;
+using Actors.Replication.Backlog;
+using Actors.Wire;
+
+namespace Actors.Replication.Operations;
+
+/// <summary>Applies the operations on the backlog. Each step succeeds or fails by itself, and has a revision of its own.</summary>
+internal sealed class BacklogOperations(StateSpace space, ApplyContext context, PendingEvents events, RestoreOperations restores)
+{
+    private const int ReviewedRows = 1_000;
+    private const int LongestText = 400;
+
+    /// <summary>A reply takes more while it is shorter. The rest of its room is for one more text and a cursor.</summary>
+    private const int OpenReplyBytes = 2 << 10;
+
+    private static readonly byte[] FenceKey = [StateSpace.CoreSpace, 9];
+
+    private long _fence;        // see OperationKind.FenceBacklog
+
+    public void Load()
+    {
+        var fence = space.LibraryLevel >= GroupLevel.RestorePlans ? space.GetFull(FenceKey) : null;
+        _fence = fence is null ? 0 : BitConverter.ToInt64(fence);
+        space.Backlog?.Load();
+    }
+
+    public void Fence(long revision)
+    {
+        _fence = Math.Max(_fence, revision);
+        space.Set(FenceKey, BitConverter.GetBytes(_fence));
+        context.ContinueFrom(revision + RevisionJumps.Shortest);
+    }
+
+    public void TakeSteps(in Operation steps, ByteWriter reply)
+    {
+        restores.RequireNoneUnderWay();
+        if (steps.Revision > 0 && steps.Revision <= _fence)
+            throw new CommandRejectedException("the steps are from before the restore of the keyspace");
+
+        // One reason to wait is enough for the courier's warning.
+        var hasWaited = false;
+        var reader = new ByteReader(steps.Content);
+        while (reader.Remaining > 0 && reply.Length < Applier.MaxReplyBytes - OpenReplyBytes)
+        {
+            var result = Take(BacklogStep.Read(ref reader));
+            var waits = result.Outcome is not (Outcome.Ok or Outcome.Failed);
+            (waits && hasWaited ? result with { Reason = "" } : result).Write(reply);
+            hasWaited |= waits;
+        }
+    }
+
+    public BacklogPage Review(in Operation operation)
+    {
+        restores.RequireNoneUnderWay();
+        var review = BacklogReview.Decode(operation.Content);
+        if (space.Backlog is not { } backlog)
+            return new BacklogPage(0, "", [], []);
+        var changed = 0;
+        var refusal = "";
+        var bytes = 0;
+        var items = new List<BacklogItem>();
+        foreach (var (seen, key) in backlog.Scan(review.List, review.From).Take(ReviewedRows + 1).Index().ToList())
+        {
+            if (seen == ReviewedRows || bytes > OpenReplyBytes)
+                return new BacklogPage(changed, refusal, key.Bytes, items);
+            var row = key.Row;
+            var id = BacklogReview.IdOf(row);
+            var isWanted = review.Id.Length == 0 || review.Id == id;
+            if (!isWanted || !backlog.Rows.Serves(row, space) || space.GetFull(key.Bytes) is null)
+                continue;
+            if (review.Step is { } step)
+            {
+                var result = Take(new BacklogStep(step, row));
+                if (result.Outcome is Outcome.Ok)
+                    changed++;
+                else
+                    refusal = $"{id}: {result.Reason}";
+                continue;
+            }
+
+            var text = backlog.Rows.Describe(row, space.Get(row)!);
+            items.Add(new BacklogItem(id, BacklogPage.TimeOf(key.Time), text.Length > LongestText ? text[..LongestText] : text));
+            bytes += 32 + Encoding.UTF8.GetByteCount(items[^1].Text);
+        }
+
+        return new BacklogPage(changed, refusal, [], items);
+    }
+
+    private StepResult Take(BacklogStep step)
+    {
+        if (space.Backlog?.Rows is not { } rows)
+            return new StepResult(Outcome.Failed, "the target is no typed state machine");
+        context.ContinueFrom(context.Index + 1);
+        StepResult result;
+        try
+        {
+            result = rows.Take(step, context) is { } refusal ? new(Outcome.Failed, refusal) : new(Outcome.Ok);
+            events.Announce();
+        }
+        catch (Exception e) when (Applied.IsDeterministic(e))
+        {
+            space.Undo();
+            space.Begin();
+            var failure = Applied.Failure(e, context.Index);
+            result = new StepResult(failure.Outcome, failure.Error);
+            if (result.Outcome is Outcome.Failed)
+                rows.OnRefused(step, result.Reason, context);
+        }
+
+        space.Commit();
+        space.Begin();
+        events.Clear();
+        return result;
+    }
+}

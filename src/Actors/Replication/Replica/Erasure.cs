@@ -1,6 +1,68 @@
+using Actors.Storage;
 using Actors.Wire;
 
 namespace Actors.Replication;
+
+/// <summary>Tracks which deleted data one replica must still remove from its files.</summary>
+internal sealed class Erasure(GroupKeys keys, Applier applier)
+{
+    /// <summary>A purge waits so often for a follower that lacks entries. Then that follower needs the state.</summary>
+    private const int WaitsForFollowers = 20;
+
+    private readonly LargeDeletions _deletions = new();
+    private ErasureRecord _record;
+    private long _deletedCounted;       // the part of the applier's count that the record has
+    private long _purgeBegun;           // the index of the last purge that this run has passed to the store
+    private int _purgeWaits;
+
+    /// <summary>Why the store has failed at the last purge; usually empty.</summary>
+    public string Failure { get; set; } = "";
+
+    /// <summary>The index of the group's last purge; 0 until the files are clean.</summary>
+    public long Purged => _record.Purged == applier.Purge.Index ? _record.Purged : 0;
+
+    public bool OwesPurge => _purgeBegun != applier.Purge.Index;
+
+    public void Load(IStore store)
+    {
+        _record = ErasureRecord.Decode(store.Get(Table.Meta, keys.Erasure));
+        _purgeBegun = _record.Purged;
+    }
+
+    /// <summary>Adds the latest deletions to the write that stores them, so that a restart does not forget their size.</summary>
+    public void CountDeletions(WriteSet writes)
+    {
+        if (applier.DeletedBytes == _deletedCounted)
+            return;
+        Store(writes, _record with { DeletedBytes = _record.DeletedBytes + applier.DeletedBytes - _deletedCounted });
+        _deletedCounted = applier.DeletedBytes;
+    }
+
+    public bool HasLargeDeletion(Func<long> stateBytes) => _deletions.AreLarge(_record.DeletedBytes, stateBytes);
+
+    /// <inheritdoc cref="LargeDeletions.IsDue"/>
+    public bool IsReclaimDue() => _deletions.IsDue(_record.DeletedBytes);
+
+    public void BeginReclaim(WriteSet writes) => Store(writes, _record with { DeletedBytes = 0 });
+
+    /// <summary>False when the purge has waited long enough.</summary>
+    public bool TryWaitForFollowers() => ++_purgeWaits < WaitsForFollowers;
+
+    public void BeginPurge()
+    {
+        _purgeBegun = applier.Purge.Index;
+        _purgeWaits = 0;
+        Failure = "";
+    }
+
+    public void EndPurge(WriteSet writes) => Store(writes, _record with { Purged = applier.Purge.Index });
+
+    private void Store(WriteSet writes, ErasureRecord record)
+    {
+        _record = record;
+        writes.Put(Table.Meta, keys.Erasure, record.Encode());
+    }
+}
 
 /// <summary>What one replica has done about deleted data. It belongs to the node, and is not part of the state.</summary>
 /// <param name="Purged">The index of the last purge after which this node's files were clean.</param>

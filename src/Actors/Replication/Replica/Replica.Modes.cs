@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
 using Actors.Storage;
 using Akka.Actor;
@@ -27,11 +28,11 @@ internal abstract partial class Replica
             case Requests m when IsClosed: Hold(m); break;
             case ReplicationMessage m when m.ModeSince != ModeSince && m.NamesItsMode: OnOtherMode(m); break;
             case AcceptLoss m when IsClosed: m.Complete($"group '{_settings.Id}' is changing its protocol, and the directory must decide on that first: start the directory, or accept its loss"); break;
-            case AskClock m: OnAskClock(m); break;
+            case AskClock m: _groupClock.Answer(m); break;
             case ClockReport m: OnClockReport(m); break;
             case ClocksLate: EndWaitForClocks(); break;
             case StepsAnswered m: m.Courier.EndBatch(m.Group, m.Reply, Now); break;
-            case CourierTick: _courierWakesAt = null; break;
+            case CourierTick: _backlog.OnTick(); break;
             default: Handle(message); break;
         }
     }

@@ -110,14 +110,20 @@ internal abstract partial class Replica
         var changesKeys = request.Kind is RequestKind.Command || Operations.Operation.IsOfBacklog(request.Payload.Span);
         if (changesKeys && _applier.WhyClosed() is { } closed)
             return Refused(m, request, Outcome.Unavailable, closed);
-        if (_holding is not null && Defer(m, request))
+        if (_backupHold.Defers(request, Epoch))
+        {
+            _deferred.Add(m, request, Epoch);
             return null;
+        }
+
         if (_pending.Count >= _settings.MaxPendingEntries || _pending.Bytes >= _settings.MaxPendingBytes)
             return Refused(m, request, Outcome.Overloaded, $"{_pending.Count} entries of {_pending.Bytes} bytes are waiting for their commit already");
         if (!MayOrder)
             return WhyNotOrdered.Length == 0 ? null : Refused(m, request, Outcome.Unavailable, WhyNotOrdered);
-        if (TryStamp(m, request, out var wallTime))
+        if (TryStamp(request, out var wallTime))
             Order(m, request, wallTime);
+        else
+            _deferred.Add(m, request, Epoch);
         return null;
     }
 
@@ -129,8 +135,7 @@ internal abstract partial class Replica
         var entry = _log.Append(Epoch, _logTime.Now, draft with { WallTime = wallTime });
         Await(new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now), isOrderedHere: true);
         PumpSoon();
-        if (request.Kind is RequestKind.Operation)
-            OnOperationOrdered(request.Payload);
+        _backupHold.OnOrdered(request, Epoch);
     }
 
     protected void Await(in PendingWrite write, bool isOrderedHere)

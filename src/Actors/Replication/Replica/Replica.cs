@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Storage;
@@ -13,7 +14,7 @@ namespace Actors.Replication;
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
 /// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
 /// <c>Replica.Erasing.cs</c> removes deleted data from the files, and <c>Replica.Memory.cs</c> bounds the buffers.
-/// <c>Replica.Backlog.cs</c> and <c>Replica.Clocks.cs</c> serve messages and timers.
+/// <c>Replica.Deferring.cs</c> lets requests wait for a backup or for the clocks.
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
@@ -30,6 +31,11 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected readonly Applier _applier;
     protected readonly Watchers _watchers;
     private readonly Questions _questions;
+    private readonly DeferredRequests _deferred;
+    private readonly BackupHold _backupHold;
+    private readonly GroupClock _groupClock;
+    private readonly BacklogScheduler _backlog;
+    private readonly Erasure _erasure;
     private readonly CommitRate _rate = new();
     protected readonly RequestNumbers _numbers = new();
     protected readonly Random _random;
@@ -68,6 +74,11 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _pauses = new OwnPauses(settings.HeartbeatInterval);
         _meter = new ReplicaMeter(settings.Id, environment.Node);
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
+        _deferred = new DeferredRequests(settings);
+        _backupHold = new BackupHold(Self, Timers);
+        _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
+        _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
+        _erasure = new Erasure(_keys, _applier);
         Use(environment.MemoryShare);
     }
 
@@ -116,7 +127,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             Dispatch(admitted);
         if (_closedAt is not null && !_isChangingOver)
             PursueChange();
-        TendBacklog();
+        _backlog.Run(IsLeader && !_isChangingOver);
         ContinueStop();
     }
 
@@ -176,7 +187,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _history.Load(_environment.Store);
         _applier.Load();
         NoteLevel(_applier.Level);
-        LoadErasure();
+        _erasure.Load(_environment.Store);
         _applier.Events.Load(_environment.Store, _keys.Events, _applier.Revision);
         var commit = _records.Load(_environment.Store);
         RecoverViews();
@@ -300,7 +311,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             return;
         var writes = _applier.TakeFlush();
         _applier.Events.SaveTo(writes, _keys.Events, _applier.Revision);
-        CountDeletions(writes);
+        if (_environment.Reclaimer is not null && !_settings.IsLossy)
+            _erasure.CountDeletions(writes);
         _meter.Tokens(_applier.TokenUsage);
         if (_settings.IsLossy)
             _records.AddPast(writes, _applier.Position.Index);
@@ -362,7 +374,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         StateBytes = StateBytes,
         Purge = PurgeStatus,
         WallClock = _environment.Clock.UtcNow,
-        Backlog = BacklogStatus,
+        Backlog = IsLeader ? _backlog.Status : null,
         MachineLevel = _applier.MachineLevel,
         EntriesPerSecond = _rate.Measure(_commit, Now),
         Mode = GroupMode.Of(_settings),

@@ -1,0 +1,44 @@
+using Actors.Membership;
+
+namespace Actors.Replication.Backlog;
+
+/// <summary>The wall time of a group. The leader polls the clocks of the members, but only while entries or timers need them.</summary>
+/// <param name="view">Gives null while the group has no wall time.</param>
+internal sealed class GroupClock(
+    ReplicationEnvironment environment, GroupSettings settings, Func<View?> view, Action<NodeId, ReplicationMessage> send)
+{
+    private readonly WallClocks _clocks = new(environment.Node, environment.Clock);
+    private TimeSpan? _polledAt;
+    private TimeSpan _awaitsAllUntil;
+
+    private TimeSpan Now => environment.Clock.Elapsed;
+
+    /// <summary>Null until a majority has answered.</summary>
+    public GroupTime? Read()
+    {
+        if (view()?.Members is not { } members)
+            return null;
+        var time = _clocks.TimeOf(members);
+        if (time is null)
+            _awaitsAllUntil = Now + settings.ElectionTimeout;
+        else if (time.Value.IsDisputed && Now < _awaitsAllUntil)
+            time = null;        // otherwise the first answer alone would let a wrong clock make timers late
+        Poll(members, interval: time is null ? settings.HeartbeatInterval / 2 : WallClocks.Life / 4);
+        return time;
+    }
+
+    public void Answer(AskClock m) =>
+        send(m.From, new ClockReport(m.Group, environment.Node, m.Run, m.Asked, environment.Clock.UtcNow.UtcTicks));
+
+    public void Note(ClockReport m) => _clocks.Note(m.From, m.Wall, m.Asked);
+
+    private void Poll(IReadOnlyList<MemberId> members, TimeSpan interval)
+    {
+        if (Now - _polledAt < interval)
+            return;
+        _polledAt = Now;
+        var question = new AskClock(settings.Id, environment.Node, environment.Run, ClockReading.Of(environment.Clock));
+        foreach (var member in members.Where(member => member.Node != environment.Node))
+            send(member.Node, question);
+    }
+}

@@ -237,7 +237,7 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
         {
             return await QueryAsync(query).ConfigureAwait(false);
         }
-        catch (OperationFailedException e) when (e.Message.EndsWith(Uploads.Deleted, StringComparison.Ordinal))
+        catch (OperationFailedException e) when (Uploads.Deleted.Matches(e.Message))
         {
             return null;
         }

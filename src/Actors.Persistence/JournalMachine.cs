@@ -23,7 +23,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     public const long RestoredFrom = 1_000_000_000_000_000;
 
     /// <summary>The end of the refusal of an unknown query. Replicas of earlier versions use the same words.</summary>
-    public const string UnknownQuery = "is not a query of this version";
+    public static readonly StoredRefusal UnknownQuery = new("is not a query of this version", TextPosition.End);
 
     /// <summary>The key of the change that each write publishes. Its content is the <see cref="Topics"/> of the write.</summary>
     public static readonly byte[] News = [];
@@ -78,7 +78,10 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         {
             case JournalRequest.ReadHighest: answer.Int64(IdRecord.Of(state, reader.Block().Span)?.Highest ?? 0); break;
             case JournalRequest.ReadEvents: ReadEvents(ref reader, state, answer); break;
-            case JournalRequest.ReadPart: answer.Raw(state.Get(JournalKeys.Part(reader.Int64(), reader.Int32())) ?? throw new CommandRejectedException(Uploads.Deleted)); break;
+            case JournalRequest.ReadPart:
+                answer.Raw(state.Get(JournalKeys.Part(reader.Int64(), reader.Int32()))
+                    ?? throw new CommandRejectedException(Uploads.Deleted.Text));
+                break;
             case JournalRequest.ReadSnapshot: ReadSnapshot(ref reader, state, answer); break;
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;

@@ -10,7 +10,7 @@ internal static class Uploads
     public const int PartBytes = 60 << 10;
 
     /// <summary>The refusal to read a part that is gone. Clients know it by this text, also from replicas of earlier versions.</summary>
-    public const string Deleted = "it was deleted meanwhile";
+    public static readonly StoredRefusal Deleted = new("it was deleted meanwhile", TextPosition.End);
 
     /// <summary>The log time after which parts without a last command are removed.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromHours(1);

@@ -2,6 +2,7 @@ using System.Buffers;
 using Actors.Edge.Settings;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Wire;
 
 namespace Actors.Edge.Control;
 
@@ -10,7 +11,7 @@ namespace Actors.Edge.Control;
 internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
 {
     /// <summary>A refusal begins so when its subject does not exist.</summary>
-    public const string Missing = "there is no ";
+    public static readonly StoredRefusal Missing = new("there is no ", TextPosition.Start);
 
     public byte HighestLevel => CertificateLedger.Level;
 

@@ -108,7 +108,9 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
         }
         catch (OperationFailedException e)
         {
-            throw new ProblemException(e.Message.StartsWith(ControlMachine.Missing, StringComparison.Ordinal) ? new Problem(404, "no-such-path", e.Message) : Problem.Of(e.Outcome, e.Message));
+            throw new ProblemException(ControlMachine.Missing.Matches(e.Message)
+                ? new Problem(404, "no-such-path", e.Message)
+                : Problem.Of(e.Outcome, e.Message));
         }
     }
 

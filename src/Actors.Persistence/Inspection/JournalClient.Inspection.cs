@@ -59,7 +59,7 @@ internal sealed partial class JournalClient
         {
             return await QueryAsync(query).ConfigureAwait(false);
         }
-        catch (OperationFailedException e) when (e.Message.EndsWith(JournalMachine.UnknownQuery, StringComparison.Ordinal))
+        catch (OperationFailedException e) when (JournalMachine.UnknownQuery.Matches(e.Message))
         {
             throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
         }

@@ -92,7 +92,8 @@ internal sealed class BroadcastHandle : IBroadcast
             var done = new TaskCompletionSource<string>(continuations);
 
             // The group may take a restarted member in before the operator does.
-            participant(new ChangeMembers(node, joins, why => done.TrySetResult(why == GroupView.AlreadyMember(node) ? "" : why)));
+            var alreadyMember = GroupView.AlreadyMember.With(node.Value);
+            participant(new ChangeMembers(node, joins, why => done.TrySetResult(alreadyMember.Matches(why) ? "" : why)));
             return done.Task;
         }
 

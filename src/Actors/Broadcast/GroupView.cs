@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Wire;
 
 namespace Actors.Broadcast;
 
@@ -22,7 +23,7 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
         return new GroupView(number, founders, founders.Length, 0, haveNothing);
     }
 
-    public static string AlreadyMember(NodeId node) => $"{node} is a member already";
+    public static readonly StoredRefusal AlreadyMember = new("{0} is a member already");
 
     /// <summary>Total order: the last place that any founder had when the group was founded again.</summary>
     public LogPosition After { get; init; }
@@ -42,7 +43,7 @@ internal sealed record GroupView(long Number, IReadOnlyList<ParticipantId> Membe
     /// <param name="refusal">Why there is no next view. Empty when there is one.</param>
     public GroupView? With(ParticipantId life, bool isWhole, BroadcastSpec spec, out string refusal)
     {
-        refusal = Members.Contains(life) ? AlreadyMember(life.Node)
+        refusal = Members.Contains(life) ? AlreadyMember.With(life.Node.Value).Text
             : !Has(life.Node) && Members.Count >= BroadcastSettings.MaxMembers ? $"a group has at most {Members.Count} members: remove one"
             : !isWhole ? "the members are still exchanging messages after the last change: try again, or remove a member that is down"
             : "";

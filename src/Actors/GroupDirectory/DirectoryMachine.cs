@@ -152,7 +152,8 @@ internal sealed class DirectoryMachine : IStateMachine, ILossAware
         var reader = new ByteReader(bytes);
         var members = reader.Text();
         if (members != Text(m.Members))
-            throw new CommandRejectedException($"group '{m.Group}' is being founded by {members}; {m.Node} is configured with {Text(m.Members)}");
+            throw new CommandRejectedException(
+                $"group '{m.Group}' {FoundGroup.Begun.With(members)} {m.Node} is configured with {Text(m.Members)}");
         for (var i = reader.Count(4 + 16); i > 0; i--)
             folders.Add(Fields.ReadNode(ref reader), new Incarnation(reader.UInt128()));
         return folders;

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Wire;
 
 namespace Actors.Replication;
 
@@ -10,8 +11,10 @@ internal sealed record FoundGroup(
     GroupId Group, NodeId Node, Incarnation Incarnation, IReadOnlyList<NodeId> Members, int MinInView, GroupLimits Limits)
     : AuthorityRequest(Group)
 {
-    /// <summary>A part of the refusal while other members found the group. It is in the replicated state, so it never changes.</summary>
-    public static string BegunBy(IReadOnlyList<NodeId> members) => $"is being founded by [{string.Join(", ", members)}];";
+    public static readonly StoredRefusal Begun = new("is being founded by {0};", TextPosition.Anywhere);
+
+    /// <summary>The refusal while these other members found the group.</summary>
+    public static StoredRefusal BegunBy(IEnumerable<NodeId> members) => Begun.With($"[{string.Join(", ", members)}]");
 }
 
 /// <summary>A data folder without a membership asks to become a learner in the next view.</summary>

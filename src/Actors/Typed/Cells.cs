@@ -8,7 +8,7 @@ namespace Actors.Typed;
 internal sealed class MachineCall(IValueCodec codec)
 {
     /// <summary>How the refusal of a command that is unreadable or above the level begins. Sessions store it, so it stays.</summary>
-    public const string UnknownCommand = "the state machine does not know this command";
+    public static readonly StoredRefusal UnknownCommand = new("the state machine does not know this command", TextPosition.Start);
 
     private IStateReader? _state;
     private ApplyContext? _context;

@@ -35,7 +35,8 @@ internal enum ProjectStep : byte
 /// <summary>The offsets of projections, in the state that their events change.</summary>
 internal static class ProjectedState
 {
-    public const string Fenced = "another instance has opened this slice of the projection, or its last commits were lost";
+    public static readonly StoredRefusal Fenced =
+        new("another instance has opened this slice of the projection, or its last commits were lost");
 
     private const int RemovalsPerStep = 2_000;
 
@@ -57,7 +58,7 @@ internal static class ProjectedState
         var (slice, number) = (reader.Raw(1).ToArray(), reader.Int64());
         var (row, fence) = (slices.Get(slice), Cells.BytesOf(number));
         if (step is not ProjectStep.Open && !row.AsSpan().StartsWith(fence))
-            throw new CommandRejectedException(Fenced);
+            throw new CommandRejectedException(Fenced.Text);
         switch (step)
         {
             case ProjectStep.Open:

@@ -47,7 +47,7 @@ public sealed class CatalogStoryTests : IDisposable
         Assert.False(cluster["n3"].Holds(Carts) || cluster["n3"].Holds(new GroupId("carts.s1")));
         Assert.All(Three, node => Assert.Equal("", Get(Keys(node.Value))));
         Assert.True(Put(Keys("n3"), "new").Revision > revision);
-        Assert.Equal(Applier.Deleted, Get(old));
+        Assert.Equal(Applier.Deleted.Text, Get(old));
 
         cluster.Await(Delete(kind));
         cluster.Wait(2);
@@ -134,8 +134,8 @@ public sealed class CatalogStoryTests : IDisposable
         cluster.Wait(5);
         RestartAll();
 
-        Assert.Equal(Applier.Deleted, Get(Keys("n2")));
-        Assert.Equal(Applier.Deleted, cluster.Await(Keys("n2").PutAsync("k", "new")).Error);
+        Assert.Equal(Applier.Deleted.Text, Get(Keys("n2")));
+        Assert.Equal(Applier.Deleted.Text, cluster.Await(Keys("n2").PutAsync("k", "new")).Error);
     }
 
     [Theory]
@@ -190,7 +190,7 @@ public sealed class CatalogStoryTests : IDisposable
         Put(new KeyValueClient(first.Connect(Carts)), "old");
         var plan = cluster.Await(_catalogs["n1"].Deletions.PlanAsync("carts", isKeyspace: false));
         cluster.Await(_catalogs["n1"].Deletions.DeleteAsync(plan));
-        Assert.Equal(Applier.Deleted, Get(new KeyValueClient(first.Connect(Carts))));
+        Assert.Equal(Applier.Deleted.Text, Get(new KeyValueClient(first.Connect(Carts))));
 
         // This session opens at the same position as the first one, and uses its next number.
         Create("members");
@@ -215,7 +215,7 @@ public sealed class CatalogStoryTests : IDisposable
         cluster.Wait(0.02);
 
         cluster.Await(Delete("keyspace"));
-        Assert.Equal(Applier.Deleted, Failure(watch).Message);
+        Assert.Equal(Applier.Deleted.Text, Failure(watch).Message);
         cluster.Wait(5);
         Assert.DoesNotContain(cluster.Members, HasRows);
 

@@ -37,7 +37,7 @@ public sealed class QueryTests
     public async Task A_query_in_the_log_is_refused_as_by_the_released_programs()
     {
         var reply = await _group.SubmitAsync(QueryKind.Encode(new Stock.Items(), Stock.Codec));
-        Assert.StartsWith(MachineCall.UnknownCommand, reply.Error, StringComparison.Ordinal);
+        Assert.StartsWith(MachineCall.UnknownCommand.Text, reply.Error, StringComparison.Ordinal);
     }
 
     [Fact]

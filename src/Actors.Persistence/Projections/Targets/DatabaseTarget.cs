@@ -112,7 +112,7 @@ internal sealed class DatabaseTarget(
     {
         await ExecuteAsync(transaction, Advance, fence, offset, stop).ConfigureAwait(false);
         if (await ReadOffsetAsync(transaction, fence.Next, stop).ConfigureAwait(false) is null)
-            throw new OperationFailedException(Outcome.Unavailable, ProjectedState.Fenced);
+            throw new OperationFailedException(Outcome.Unavailable, ProjectedState.Fenced.Text);
     }
 
     private static async Task ExecuteAsync(DbTransaction transaction, string sql, SliceFence fence, string offset, CancellationToken stop)

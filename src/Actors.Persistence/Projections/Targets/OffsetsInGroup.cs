@@ -42,7 +42,7 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
             return reply.Payload;
 
         // A command above the group's level waits for the upgrade, so it must not look like a failing event.
-        var mustWait = reply.Error == ProjectedState.Fenced || reply.Error.StartsWith(MachineCall.UnknownCommand, StringComparison.Ordinal);
+        var mustWait = ProjectedState.Fenced.Matches(reply.Error) || MachineCall.UnknownCommand.Matches(reply.Error);
         throw new OperationFailedException(mustWait ? Outcome.Unavailable : reply.Outcome, $"group '{group.Id}': {reply.Error}");
     }
 }

@@ -26,7 +26,7 @@ internal abstract partial class DirectedReplica
     {
         if (_talk.Answered(m.Reply) is { } error)
             _logger.Warning("[{0}] the directory: {1}", _settings.Id, error);
-        _isHalfFounded |= IsJoining && m.Reply.Error.Contains(FoundGroup.BegunBy(_settings.InitialMembers), StringComparison.Ordinal);
+        _isHalfFounded |= IsJoining && FoundGroup.BegunBy(_settings.InitialMembers).Matches(m.Reply.Error);
         if (m.Reply.Record is not { } record)
             return;
         Learn(record);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Actors.Wire;
 
 namespace Actors.Replication.KeyValue;
 
@@ -6,7 +7,7 @@ namespace Actors.Replication.KeyValue;
 internal static class TransactionCodec
 {
     /// <summary>What a group answers below <see cref="GroupLevel.Transactions"/>, as the released programs do.</summary>
-    private const string Unknown = "not a key-value command: it begins with 5";
+    private static readonly StoredRefusal Unknown = new("not a key-value command: it begins with 5");
 
     public static bool IsTransaction(ReadOnlySpan<byte> command) => command is [(byte)KeyValueOp.Transaction, ..];
 
@@ -86,7 +87,7 @@ internal static class TransactionCodec
     }
 
     /// <summary>The result for a reply that is not Ok.</summary>
-    public static TransactionResult Failure(GroupReply reply) => new(reply.Error is not Unknown ? reply : reply with
+    public static TransactionResult Failure(GroupReply reply) => new(!Unknown.Matches(reply.Error) ? reply : reply with
     {
         Error = $"the request needs level {GroupLevel.Transactions} of the group: all its nodes must run this version, and be up together",
     });

@@ -7,7 +7,7 @@ namespace Actors.Replication;
 /// <summary>Takes the place of the clients and replicas of all deleted groups on a node, and refuses each call at once.</summary>
 internal sealed class DeletedGroups(ReplicationEnvironment environment) : UntypedActor
 {
-    private const string Why = Applier.Deleted;
+    private static readonly string Why = Applier.Deleted.Text;
 
     private static readonly GroupReply Refusal = new(Outcome.Failed, default, 0, default, Why);
 

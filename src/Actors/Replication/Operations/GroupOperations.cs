@@ -135,7 +135,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         for (var start = Time.GetTimestamp(); AbsenceLimit - Time.GetElapsedTime(start) is { Ticks: > 0 } left;)
         {
             var reply = await SubmitAsync(operation, left).ConfigureAwait(false);
-            if (reply is { Outcome: Outcome.Ok } or { Error: Applier.Deleted })
+            if (reply.Outcome is Outcome.Ok || Applier.Deleted.Matches(reply.Error))
                 return reply.Index;
             await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false);
         }
@@ -159,7 +159,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
 
     /// <summary>One line for a person about an operation that a group has not carried out.</summary>
     public static string WhyFailed(GroupId name, string error) =>
-        $"group '{name}' {(error == Applier.UnknownOperation ? "needs all its nodes up with this version" : $"is down ({error})")}";
+        $"group '{name}' {(Applier.UnknownOperation.Matches(error) ? "needs all its nodes up with this version" : $"is down ({error})")}";
 
     public Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
     {

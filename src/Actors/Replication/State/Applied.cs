@@ -41,6 +41,7 @@ internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Pa
         NotNowException => new(Outcome.Overloaded, default, 0, e.Message),
         ElsewhereException => new(Outcome.Elsewhere, default, revision, Shortened(e.Message)),
         CommandRejectedException => new(Outcome.Failed, default, revision, Shortened(e.Message)),
+        MalformedException => new(Outcome.Failed, default, revision, Applier.UnknownOperation.Text),
         _ => new(Outcome.Failed, default, revision, Shortened($"the state machine failed: {e.GetType().Name}")),
     };
 

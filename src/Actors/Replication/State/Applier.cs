@@ -19,10 +19,10 @@ internal sealed class Applier
     public const int MaxReplyBytes = 8 << 10;
 
     /// <summary>The refusal of each request after a deletion.</summary>
-    public const string Deleted = "the group is deleted";
+    public static readonly StoredRefusal Deleted = new("the group is deleted");
 
     /// <summary>The refusal of an operation that the group's level lacks.</summary>
-    public const string UnknownOperation = $"the state machine failed: {nameof(MalformedException)}";
+    public static readonly StoredRefusal UnknownOperation = new("the state machine failed: MalformedException");
 
     /// <summary>The key of the record that holds the applied position.</summary>
     public static readonly byte[] PositionKey = [StateSpace.CoreSpace, 0];
@@ -249,7 +249,7 @@ internal sealed class Applier
     public Applied Query(ReadOnlyMemory<byte> query, IStateReader? through = null)
     {
         if (_isDeleted)
-            return new Applied(Outcome.Failed, default, Revision, Deleted);
+            return new Applied(Outcome.Failed, default, Revision, Deleted.Text);
         if (Restoring is { } restoring)
             return new Applied(Outcome.Unavailable, default, 0, restoring.Line);
         if (WhyClosed() is { } closed)
@@ -360,7 +360,7 @@ internal sealed class Applier
         // A client waits for the request that it sends. If its lowest number were above that, the reply would never be forgotten.
         _sessions.Touch(entry.Session, Math.Min(entry.Lowest, entry.Sequence), entry.Index, entry.Timestamp);
         var applied = entry.Kind is not EntryKind.Operation && Restoring is { } restoring ? new Applied(Outcome.Unavailable, default, 0, restoring.Line)
-            : _isDeleted ? new Applied(Outcome.Failed, default, Revision, Deleted)
+            : _isDeleted ? new Applied(Outcome.Failed, default, Revision, Deleted.Text)
             : entry.Token.Length == 0 ? Run(entry)
             : RunOncePerToken(entry);
         _sessions.Store(entry.Session, entry.Sequence, ReplyToKeep(entry, applied));
@@ -457,7 +457,7 @@ internal sealed class Applier
     private void Delete(in Operation operation)
     {
         if (operation.Generation != Group.Generation)
-            throw new CommandRejectedException(Deleted);        // a late request for the first generation, whose id is the name
+            throw new CommandRejectedException(Deleted.Text);        // a late request for the first generation, whose id is the name
         if (operation.Kind is OperationKind.MayDelete)
             return;
         _space.Set(DeletedKey, [1]);

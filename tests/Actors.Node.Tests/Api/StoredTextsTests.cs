@@ -1,0 +1,36 @@
+using System.Reflection;
+using Actors.Wire;
+
+namespace Actors.Tests.Api;
+
+/// <summary>The texts that are in replicated state or in backups, and that code compares.</summary>
+public sealed class StoredTextsTests
+{
+    private static readonly string[] Packages = ["Actors", "Actors.Edge", "Actors.Hosting", "Actors.Persistence"];
+
+    private static IEnumerable<Type> Types => Packages.SelectMany(package => Assembly.Load(package).GetTypes());
+
+    [Fact]
+    public void The_stored_refusals_are_the_approved_ones()
+    {
+        var refusals = Types.SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic))
+            .Where(field => field.FieldType == typeof(StoredRefusal))
+            .Select(field => (StoredRefusal)field.GetValue(null)!)
+            .Select(refusal => $"{refusal.Position}: \"{refusal.Text}\"");
+
+        Approved.Require("StoredRefusals", refusals.Order(StringComparer.Ordinal), "Released nodes store and send these texts.");
+    }
+
+    [Theory]
+    [InlineData("n1 is gone", "Whole Start End Anywhere")]
+    [InlineData("n1 is gone: wait", "Start Anywhere")]
+    [InlineData("group 'a': n1 is gone", "End Anywhere")]
+    [InlineData("group 'a': n1 is gone: wait", "Anywhere")]
+    [InlineData("n2 is gone", "")]
+    public void A_refusal_matches_only_at_its_position(string error, string positions)
+    {
+        var matching = Enum.GetValues<TextPosition>().Where(at => new StoredRefusal("{0} is gone", at).With("n1").Matches(error));
+
+        Assert.Equal(positions, string.Join(' ', matching));
+    }
+}

@@ -42,10 +42,12 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
 
     public KeyspaceSettings KeyspaceOf(Definition definition) => Read(definition, block => node.LaterKeyspace(definition.Name, block));
 
-    public string? NameOf(string stateMachine) => stateMachine == typeof(KeyValueMachine).FullName
-        ? ActorsBlock.KeyValue
-        : stateMachine == typeof(Persistence.LeaseMachine).FullName ? Persistence.LeaseMachine.Name
-        : node.StateMachines.FirstOrDefault(named => named.Value().GetType().FullName == stateMachine).Key;
+    public string? NameOf(string stateMachine) => stateMachine switch
+    {
+        MachineNames.KeyValue => ActorsBlock.KeyValue,
+        MachineNames.Leases => Persistence.LeaseMachine.Name,
+        _ => node.StateMachines.FirstOrDefault(named => MachineNames.Of(named.Value()).Accepts(stateMachine)).Key,
+    };
 
     private static T Read<T>(Definition definition, Func<HoconValue, T> read)
     {

@@ -1,9 +1,7 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Akka.Configuration;
 using Akka.Event;
@@ -18,7 +16,6 @@ internal sealed class GroupCatalog : IGroupCatalog
     private readonly ClusterNode _node;
     private readonly DefinitionReader _reader;
     private readonly Catalog? _catalog;
-    private readonly ConcurrentDictionary<GroupId, Type> _machines = [];
 
     public GroupCatalog(ClusterNode node, NodeSettings settings, ILoggingAdapter log)
     {
@@ -91,13 +88,13 @@ internal sealed class GroupCatalog : IGroupCatalog
         if (ReservedGroups.Contains(id) || _node.Replication.IsShard(id) || _node.SettingsOf(id) is not { } group)
             return null;
         var given = _catalog?.Find(id.Value, isKeyspace: false)?.Settings;
-        var machine = _machines.GetOrAdd(group.Id, static (_, group) => group.StateMachine().GetType(), group);
+        var descriptor = _node.DescriptorOf(id);
         return new CatalogGroup(id, GroupMode.Word(group.Protocol), given is not null, given ?? NoSettings)
         {
             IsLossy = group.IsLossy,
             Authority = group.Authority,
-            IsKeyValue = machine == typeof(KeyValueMachine),
-            HasLeases = machine == typeof(Persistence.LeaseMachine),
+            IsKeyValue = descriptor is { HasKeys: true },
+            HasLeases = descriptor is { HasLeases: true },
         };
     }
 }

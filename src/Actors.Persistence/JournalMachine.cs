@@ -14,6 +14,7 @@ namespace Actors.Persistence;
 /// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
 /// </para>
 /// </remarks>
+[StateMachineName(MachineNames.Journal)]
 internal sealed class JournalMachine : IStateMachine, ILossAware
 {
     public const int SecondLevel = 2;

@@ -75,7 +75,7 @@ internal static class ProjectionEndpoints
 
     /// <summary>Null in a cluster without projections. Its application may have a group of that name.</summary>
     private static ProjectionAdmin? AdminOf(ApiRequest request) =>
-        IHostedNode.Of(request.Get<ActorSystem>()).Node.SettingsOf(ProjectionControl.Group)?.StateMachine() is ProjectionControl
+        IHostedNode.Of(request.Get<ActorSystem>()).Node.DescriptorOf(ProjectionControl.Group)?.MachineType == typeof(ProjectionControl)
             ? new ProjectionAdmin(request.Replication.Group(ProjectionControl.Group), TimeProvider.System, RosterOf(request))
             : null;
 

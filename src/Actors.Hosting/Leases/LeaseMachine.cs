@@ -4,7 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
-// Backups have the full name of the machine, so it keeps this namespace.
+// Groups below GroupLevel.DeclaredNames store the full name of the class, so it keeps this namespace.
 namespace Actors.Persistence;
 
 /// <summary>What the group knows of a lease that is held.</summary>
@@ -45,6 +45,7 @@ internal enum LeaseCommand : byte
 }
 
 /// <summary>All leases, as a state machine. It has no clock: holders and challengers measure time on their own ones.</summary>
+[StateMachineName(MachineNames.Leases)]
 internal sealed class LeaseMachine : IStateMachine, IBackupAware
 {
     /// <summary>The value of the setting <c>state-machine</c>.</summary>

@@ -7,6 +7,7 @@ namespace Actors.Hosting.Projections;
 
 /// <summary>Gives each slice of each projection to one node, and keeps the orders of operators.</summary>
 /// <remarks>Time decides only when a slice moves. That each event counts once is the job of the fence in the target.</remarks>
+[StateMachineName("Actors.Hosting.Projections.ProjectionControl")]
 internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlReply>
 {
     public const int MaxSlices = 16;

@@ -102,12 +102,12 @@ public static class ProjectionHosting
             });
         }
 
-        private IReplicatedGroup FindOrAdd<T>(GroupId id) => _host.Node.SettingsOf(id)?.StateMachine() switch
+        private IReplicatedGroup FindOrAdd<T>(GroupId id) => _host.Node.DescriptorOf(id)?.MachineType switch
         {
             null => _host.AddGroup(id, id.Value, () => (IStateMachine)Create<T>()!, same => same),
-            T => _host.Node.Connect(id),
+            var type when type.IsAssignableTo(typeof(T)) => _host.Node.Connect(id),
             var other => throw new ConfigurationException(
-                $"group '{id}' has the state machine {other.GetType().Name}, but a projection needs it for {typeof(T).Name}: rename one"),
+                $"group '{id}' has the state machine {other.Name}, but a projection needs it for {typeof(T).Name}: rename one"),
         };
 
         public T Create<T>() =>

@@ -1,4 +1,5 @@
 using Actors.Persistence.Projections;
+using Actors.Replication;
 using Actors.Typed;
 using Akka.Persistence.Query;
 
@@ -7,6 +8,7 @@ namespace AppNamespace;
 public sealed record CartsWith(string Item) : IQuery<long>;
 
 /// <summary>A replicated read model: how many carts hold each item. It counts each event exactly once.</summary>
+[StateMachineName("demand")]        // backups have this name, so you can rename the class
 public sealed class Demand : StateMachine<ItemAdded, long>, IProjection<ItemAdded>, IAnswers<CartsWith, long>
 {
     private StateDictionary<string, long> Carts => Dictionary<string, long>("carts");

@@ -125,7 +125,8 @@ internal sealed class ShardHistory(World world, ShardMap founded)
         public PlaceRange? Given { get; set; }
     }
 
-    private sealed class Machine(ShardHistory history, GroupId group, ShardMachine shard) : IStateMachine, INamedMachine, IDividedMachine, ILossAware
+    private sealed class Machine(ShardHistory history, GroupId group, ShardMachine shard)
+        : IStateMachine, IShardMachine, IDividedMachine, ILossAware
     {
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
         {
@@ -139,7 +140,9 @@ internal sealed class ShardHistory(World world, ShardMap founded)
 
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply) => shard.Query(query, state, reply);
 
-        public string NameOf(IStateReader state) => shard.NameOf(state);
+        public IStateMachine Inner => shard.Inner;
+
+        public string RangeIn(IStateReader state) => shard.RangeIn(state);
 
         public byte[]? PartOf(ReadOnlySpan<byte> command, IStateReader state) => shard.PartOf(command, state);
 

@@ -1,4 +1,5 @@
-using System.Globalization;
+using Actors.Membership;
+using Actors.Replication;
 
 namespace Actors.Backups;
 
@@ -28,11 +29,19 @@ public sealed record BackupSelection(BackupScope Scope = BackupScope.All, string
 
     internal static BackupSelection Of(string name, bool isKeyspace) => new(isKeyspace ? BackupScope.Keyspace : BackupScope.Group, name);
 
-    internal bool Includes(string name, bool isKeyspace) => Scope is BackupScope.All
-        || (isKeyspace == (Scope is BackupScope.Keyspace) && (name == Name || (Scope is BackupScope.Journal && IsFurtherGroup(name))));
+    internal bool Includes(SavedPart part) =>
+        Includes(part.Name, part.IsKeyspace, group => GroupDescriptor.FromName(group, part.StateMachine));
 
-    private bool IsFurtherGroup(string name) => name.StartsWith($"{Name}-", StringComparison.Ordinal)
-        && byte.TryParse(name.AsSpan(Name.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 1;
+    internal bool Includes(string name, bool isKeyspace, Func<GroupId, GroupDescriptor> describe)
+    {
+        if (Scope is BackupScope.All)
+            return true;
+        if (isKeyspace != (Scope is BackupScope.Keyspace))
+            return false;
+        if (name == Name)
+            return true;
+        return Scope is BackupScope.Journal && describe(new GroupId(name)) is { Kind: GroupKind.Journal } group && group.Owner == Name;
+    }
 }
 
 /// <summary>How to make a backup.</summary>

@@ -156,7 +156,7 @@ internal sealed record Manifest(string Id, string ClusterId, DateTimeOffset Time
             ciphers.FirstOrDefault(each => each.KeyId == read.KeyId) is not { } cipher || cipher.SignatureOf(content) == signature;
     }
 
-    public IEnumerable<SavedPart> PartsOf(BackupSelection wanted) => Parts.Where(part => wanted.Includes(part.Name, part.IsKeyspace));
+    public IEnumerable<SavedPart> PartsOf(BackupSelection wanted) => Parts.Where(wanted.Includes);
 
     public byte[] Encode(BackupCipher cipher)
     {

@@ -16,7 +16,7 @@ internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProg
     /// <summary>The backups of a cluster begin with generation 1.</summary>
     public const long Generation = 0;
 
-    /// <summary>The form of <see cref="ShardMachine.NameOf"/>.</summary>
+    /// <summary>The form of a <see cref="StateName"/> with <see cref="ShardMachine.RangeIn"/>.</summary>
     private static readonly Regex Header = new(
         "^shard of (?<machine>.+): (no places|places (0|(?<from>([0-9A-F]{2})+)) to (end|(?<to>([0-9A-F]{2})+))), "
         + "shard key of (?<parts>[0-9]{1,9}) parts(?<sorted>, sorted)?(?<homes>, with homes)?$");
@@ -115,6 +115,6 @@ internal sealed class ShardFiles(Func<string, Stream> open, IProgress<BackupProg
     private sealed record Shard(string File, BackupInfo Info, UInt128 Id, string Machine, PlaceOrder Order, PlaceRange? Range)
     {
         public (string Cluster, string Name, string Machine, PlaceOrder Order) Keyspace =>
-            (Info.Cluster, ShardNames.OwnerOf(Info.Group).Keyspace, Machine, Order);
+            (Info.Cluster, ShardNames.OwnerOf(Info.Group).Keyspace, MachineNames.WithoutVersions(Machine), Order);
     }
 }

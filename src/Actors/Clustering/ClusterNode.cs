@@ -19,6 +19,7 @@ internal sealed class ClusterNode
     private readonly Action<object> _send;
     private readonly ConcurrentDictionary<GroupId, GroupSettings> _settings = [];      // by name
     private readonly ConcurrentDictionary<GroupId, GroupMode> _modes = [];      // of the groups that were changed
+    private readonly ConcurrentDictionary<GroupId, GroupDescriptor> _descriptors = [];
     private readonly ConcurrentDictionary<GroupId, ReplicaRole> _roles = [];
     private readonly ConcurrentDictionary<GroupId, DeclaredGroup> _declared = [];       // by name
     private readonly Lock _starting = new();        // so that no group starts after it was dropped
@@ -106,6 +107,12 @@ internal sealed class ClusterNode
     public GroupSettings? SettingsOf(GroupId group) =>
         _settings.TryGetValue(group.Name, out var settings) ? _modes.GetValueOrDefault(settings.Id)?.ApplyTo(settings) ?? settings : null;
 
+    /// <summary>Null for a group that this node's program lacks.</summary>
+    /// <remarks>It is made at the first call, because a factory that throws must fail only its own group.</remarks>
+    public GroupDescriptor? DescriptorOf(GroupId group) => _settings.TryGetValue(group.Name, out var settings)
+        ? _descriptors.GetOrAdd(settings.Id, GroupDescriptor.Of, settings.StateMachine)
+        : null;
+
     /// <summary>Starts a keyspace. The groups of the node must include <see cref="ShardMaps.Group"/>.</summary>
     public Keyspace AddKeyspace(KeyspaceSettings settings)
     {
@@ -152,6 +159,7 @@ internal sealed class ClusterNode
             {
                 _settings.TryRemove(name, out _);
                 _modes.TryRemove(group.Id, out _);
+                _descriptors.TryRemove(group.Id, out _);
                 _roles.TryRemove(group.Id, out _);
                 var declared = _declared.GetValueOrDefault(name);
                 var keepsClient = declared?.Id == group.Id && !copy.IsDeleted(declared.Follow(copy).Id);
@@ -328,7 +336,6 @@ internal sealed class ClusterNode
     // Another state machine could take a put for one of its own commands.
     private IReplicatedGroup? KeysOf(string name) =>
         Replication.FindKeyspace(name) is Keyspace { HasKeys: true } keyspace ? keyspace.Keys
-        : SettingsOf(new GroupId(name)) is { } group && !ReservedGroups.Contains(group.Id) && group.StateMachine() is KeyValueMachine
-            ? Replication.Group(name)
-            : null;
+        : DescriptorOf(new GroupId(name)) is { Kind: GroupKind.Application, HasKeys: true } ? Replication.Group(name)
+        : null;
 }

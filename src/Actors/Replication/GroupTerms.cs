@@ -17,7 +17,7 @@ namespace Actors.Replication;
 /// </item>
 /// <item>
 /// 5: a restore follows a <see cref="Operations.RestorePlan"/>; the revisions of a typed state machine jump after a loss; the numbers of
-/// effects follow the jumps of revisions.
+/// effects follow the jumps of revisions; no entry depends on the name of the state machine.
 /// </item>
 /// </list>
 /// </remarks>
@@ -37,6 +37,7 @@ internal static class GroupLevel
     public const int ProjectionDeletions = 5;
     public const int RestorePlans = 5;
     public const int EffectJumps = 5;
+    public const int DeclaredNames = 5;
 
     public const int Newest = RestorePlans;
 

@@ -58,11 +58,14 @@ internal interface IQuotesData
     Applied WithoutData(Applied reply);
 }
 
-/// <summary>A state machine whose type alone does not say what its state means.</summary>
-internal interface INamedMachine
+/// <summary>The state machine of a shard.</summary>
+internal interface IShardMachine
 {
-    /// <summary>The name of the state's content. A backup fits only groups with the same name.</summary>
-    string NameOf(IStateReader state);
+    /// <summary>The state machine of the keyspace.</summary>
+    IStateMachine Inner { get; }
+
+    /// <summary>Describes the keys that the shard owns. A backup file fits only a shard with the same text.</summary>
+    string RangeIn(IStateReader state);
 }
 
 /// <summary>A state machine whose data may later be in several groups. Its idempotency tokens count within a part of the state, so that they can move with it.</summary>

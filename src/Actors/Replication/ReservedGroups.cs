@@ -8,12 +8,17 @@ internal static class ReservedGroups
     /// <summary>The prefix of their names.</summary>
     public const string Prefix = "actors.";
 
+    /// <summary>The prefix for <see cref="GroupKind.Order"/>.</summary>
+    public const string OrderPrefix = Prefix + "order.";
+
     /// <summary>The root, which holds the nodes of the cluster and a record of each group.</summary>
     public static readonly GroupId Root = new(Prefix + "cluster");
 
-    /// <summary>False for the groups that only say which groups exist and where they are.</summary>
-    public static bool HasUserData(GroupId group) =>
-        group != Root && group.Value is not (Prefix + "directory" or Prefix + "groups" or Prefix + "keyspaces" or Prefix + "views");
+    /// <summary>The names of the groups of <see cref="GroupKind.Metadata"/>.</summary>
+    public static readonly string[] Metadata =
+        [Root.Value, Prefix + "directory", Prefix + "groups", Prefix + "keyspaces", Prefix + "views"];
+
+    public static bool HasUserData(GroupId group) => GroupDescriptor.FromName(group).HasUserData;
 
     public static bool Contains(GroupId group) => group.Value.StartsWith(Prefix, StringComparison.Ordinal);
 }

@@ -27,7 +27,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     private readonly ConcurrentDictionary<string, NearCopies> _near = [];      // by the home of their keys
     private volatile Routes? _routes;
     private volatile string? _fault;
-    private object? _hasKeys;       // boxed, because another thread could see half of a nullable value
+    private GroupDescriptor? _descriptor;
 
     public string Name => name;
 
@@ -42,7 +42,10 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     public KeyspaceSettings? Settings { get; init; }
 
     /// <summary>False with another state machine than the key-value map.</summary>
-    public bool HasKeys => (bool)(_hasKeys ??= Settings is null || Settings.StateMachine() is KeyValueMachine);
+    public bool HasKeys => Descriptor?.HasKeys ?? true;
+
+    /// <summary>Describes the state machine. Null for a client that knows only the name.</summary>
+    public GroupDescriptor? Descriptor => Settings is null ? null : _descriptor ??= GroupDescriptor.Of(Id, Settings.StateMachine);
 
     /// <summary>The name with its generation.</summary>
     public GroupId Id => new GroupId(name).InGeneration(Settings?.Generation ?? 1);

@@ -15,7 +15,7 @@ namespace Actors.Sharding;
 /// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
 internal sealed partial class ShardMachine(
     IStateMachine inner, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
-    : IStateMachine, INamedMachine, IDividedMachine, ILossAware, IQuotesData
+    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
@@ -27,11 +27,11 @@ internal sealed partial class ShardMachine(
 
     public byte HighestLevel => inner.HighestLevel;
 
-    /// <summary>The type of the user's state machine, from the result of <see cref="NameOf"/>.</summary>
-    public static string InnerNameOf(string name) => name["shard of ".Length..name.LastIndexOf(':')];
+    public IStateMachine Inner => inner;
 
-    public string NameOf(IStateReader state)
-        => $"shard of {inner.GetType().FullName}: {_range.OwnerIn(state).Own?.ToString() ?? "no places"}, shard key of {order.Parts} parts{(order.IsSorted ? ", sorted" : "")}{(order.HasHomes ? ", with homes" : "")}";
+    public string RangeIn(IStateReader state) =>
+        $"{_range.OwnerIn(state).Own?.ToString() ?? "no places"}, shard key of {order.Parts} parts"
+        + $"{(order.IsSorted ? ", sorted" : "")}{(order.HasHomes ? ", with homes" : "")}";
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {

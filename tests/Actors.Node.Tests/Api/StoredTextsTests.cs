@@ -1,4 +1,5 @@
 using System.Reflection;
+using Actors.Replication;
 using Actors.Wire;
 
 namespace Actors.Tests.Api;
@@ -19,6 +20,16 @@ public sealed class StoredTextsTests
             .Select(refusal => $"{refusal.Position}: \"{refusal.Text}\"");
 
         Approved.Require("StoredRefusals", refusals.Order(StringComparer.Ordinal), "Released nodes store and send these texts.");
+    }
+
+    [Fact]
+    public void The_state_machines_of_the_packages_have_the_approved_names()
+    {
+        var machines = Types.Where(type => type.IsDefined(typeof(StateMachineNameAttribute))).ToList();
+        var names = machines.ConvertAll(type => MachineNames.Of(type).Name);
+
+        Approved.Require("StateMachineNames", names.Order(StringComparer.Ordinal), "Backups have these names.");
+        Assert.Equal(names, machines.Select(type => type.FullName));        // groups below GroupLevel.DeclaredNames go by the class
     }
 
     [Theory]

@@ -186,6 +186,44 @@ public sealed class ApplierTests
         Assert.Equal((Outcome.Ok, 1L), (replica.Applier.Query("value a"u8.ToArray()).Outcome, replica.Applier.Query("value a"u8.ToArray()).Index));
     }
 
+    [Theory]
+    [InlineData(GroupLevel.Backups, 5, 6)]
+    [InlineData(GroupLevel.DeclaredNames, 0, 0)]
+    public void Only_a_restore_that_compares_a_name_must_leave_the_log_and_only_once(int level, long afterRestart, long afterUpgrade)
+    {
+        var replica = new Replica(new InMemoryStore());
+        replica.Change(new GroupTerms(level, Limits, 1_000));
+        var session = replica.Register();
+        replica.Operate(session, 1, Operation.BeginFileRestore(7, 1_000, replica.Applier.StateMachine));
+        replica.Operate(session, 2, Operation.EndRestore(7, 0, 1_000));
+        replica.FlushAndReload();
+        Assert.Equal(afterRestart, replica.Applier.ReplayBarrier);
+
+        replica.Change(new GroupTerms(GroupLevel.Newest, Limits, 1_000));
+        replica.Command(session, 3, "count c");
+        replica.FlushAndReload();
+
+        Assert.Equal(afterUpgrade, replica.Applier.ReplayBarrier);
+    }
+
+    [Theory]
+    [InlineData(GroupLevel.Backups, true)]
+    [InlineData(GroupLevel.DeclaredNames, false)]
+    public void A_repeated_description_has_the_name_whether_or_not_the_session_stores_it(int level, bool storesName)
+    {
+        var replica = new Replica(new InMemoryStore());
+        replica.Change(new GroupTerms(level, Limits, 1_000));
+        var session = replica.Register();
+        replica.Operate(session, 1, Operation.Describe(looksForKeys: false));
+
+        var repeated = StateFacts.Decode(replica.Operate(session, 1, Operation.Describe(looksForKeys: false)).Payload);
+
+        Assert.Equal((typeof(Machine).FullName, level), (repeated.StateMachine, repeated.Level));
+        replica.Applier.Find(session, 1, 1, out var stored);
+        Assert.Equal(storesName ? repeated.StateMachine : "", StateFacts.Decode(stored.Payload).StateMachine);
+        Assert.Empty(StateFacts.Decode(stored.Payload).Aliases);
+    }
+
     [Fact]
     public void Position_view_sessions_and_tokens_come_back_from_the_store()
     {

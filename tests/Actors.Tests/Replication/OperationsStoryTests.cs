@@ -9,8 +9,6 @@ namespace Actors.Tests.ReplicationTests;
 /// <summary>Stories of operations on a group: restores that are not complete, and checks.</summary>
 public sealed class OperationsStoryTests
 {
-    private const string Machine = "Actors.TestKit";
-
     [Fact]
     public void A_partly_restored_group_reports_that_after_a_crash_of_all_nodes_and_the_restore_continues()
     {
@@ -86,13 +84,8 @@ public sealed class OperationsStoryTests
     }
 
     // The simulation wraps the state machine, and a backup names the machine by its type.
-    private static string MachineOf(Story story)
-    {
-        var refusal = story.Ended(story.Operate(story.Primary, Operation.BeginFileRestore(1, 1, "?"))).Reply!.Value.Error;
-        var machine = refusal[(refusal.LastIndexOf(' ') + 1)..];
-        Assert.StartsWith(Machine, machine, StringComparison.Ordinal);
-        return machine;
-    }
+    private static string MachineOf(Story story) =>
+        StateFacts.Of(story.Ended(story.Operate(story.Primary, Operation.Describe(looksForKeys: false))).Reply!.Value).StateMachine;
 
     private static Operation Chunk(long number, params (string Key, string Value)[] pairs)
     {

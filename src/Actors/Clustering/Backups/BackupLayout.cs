@@ -26,9 +26,6 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
         && (Map is null || (Map.TakenAfter(earlier.Map!.Version) is null && Map.Forgotten <= earlier.Map.Version
             && Map.LossAt == earlier.Map.LossAt));
 
-    /// <summary>The type of the user's state machine.</summary>
-    public string MachineOf(StateFacts owner) => Map is null ? owner.StateMachine : ShardMachine.InnerNameOf(owner.StateMachine);
-
     public override string ToString() => $"{BackupSelection.Of(Name, Map is not null)}";
 }
 
@@ -47,7 +44,7 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
         var root = await self.Root!.Table.ReadAsync().ConfigureAwait(false);
         Catalog.RequireSettled(root, self.Root.Local);
         var keyspaces = root.Keyspaces();
-        var retired = RetiredGroup.In(root).FindAll(each => each.IsRetired && selection.Includes(each.Name, each.IsKeyspace));
+        var retired = RetiredGroup.In(root).FindAll(each => each.IsRetired && selection.Includes(each.Name, each.IsKeyspace, DescriptorOf));
         var unfinished = selection.Scope is BackupScope.All ? RestoredCopy.UnfinishedIn(root) : [];
         List<DataSet> sets =
         [
@@ -78,8 +75,12 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
             : new BackupLayout(root, sets, unknown) { Unused = [.. retired.Select(each => each.Name), .. unused], Unfinished = unfinished };
 
         bool IsWanted(string name, bool isKeyspace) =>
-            selection.Includes(name, isKeyspace) && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live }
+            selection.Includes(name, isKeyspace, DescriptorOf)
+            && root.DefinitionOf(name, isKeyspace) is null or { State: DefinitionState.Live }
             && !unfinished.Exists(copy => copy.Name == name) && !retired.Exists(each => each.Is(name, isKeyspace));
+
+        // Only other nodes may have the journal. A restore then goes by the state machine that the backup has recorded.
+        GroupDescriptor DescriptorOf(GroupId group) => self.DescriptorOf(group) ?? GroupDescriptor.FromName(group, MachineNames.Journal);
     }
 
     /// <summary>The present map, unless an accepted loss may have set it back.</summary>

@@ -65,7 +65,7 @@ internal sealed class RestoreRun(
         _targets =
         [
             .. from part in _manifest.Parts
-               where options.Selection.Includes(part.Name, part.IsKeyspace)
+               where options.Selection.Includes(part)
                let name = options.As is null ? part.Name : options.As + part.Name[options.Selection.Name.Length..]
                select new RestoreTarget(self, held, part, name, stop) { IsOfWholeCluster = isWhole, Replaces = options.Replace },
         ];
@@ -238,5 +238,5 @@ internal sealed class RestoreRun(
         held.ChangeAsync(same => same, [record.ToRow(), .. rows]);
 
     private string WarningOf(RestoreTarget target) =>
-        (self.SettingsOf(new GroupId(target.Name))?.StateMachine() as IBackupAware)?.RestoreWarning ?? "";
+        self.DescriptorOf(new GroupId(target.Name))?.RestoreWarning ?? "";
 }

@@ -66,8 +66,12 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
         RequireHomes(set.Map?.Shards.Select(shard => shard.Home) ?? []);
         foreach (var facts in await Task.WhenAll(set.Owners.Select(DescribeAsync)).ConfigureAwait(false))
         {
-            if (set.MachineOf(facts) != part.StateMachine)
-                throw Refused($"{set} has the state machine {set.MachineOf(facts)}, and the backup needs {part.StateMachine}");
+            if (!facts.Machine.Accepts(part.StateMachine))
+            {
+                throw Refused($"{set} has the state machine {facts.Machine.Name}, and the backup needs {part.StateMachine}: "
+                    + MachineNames.RenameAdvice(part.StateMachine));
+            }
+
             if (facts.MachineLevel < part.MachineLevel)
                 throw Refused($"the state machine of {set} is at level {facts.MachineLevel}, and the backup needs {part.MachineLevel}");
             if (Replaces && !facts.TakesPlans)

@@ -13,7 +13,7 @@ internal static class SavedDefinitions
     {
         var marks = set.Owners.Where(cut.Marks.ContainsKey).Select(group => cut.Marks[group]).ToList();
         var created = cut.Layout.Root.DefinitionOf(set.Name, set.Map is not null);
-        return new SavedPart(set.Name, set.MachineOf(marks[0]), marks.Max(mark => mark.MachineLevel), marks.Max(mark => mark.Revision))
+        return new SavedPart(set.Name, marks[0].Machine.Name, marks.Max(mark => mark.MachineLevel), marks.Max(mark => mark.Revision))
         {
             Order = set.Map?.Order,
             Homes = [.. set.Map?.Shards.Select(shard => shard.Home).Where(home => home.Length > 0).Distinct() ?? []],

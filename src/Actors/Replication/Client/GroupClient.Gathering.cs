@@ -1,4 +1,3 @@
-using Actors.Membership;
 using Akka.Actor;
 
 namespace Actors.Replication.Client;
@@ -16,7 +15,7 @@ internal sealed partial class GroupClient
     private IActorRef? _echo;
     private bool _awaitsCallers;
 
-    private bool IsShard => _isShard ??= ShardNames.NumberOf(_group) > 0;
+    private bool IsShard => _isShard ??= GroupDescriptor.FromName(_group).Kind is GroupKind.Shard;
 
     /// <summary>With this many requests, a message is sent without waiting for answers.</summary>
     /// <remarks>So the calls travel in two halves. The processors work on one half while the disks sync the other half.</remarks>

@@ -9,6 +9,7 @@ namespace Actors.Replication.KeyValue;
 /// The revision of a key is the index of the command that wrote it last, so a put without condition reads nothing. The revisions of a key always
 /// grow, even when it is deleted and written again. Each change of a value publishes one event. See <c>docs/key-value.md</c>.
 /// </remarks>
+[StateMachineName(MachineNames.KeyValue)]
 public sealed partial class KeyValueMachine : IStateMachine, IQuotesData
 {
     private const int MaxNumberBytes = 20;    // the length of -9223372036854775808

@@ -96,7 +96,7 @@ public sealed partial class ReplicationNode
     {
         try
         {
-            return group.StateMachine().HighestLevel;
+            return GroupDescriptor.Of(group.Id, group.StateMachine).HighestLevel;
         }
         catch (Exception e)
         {

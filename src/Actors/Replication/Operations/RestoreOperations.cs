@@ -4,7 +4,8 @@ using Actors.Wire;
 namespace Actors.Replication.Operations;
 
 /// <summary>Applies the steps of a restore. Each step may be repeated, and returns <see cref="Restore.Next"/>.</summary>
-internal sealed class RestoreOperations(IStateMachine machine, StateSpace space, ApplyContext context, EventRing events)
+internal sealed class RestoreOperations(
+    IStateMachine machine, StateSpace space, ApplyContext context, EventRing events, StateIdentity identity)
 {
     /// <summary>The number of earlier keys that one entry removes.</summary>
     public const int KeysPerEntry = 1_000;
@@ -13,11 +14,39 @@ internal sealed class RestoreOperations(IStateMachine machine, StateSpace space,
         "the restore was given up, or a later one has begun: run it again at a node with the newest version";
 
     private static readonly byte[] ClearedKey = [StateSpace.CoreSpace, 8];
+    private static readonly byte[] BarrierKey = [StateSpace.CoreSpace, 10];
 
     private Restore? _last;
 
     /// <summary>Null when no restore is under way. The group serves nothing during a restore.</summary>
     public Restore? UnderWay => _last is { IsUnderWay: true } ? _last : null;
+
+    /// <summary>The log must be cut up to this index; usually 0.</summary>
+    /// <remarks>
+    /// Below <see cref="GroupLevel.DeclaredNames"/>, a restore compares the name of a class. After a rename, a new member that replays it
+    /// would refuse it, and lack its keys. Without these entries, the member gets the state.
+    /// </remarks>
+    public long ReplayBarrier { get; private set; }
+
+    /// <summary>Released programs did not record where a restore began. So any entry up to the applied one may be its beginning.</summary>
+    public void LoadBarrier(long applied)
+    {
+        if (_last is null)
+            return;
+        if (identity.IsLegacy)
+            ReplayBarrier = applied;
+        else if (space.GetFull(BarrierKey) is { } stored)
+            ReplayBarrier = BitConverter.ToInt64(stored);
+    }
+
+    /// <summary>Called for the entry that reaches <see cref="GroupLevel.DeclaredNames"/>. The barrier never moves after it.</summary>
+    public void FixBarrier(long index)
+    {
+        if (_last is null)
+            return;
+        ReplayBarrier = index;
+        space.Set(BarrierKey, BitConverter.GetBytes(index));
+    }
 
     /// <summary>Reads the progress, which is the end of the record under <see cref="Applier.PositionKey"/>.</summary>
     public void Load(ref ByteReader reader) => _last = reader.Bool() ? new Restore(reader.UInt128(), reader.Int64(), reader.Int64()) : null;
@@ -46,14 +75,16 @@ internal sealed class RestoreOperations(IStateMachine machine, StateSpace space,
     }
 
     /// <exception cref="CommandRejectedException">The group is not empty, or the backup does not fit it.</exception>
-    public long Begin(in Operation begin, string stateMachine)
+    public long Begin(in Operation begin, long index)
     {
         var isOfFile = begin.StateMachine.Length > 0 || space.LibraryLevel < GroupLevel.Backups;
         if (isOfFile)
         {
-            if (begin.StateMachine != stateMachine)
-                throw new CommandRejectedException($"the backup is of the state machine {begin.StateMachine}, the group has {stateMachine}");
-            return Close(begin, replaces: false);
+            identity.RequireFit(StateName.Parse(begin.StateMachine));
+            var next = Close(begin, replaces: false);
+            if (identity.IsLegacy)
+                ReplayBarrier = index;
+            return next;
         }
 
         // The restore of a cluster has checked the state machine, and has an id of its own. So a late beginning closes nothing.

@@ -15,13 +15,21 @@ internal sealed record StateFacts(string StateMachine, int MachineLevel, bool Is
 
     public bool TakesPlans => Level >= GroupLevel.RestorePlans;
 
-    public static StateFacts Of(in GroupReply reply)
+    /// <summary>All names of the state machine at the replica that has answered. Sessions and released programs have none.</summary>
+    public IReadOnlyList<string> Aliases { get; init; } = [];
+
+    /// <summary>For a shard, the names of the keyspace's state machine.</summary>
+    public MachineNames Machine => new(StateName.Parse(StateMachine).Machine, Aliases);
+
+    public static StateFacts Of(in GroupReply reply) => Decode(reply.Payload) with { Revision = reply.Index };
+
+    public static StateFacts Decode(ReadOnlyMemory<byte> bytes)
     {
-        var r = new ByteReader(reply.Payload);
+        var r = new ByteReader(bytes);
         return new(r.Text(), r.Byte(), r.Bool(), r.Bool(), r.Bool() ? new Restore(r.UInt128(), r.Int64(), 0) : null)
         {
-            Revision = reply.Index,
             Level = r.Remaining > 0 ? r.Byte() : GroupLevel.Backups,
+            Aliases = r.Remaining > 0 ? ByteReader.Array(ref r, sizeof(int), (ref each) => each.Text()) : [],
         };
     }
 
@@ -38,8 +46,13 @@ internal sealed record StateFacts(string StateMachine, int MachineLevel, bool Is
             w.Int64(Restoring.Next);
         }
 
-        if (Level > GroupLevel.Backups)
+        if (Level > GroupLevel.Backups || Aliases.Count > 0)
             w.Byte((byte)Level);
+        if (Aliases.Count == 0)
+            return;
+        w.Int32(Aliases.Count);
+        foreach (var alias in Aliases)
+            w.Text(alias);
     }
 }
 

@@ -10,6 +10,7 @@ namespace Actors.Replication.Order;
 /// The state has a pair for each run of entries that were ordered together, under the place of its last entry. For each node it has the latest incarnation, and the last number with a place.
 /// It also has the last place. Each number of an incarnation gets one place, so a request may be repeated. A request of an earlier incarnation is refused, even if it was only late.
 /// </remarks>
+[StateMachineName("Actors.Replication.Order.OrderMachine")]
 internal sealed class OrderMachine : IStateMachine
 {
     private const byte Runs = (byte)'r', Nodes = (byte)'n', Reach = (byte)'o';

@@ -19,7 +19,7 @@ internal sealed class ReplicatedOrderer(GroupId group, IActorRef node, long kept
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The name of the replicated group that orders the messages of <paramref name="user"/>.</summary>
-    public static GroupId NameFor(GroupId user) => new($"{ReservedGroups.Prefix}order.{user}");
+    public static GroupId NameFor(GroupId user) => new($"{ReservedGroups.OrderPrefix}{user}");
 
     /// <summary>The settings of the replicated group that orders the messages of <paramref name="user"/>, on its members.</summary>
     public static GroupSettings GroupFor(GroupId user, IReadOnlyList<NodeId> members, TimeSpan heartbeatInterval, TimeSpan electionTimeout) => new()

@@ -100,13 +100,17 @@ internal abstract partial class Replica
                 // This look-up only saves work. The one at the time of applying decides.
                 switch (_applier.Find(m.Session, request.Sequence, m.Lowest, out var known))
                 {
-                    case Seen.Duplicate: return new Reply(request.Kind, request.Sequence, m.Session, 0, known);
+                    case Seen.Duplicate:
+                        known = _applier.Identity.WithNames(Operations.Operation.KindOf(request), known);
+                        return new Reply(request.Kind, request.Sequence, m.Session, 0, known);
                     case Seen.OutOfWindow: return null;
                     case Seen.UnknownSession when m.Session.Index <= _applier.Position.Index: return Refused(m, request, Outcome.Expired, "the session has expired");
                 }
             }
         }
 
+        if (_applier.Identity.RefusalOf(request) is { } misfit)
+            return Refused(m, request, misfit.Outcome, misfit.Reason);
         var changesKeys = request.Kind is RequestKind.Command || Operations.Operation.IsOfBacklog(request.Payload.Span);
         if (changesKeys && _applier.WhyClosed() is { } closed)
             return Refused(m, request, Outcome.Unavailable, closed);

@@ -23,10 +23,14 @@ internal abstract partial class Replica
         }
     }
 
+    private bool OwesCut => _log.Base.Position.Index < _applier.ReplayBarrier;
+
     protected void CutLog()
     {
         if (_records.Genesis.IsEmpty)
             return;
+        if (OwesCut)
+            _log.CutAll(Math.Min(_applier.ReplayBarrier, MayCutUpTo));
         _log.Cut(MayCutUpTo);
         Save();
     }

@@ -197,6 +197,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _commit = _applier.Position.Index;
         InvariantViolation.Require(commit <= _log.Last.Index, $"entries up to {commit} were committed here, the log ends at {_log.Last}");
         CommitUpTo(commit);
+        if (OwesCut)
+            CutLog();
         EraseWhenDue();
     }
 

@@ -58,7 +58,8 @@ internal sealed class Applier
         Events = new EventRing(eventsKept);
         _context = new Context(this);
         _published = new PendingEvents(Events);
-        _restores = new RestoreOperations(machine, space, _context, Events);
+        Identity = new StateIdentity(machine, space);
+        _restores = new RestoreOperations(machine, space, _context, Events, Identity);
         _backups = new BackupOperations(machine, space, _context, _restores);
         _backlog = new BacklogOperations(space, _context, _published, _restores);
     }
@@ -108,8 +109,13 @@ internal sealed class Applier
     /// </summary>
     public long Revision => Position.Index + _revisionsAhead;
 
-    /// <summary>The name of the state machine, usually its type.</summary>
-    public string StateMachine => _machine is INamedMachine named ? named.NameOf(_space) : _machine.GetType().FullName!;
+    public StateIdentity Identity { get; }
+
+    /// <inheritdoc cref="StateIdentity.Name"/>
+    public string StateMachine => Identity.Name.ToString();
+
+    /// <inheritdoc cref="RestoreOperations.ReplayBarrier"/>
+    public long ReplayBarrier => _restores.ReplayBarrier;
 
     /// <inheritdoc cref="RestoreOperations.UnderWay"/>
     public Restore? Restoring => _restores.UnderWay;
@@ -177,6 +183,7 @@ internal sealed class Applier
         }
 
         _isDeleted = Level >= GroupLevel.Deletions && _space.GetFull(DeletedKey) is not null;
+        _restores.LoadBarrier(Position.Index);
         _backups.Load();
         _backlog.Load();
         _sessions.LoadFrom(_space);
@@ -227,6 +234,8 @@ internal sealed class Applier
                 return _sessions.Open(SessionOf(entry), Timestamp, Limits.MaxSessions)
                     ? new Applied(Outcome.Ok, default, Revision, "")
                     : new Applied(Outcome.Overloaded, default, 0, AllInUse);
+            case EntryKind.Operation:
+                return Identity.WithNames(Operation.KindOf(entry), ApplyCommand(entry));
             default:
                 return ApplyCommand(entry);
         }
@@ -304,7 +313,10 @@ internal sealed class Applier
     {
         var lostBefore = Terms?.LostAt ?? 0;
         var owesJump = !JumpsAfterLoss && View is { Losses.Count: > 0 };        // a lost group begins again at the first level
+        var wasLegacy = Identity.IsLegacy;
         _space.Set(TermsKey, Adopt(entry.Payload).Encode());
+        if (wasLegacy && !Identity.IsLegacy)
+            _restores.FixBarrier(entry.Index);
         var isNewLoss = Terms!.LostAt > lostBefore;
         if (isNewLoss || owesJump)
             JumpAfterLoss();
@@ -437,12 +449,12 @@ internal sealed class Applier
         {
             case OperationKind.Point or OperationKind.Check: _restores.RequireNoneUnderWay(); break;
             case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;
-            case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, StateMachine)); break;
+            case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, Position.Index)); break;
             case OperationKind.RestoreChunk: _reply.Int64(_restores.Add(operation)); break;
             case OperationKind.EndRestore: _reply.Int64(_restores.End(operation)); break;
             case OperationKind.Advance: _context.ContinueFrom(operation.Revision); break;
-            case OperationKind.Describe: _backups.Describe(operation.LooksForKeys, StateMachine).Write(_reply); break;
-            case OperationKind.Hold: _backups.Hold(operation.Backup, StateMachine).Write(_reply); break;
+            case OperationKind.Describe: _backups.Describe(operation.LooksForKeys, Identity.StoredName).Write(_reply); break;
+            case OperationKind.Hold: _backups.Hold(operation.Backup, Identity.StoredName).Write(_reply); break;
             case OperationKind.Release: _backups.Release(operation, Position.Index); break;
             case OperationKind.BacklogSteps: _backlog.TakeSteps(operation, _reply); break;
             case OperationKind.BacklogReview: _backlog.Review(operation).Write(_reply); break;

@@ -45,8 +45,10 @@ internal static class ClientHealth
         client.View.WhyWaits(group) is [_, ..] why ? why
         : TroubleOf(group, await client.Node.ClientOf(client.View.Copy.PresentOf(group)).StatusAsync(Limit).ConfigureAwait(false))));
 
-    private static string TroubleOf(GroupId group, IEnumerable<ReplicaStatus> answers) =>
-        answers.FirstOrDefault(ReplicaStatus.Leads) is not { Condition: var condition } ? $"{group}: no leader answers"
-        : condition is RestoreRecord.Awaited || condition.StartsWith(Restore.Partial, StringComparison.Ordinal) ? $"{group}: {condition}"
-        : "";
+    private static string TroubleOf(GroupId group, IEnumerable<ReplicaStatus> answers)
+    {
+        if (answers.FirstOrDefault(ReplicaStatus.Leads) is not { } leader)
+            return $"{group}: no leader answers";
+        return leader.HasAny(ReplicaCondition.AwaitsRestore | ReplicaCondition.Restoring) ? $"{group}: {leader.Condition}" : "";
+    }
 }

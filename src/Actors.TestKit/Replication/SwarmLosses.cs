@@ -97,7 +97,7 @@ internal sealed class SwarmLosses
         }
 
         _client.Until(_client.IsWhole);
-        if (_group.Nodes.Any(node => _client.Own(node)?.Condition.Contains("put aside", StringComparison.Ordinal) == true))
+        if (_group.Nodes.Any(node => _client.Own(node)?.HasAny(ReplicaCondition.EntriesAside) == true))
             _simulation.Reached(PutAside);
     }
 

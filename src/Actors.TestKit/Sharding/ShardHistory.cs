@@ -154,7 +154,7 @@ internal sealed class ShardHistory(World world, ShardMap founded)
 
         public void OnRestored(ApplyContext context) => shard.OnRestored(context);
 
-        public string ConditionOf(IStateReader state) => shard.ConditionOf(state);
+        public string? RangeDoubtIn(IStateReader state) => shard.RangeDoubtIn(state);
 
         private RangeOwner OwnerIn(IStateReader state)
         {

@@ -151,7 +151,7 @@ internal sealed class ClusterRoot : IShardNodes
     private async Task SurveyAsync(GroupId group)
     {
         var answers = (await StatusAsync(group).ConfigureAwait(false)).Where(each => each.Role is not ReplicaRole.OutOfService).ToList();
-        if (answers.Exists(each => each.Purge is null))
+        if (answers.Exists(each => each.HighestLevel < GroupLevel.MetadataGroup))
             Local.IsReleased = true;
         var asked = _self.SettingsOf(group) is { HasDefaultMembers: false } named && group == GroupSettings.Directory
             ? named.InitialMembers

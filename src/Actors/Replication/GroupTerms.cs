@@ -25,6 +25,7 @@ internal static class GroupLevel
 {
     public const int First = 1;
     public const int Modes = 3;
+    public const int MetadataGroup = 4;
     public const int Purges = 4;
     public const int LosslessJson = 4;
     public const int Projections = 4;

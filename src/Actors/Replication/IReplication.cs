@@ -101,6 +101,17 @@ public sealed record ReplicaStatus(
 
     internal ReplicaLoad Load { get; init; }
 
+    internal ReplicaCondition Conditions { get; init; }
+
+    /// <summary>The group's <see cref="GroupLevel"/>. Null without a working replica, and from an older version.</summary>
+    internal int? Level { get; init; }
+
+    /// <summary>The highest <see cref="GroupLevel"/> that the node's program knows.</summary>
+    internal int HighestLevel { get; init; } = GroupLevel.Newest;
+
+    /// <summary>The node's <see cref="IStateMachine.HighestLevel"/>; null when it does not report it.</summary>
+    internal int? HighestMachineLevel { get; init; }
+
     /// <summary>The level of the state machine in the group. From a node outside the group, the highest level that it knows.</summary>
     internal int MachineLevel { get; init; } = GroupLevel.First;
 
@@ -115,6 +126,8 @@ public sealed record ReplicaStatus(
 
     /// <summary>The time from the question to this answer, at the node that asked.</summary>
     internal TimeSpan RoundTrip { get; init; }
+
+    internal bool HasAny(ReplicaCondition conditions) => (Conditions & conditions) != 0;
 
     internal static bool Leads(ReplicaStatus replica) => replica.Role is ReplicaRole.Primary or ReplicaRole.Head;
 

@@ -47,8 +47,8 @@ internal interface ILossAware
     {
     }
 
-    /// <summary>What an operator should know about the state, in one line; usually nothing.</summary>
-    string ConditionOf(IStateReader state) => "";
+    /// <summary>The line for <see cref="ReplicaCondition.RangeInDoubt"/>; usually null.</summary>
+    string? RangeDoubtIn(IStateReader state) => null;
 }
 
 /// <summary>A state machine with replies that may repeat stored data. Sessions and tokens keep replies, so a purge shortens them.</summary>

@@ -46,6 +46,8 @@ public sealed record ReplicationEnvironment
     /// <summary>For <see cref="ReplicaStatus.Fault"/>; usually empty.</summary>
     internal string DiskFault => DiskWatch is { IsStuck: true } ? Storage.DiskWatch.Stuck : "";
 
+    internal ReplicaCondition DiskCondition => DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
+
     /// <summary>The references to the other nodes.</summary>
     public required IPeers Peers { get; init; }
 

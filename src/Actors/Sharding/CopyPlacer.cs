@@ -1,7 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
-using Actors.Storage;
 
 namespace Actors.Sharding;
 
@@ -100,7 +99,7 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
     {
         var replicas = await group(id).StatusAsync(Patience, asksAll).ConfigureAwait(false);
         var primary = ReplicaStatus.LeaderIn(replicas);
-        replicas = [.. replicas.Where(replica => !replica.Fault.EndsWith(DiskWatch.Stuck, StringComparison.Ordinal))];
+        replicas = [.. replicas.Where(replica => !replica.HasAny(ReplicaCondition.DiskStuck))];
         var able = replicas.Where(
             each => each is not { Role: ReplicaRole.Outside, Purge: not null } || !(each.MachineLevel < primary?.MachineLevel));
         IReadOnlyList<NodeId> members = primary?.Members ?? [];
@@ -113,9 +112,9 @@ internal sealed class CopyPlacer(Func<GroupId, GroupHandle> group, TimeProvider 
             var placed = new PlacedShard(id, primary?.Node ?? default, members, primary?.Nodes is { Count: > 0 } nodes ? nodes : members, primary?.Learners.Count > 0 || _joining.ContainsKey(id)) { EntriesPerSecond = primary?.EntriesPerSecond ?? 0 };
             placed = placed with { Learners = primary?.Learners ?? [] };
             return new ShardLook(
-                placed, [.. able.Select(replica => replica.Node)], primary?.Condition == ShardMachine.InDoubt, primary?.StateBytes ?? 0)
+                placed, [.. able.Select(replica => replica.Node)], primary?.HasAny(ReplicaCondition.RangeInDoubt) is true, primary?.StateBytes ?? 0)
             {
-                IsRestoring = primary?.Condition.StartsWith(Replication.Operations.Restore.Partial, StringComparison.Ordinal) is true,
+                IsRestoring = primary?.HasAny(ReplicaCondition.Restoring) is true,
             };
         }
     }

@@ -88,7 +88,7 @@ internal sealed partial class ShardMachine(
 
     public void OnRestored(ApplyContext context) => _range.OnLoss(context);
 
-    public string ConditionOf(IStateReader state) => _range.OwnerIn(state).IsInDoubt ? InDoubt : "";
+    public string? RangeDoubtIn(IStateReader state) => _range.OwnerIn(state).IsInDoubt ? InDoubt : null;
 
     // Keys and values are stored under their places, so that a scan finds them.
     private void RequirePlace(byte[] space)

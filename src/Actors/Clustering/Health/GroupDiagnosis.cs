@@ -1,6 +1,5 @@
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Sharding;
 
 namespace Actors.Clustering;
 
@@ -102,10 +101,10 @@ internal sealed class GroupDiagnosis
                 + (absent.Count > 0 ? $"start {Names(absent)}" : $"actors join NODE --group {Name}"));
         }
 
-        // Entries that were put aside are the only condition with which a leader serves.
-        return _newest is { Condition.Length: > 0 } && (_newest.Purge is { Aside: 0 } || _newest.Condition is ShardMachine.InDoubt)
-            ? Stuck(TroubleKind.Waiting, $"waits: {_newest.Condition}")
-            : HasLeader ? null
+        if (_newest!.HasAny(ReplicaCondition.Blocking))
+            return Stuck(TroubleKind.Waiting, $"waits: {_newest.Condition}");
+        return HasLeader
+            ? null
             : Stuck(TroubleKind.Waiting, $"has no leader yet: if that lasts, check the network between {Names(Members)}");
     }
 

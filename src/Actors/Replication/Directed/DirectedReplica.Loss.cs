@@ -48,9 +48,9 @@ internal abstract partial class DirectedReplica
 
     // ---- A loss of the directory ----
 
-    protected override string Condition => _talk.Awaited.Count > 0 && !_serving
+    protected override string? ProtocolWait => _talk.Awaited.Count > 0 && !_serving
         ? $"the directory has lost a part of its records, and waits for {string.Join(", ", _talk.Awaited.Select(id => id.Node))}, which may know of a later view: start it, or decide without it (accept-loss)"
-        : base.Condition;
+        : null;
 
     private void TellDirectory()
     {

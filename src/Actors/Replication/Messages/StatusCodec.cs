@@ -5,6 +5,7 @@ using Actors.Wire;
 namespace Actors.Replication;
 
 /// <summary>The byte layout of a <see cref="ReplicaStatus"/>. The status must end its message, because its last fields may be missing.</summary>
+/// <remarks>Append no field: see <see cref="StatusLabels"/>.</remarks>
 internal static class StatusCodec
 {
     public static void Write(ByteWriter w, ReplicaStatus status)
@@ -19,8 +20,9 @@ internal static class StatusCodec
         Fields.WriteNodes(w, status.Members);
         Fields.WriteNodes(w, status.Learners);
         w.Text(status.Fault);
-        w.Int32(status.Labels.Count);
-        foreach (var (name, value) in status.Labels)
+        var labels = StatusLabels.Pack(status);
+        w.Int32(labels.Count);
+        foreach (var (name, value) in labels)
         {
             w.Text(name);
             w.Text(value);
@@ -72,7 +74,10 @@ internal static class StatusCodec
         w.Int64(status.Load.SyncTime.Ticks);
     }
 
-    public static ReplicaStatus Read(ref ByteReader r, GroupId group)
+    public static ReplicaStatus Read(ref ByteReader r, GroupId group) => StatusLabels.Unpack(ReadFields(ref r, group));
+
+    // Each release ends its status at another field. That shows the highest level of a program that does not report it.
+    private static ReplicaStatus ReadFields(ref ByteReader r, GroupId group)
     {
         var node = Fields.ReadNode(ref r);
         var role = (ReplicaRole)r.Byte();
@@ -94,7 +99,7 @@ internal static class StatusCodec
             IsLossy = r.Bool(),
         };
         if (r.Remaining == 0)
-            return status;      // from the first release
+            return status with { HighestLevel = GroupLevel.First };
         status = status with { Nodes = Fields.ReadNodes(ref r), StateBytes = r.Int64(), EntriesPerSecond = BitConverter.Int64BitsToDouble(r.Int64()) };
         if (r.Bool())
         {
@@ -102,7 +107,10 @@ internal static class StatusCodec
             status = status with { Load = new ReplicaLoad(r.Int64(), r.Int64(), r.Int64(), new TimeSpan(r.Int64())) };
         }
 
-        if (r.Remaining == 0 || !r.Bool())
+        if (r.Remaining == 0)
+            return status with { HighestLevel = GroupLevel.Modes };
+        status = status with { HighestLevel = GroupLevel.Purges };
+        if (!r.Bool())
             return status;
         status = status with { Purge = new PurgeStatus(r.Int64(), r.Text(), r.Bool(), r.Int64()), MachineLevel = r.Byte() };
         if (r.Int64() is var wall and > 0 && wall <= DateTimeOffset.MaxValue.UtcTicks)

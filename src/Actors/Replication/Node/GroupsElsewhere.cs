@@ -63,6 +63,9 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<G
     private ReplicaStatus Status(GroupId group) =>
         new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], environment.DiskFault, environment.Labels)
         {
+            Conditions = environment.DiskCondition,
+            HighestLevel = environment.LevelKnown,
+            HighestMachineLevel = machineLevel(group),
             MachineLevel = machineLevel(group),
             WallClock = environment.Clock.UtcNow,
             Purge = new PurgeStatus(0, "", HasData: environment.Store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null, 0),

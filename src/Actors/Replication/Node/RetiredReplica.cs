@@ -24,6 +24,7 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
         {
             case StatusRequest m:
                 var status = new ReplicaStatus(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], fault, environment.Labels);
+                status = status with { Conditions = environment.DiskCondition, HighestLevel = environment.LevelKnown };
                 if (environment.DiskFault is [_, ..] ofDisk)
                     status = status with { Fault = $"{fault}; {ofDisk}" };
                 environment.Peers.Client(m.ReplyTo).Tell(new StatusReply(group, m.Number, status));

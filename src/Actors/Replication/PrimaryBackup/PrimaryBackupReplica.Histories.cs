@@ -14,9 +14,9 @@ internal sealed partial class PrimaryBackupReplica
 {
     private bool HasRivals => _history.Rivals.Count > 0;
 
-    protected override string Condition
+    protected override string? ProtocolWait
         => HasRivals ? $"the group went on in two ways after accepted losses, at {_history.Known[^1].At} and at {_history.Rivals[^1].At}: nothing is served until an operator chooses one (accept-loss --from NODE)"
-        : WhyWritesWait() ?? base.Condition;
+        : WhyWritesWait();
 
     protected override ReplicationMessage WithLosses(ReplicationMessage message)
         => _settings.IsLossy || message is not ReplicaMessage between || _history.Known.Count == 0 ? message : between with { Losses = _history.Known };
@@ -66,7 +66,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         if (!_history.AddRivals(m.Losses!))
             return;
-        _logger.Error("[{0}] {1} and {2}: {3}", _settings.Id, _environment.Node, m.From.Node, Condition);
+        _logger.Error("[{0}] {1} and {2}: {3}", _settings.Id, _environment.Node, m.From.Node, ProtocolWait);
         EnterParted();
     }
 

@@ -347,11 +347,25 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected void OnStatusRequest(StatusRequest m) => Reply(m.ReplyTo, new StatusReply(_settings.Id, m.Number, Status()));
 
-    /// <summary>Anything else that an operator should know about this replica, in one line.</summary>
-    protected virtual string Condition => _applier.Condition is { Length: > 0 } condition ? condition
-        : IsClosed && IsOverdue ? "a change of the protocol waits for the directory's decision"
-        : _history.Aside > 0 ? $"{_history.Aside} committed entries that only this replica had are put aside"
-        : "";
+    /// <summary>What the protocol waits for before the group takes writes again, in one line; usually null.</summary>
+    protected virtual string? ProtocolWait => null;
+
+    /// <summary>The conditions of this replica, each with its line for an operator. The most important one comes first.</summary>
+    private IEnumerable<(ReplicaCondition Flag, string Line)> Conditions()
+    {
+        if (ProtocolWait is { } wait)
+            yield return (ReplicaCondition.WritesWait, wait);
+        if (_applier.Restoring is { } restore)
+            yield return (ReplicaCondition.Restoring, restore.Line);
+        else if (_applier.WhyClosed() is { } closed)
+            yield return (ReplicaCondition.AwaitsRestore, closed);
+        else if (_applier.RangeDoubt is { } doubt)
+            yield return (ReplicaCondition.RangeInDoubt, doubt);
+        if (IsClosed && IsOverdue)
+            yield return (ReplicaCondition.ChangeWaits, "a change of the protocol waits for the directory's decision");
+        if (_history.Aside > 0)
+            yield return (ReplicaCondition.EntriesAside, $"{_history.Aside} committed entries that only this replica had are put aside");
+    }
 
     protected ReplicaStatus Status() => new(
         _settings.Id,
@@ -367,7 +381,11 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _environment.DiskFault,
         _environment.Labels)
     {
-        Condition = Condition,
+        Condition = Conditions().Select(each => each.Line).FirstOrDefault(""),
+        Conditions = Conditions().Aggregate(_environment.DiskCondition, (all, each) => all | each.Flag),
+        Level = _applier.Level,
+        HighestLevel = _environment.LevelKnown,
+        HighestMachineLevel = _wanted.MachineLevel,
         Check = _check,
         LastEpoch = _log.Last.Epoch,
         Losses = _losses,

@@ -131,8 +131,8 @@ internal sealed class Applier
 
     public bool TakesSteps => Level >= GroupLevel.Backlogs && Restoring is null && !_isDeleted;
 
-    /// <summary>What an operator should know about the state, in one line; usually nothing.</summary>
-    public string Condition => Restoring?.Line ?? WhyClosed() ?? (_machine as ILossAware)?.ConditionOf(_space) ?? "";
+    /// <inheritdoc cref="ILossAware.RangeDoubtIn"/>
+    public string? RangeDoubt => (_machine as ILossAware)?.RangeDoubtIn(_space);
 
     /// <summary>The share of their limit that idempotency tokens take, from 0 to 1.</summary>
     public double TokenUsage => View is null ? 0 : Math.Max((double)_tokens.Count / Limits.MaxTokens, Terms is null ? 0 : (double)_tokens.Bytes / Terms.MaxTokenBytes);

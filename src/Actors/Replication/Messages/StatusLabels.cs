@@ -1,0 +1,66 @@
+using System.Globalization;
+
+namespace Actors.Replication;
+
+/// <summary>Carries the newer fields of a <see cref="ReplicaStatus"/> among its labels, which all versions can read.</summary>
+/// <remarks>They cannot be appended, because a released program takes any 40 further bytes for a backlog.</remarks>
+internal static class StatusLabels
+{
+    private const string Conditions = "actors.conditions";
+    private const string Level = "actors.level";
+    private const string HighestLevel = "actors.highest-level";
+    private const string HighestMachineLevel = "actors.highest-machine-level";
+
+    /// <summary>The labels of the node, followed by the fields.</summary>
+    public static List<KeyValuePair<string, string>> Pack(ReplicaStatus status)
+    {
+        List<KeyValuePair<string, string>> labels = [.. status.Labels];
+        Add(Conditions, (int)status.Conditions);
+        Add(Level, status.Level);
+        Add(HighestLevel, status.HighestLevel);
+        Add(HighestMachineLevel, status.HighestMachineLevel);
+        return labels;
+
+        void Add(string name, int? value)
+        {
+            if (value is { } number)
+                labels.Add(new(name, number.ToString(CultureInfo.InvariantCulture)));
+        }
+    }
+
+    /// <summary>Moves the fields out of the labels. For an older node, it derives them as far as possible.</summary>
+    public static ReplicaStatus Unpack(ReplicaStatus status)
+    {
+        var labels = status.Labels.ToDictionary();
+        int? highestOfOutsider = status is { Role: ReplicaRole.Outside, Purge: not null } ? status.MachineLevel : null;
+        return status with
+        {
+            Conditions = (ReplicaCondition?)Take(Conditions) ?? OfFault(status.Fault) | OfCondition(status.Condition),
+            Level = Take(Level),
+            HighestLevel = Take(HighestLevel) ?? status.HighestLevel,
+            HighestMachineLevel = Take(HighestMachineLevel) ?? highestOfOutsider,
+            Labels = labels,
+        };
+
+        int? Take(string name)
+        {
+            labels.Remove(name, out var text);
+            return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+        }
+    }
+
+    // The texts below are those of the released programs. They must not follow later changes of the wording.
+    private static ReplicaCondition OfFault(string text) =>
+        text.EndsWith("the disk takes no writes", StringComparison.Ordinal) ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
+
+    private static ReplicaCondition OfCondition(string text) => text switch
+    {
+        "" => ReplicaCondition.None,
+        "the cluster serves nothing until the backup of actors.restore-from is restored" => ReplicaCondition.AwaitsRestore,
+        "a change of the protocol waits for the directory's decision" => ReplicaCondition.ChangeWaits,
+        _ when text.StartsWith("the group holds only a part of a backup", StringComparison.Ordinal) => ReplicaCondition.Restoring,
+        _ when text.StartsWith("the shard may have lost a decision", StringComparison.Ordinal) => ReplicaCondition.RangeInDoubt,
+        _ when text.EndsWith("are put aside", StringComparison.Ordinal) => ReplicaCondition.EntriesAside,
+        _ => ReplicaCondition.WritesWait,
+    };
+}

@@ -1,0 +1,33 @@
+namespace Actors.Replication;
+
+/// <summary>What is unusual about a replica. Code decides by these flags. <see cref="ReplicaStatus.Condition"/> is for people.</summary>
+/// <remarks>The numbers are sent to other nodes, so they never change.</remarks>
+[Flags]
+internal enum ReplicaCondition
+{
+    None = 0,
+
+    /// <summary>The disk of the node takes no writes.</summary>
+    DiskStuck = 1,
+
+    /// <summary>The group holds only a part of a backup.</summary>
+    Restoring = 2,
+
+    /// <summary>The cluster waits for the backup of <c>actors.restore-from</c>.</summary>
+    AwaitsRestore = 4,
+
+    /// <summary>A shard waits until the map confirms its range. It is not set before a restore has ended.</summary>
+    RangeInDoubt = 8,
+
+    /// <summary>A change of the protocol waits for the directory.</summary>
+    ChangeWaits = 16,
+
+    /// <summary>The replica has put entries aside after an accepted loss. It still serves.</summary>
+    EntriesAside = 32,
+
+    /// <summary>The protocol waits for a member, or for an operator's decision.</summary>
+    WritesWait = 64,
+
+    /// <summary>With any of these, the group takes no writes.</summary>
+    Blocking = Restoring | AwaitsRestore | RangeInDoubt | ChangeWaits | WritesWait,
+}

@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Sharding;
@@ -55,12 +56,12 @@ internal sealed class KeyspaceOperator(Simulation simulation, KeyspaceSettings s
     public async Task<bool> IsBalancedAsync(ClusterNode node)
     {
         var drained = (await node.Admin.GetBalanceAsync().ConfigureAwait(false)).Drained;
-        var survey = await node.Balancers[0].SurveyAsync().ConfigureAwait(false);
-        if (survey.Plan().Count > 0 || !survey.Looks.All(IsWhole))
+        var surveys = await node.ShardPlacer!.SurveyAsync().ConfigureAwait(false);
+        if (node.ShardPlacer.PlacementOf(surveys).Plan().Count > 0 || !surveys[0].Shards.All(IsWhole))
             return false;
-        var shards = survey.Looks.Select(look => look.Shard).ToList();
+        var shards = surveys[0].Shards.Select(look => look.Group).ToList();
         var held = settings.Nodes.Except(drained).Select(other => shards.Count(shard => shard.Members.Contains(other))).ToList();
-        var places = string.Join("; ", shards.Select(shard => $"{shard.Group} on {string.Join(", ", shard.Members)}"));
+        var places = string.Join("; ", shards.Select(shard => $"{shard.Id} on {string.Join(", ", shard.Members)}"));
         simulation.World.Require(
             shards.TrueForAll(shard => shard.Members.Count == settings.CopiesWanted && !shard.Members.Intersect(drained).Any())
                 && held.Max() - held.Min() <= 1,
@@ -69,8 +70,8 @@ internal sealed class KeyspaceOperator(Simulation simulation, KeyspaceSettings s
         return true;
     }
 
-    private bool IsWhole(ShardLook look) =>
-        look.Shard is { IsChanging: false, Primary.IsNone: false } shard && shard.Members.Count == shard.Nodes.Count
+    private bool IsWhole(GroupSurvey look) =>
+        look.Group is { IsSettled: true } shard && shard.Members.Count == shard.Nodes.Count
         && settings.Nodes.All(look.Answered.Contains);
 
     private async Task DrainAnotherAsync(IClusterAdmin admin, SeededRandom random)

@@ -140,8 +140,11 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         }
     }
 
-    public Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default) =>
-        BalancerOf(shard, cancellation).WhyAsync(shard).WaitAsync(cancellation);
+    public Task<string> ExplainAsync(GroupId shard, CancellationToken cancellation = default)
+    {
+        _ = BalancerOf(shard, cancellation);
+        return self.ShardPlacer!.WhyAsync(shard).WaitAsync(cancellation);
+    }
 
     public async Task<BalanceStatus> GetBalanceAsync(CancellationToken cancellation = default)
     {

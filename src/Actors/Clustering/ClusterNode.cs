@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Actors.Balancing;
 using Actors.Broadcast;
 using Actors.GroupDirectory;
 using Actors.Membership;
@@ -84,6 +85,9 @@ internal sealed class ClusterNode
     /// <summary>One for each keyspace of <see cref="AddKeyspace"/>.</summary>
     public IReadOnlyList<ShardBalancer> Balancers => _balancers;
 
+    /// <summary>Null before the first <see cref="AddKeyspace"/>.</summary>
+    public ShardPlacer? ShardPlacer { get; private set; }
+
     /// <summary>The operator's wishes for all keyspaces.</summary>
     public BalanceSwitch Balance => new(new ClusterTable(Connect(ShardMaps.Group)));
 
@@ -123,11 +127,16 @@ internal sealed class ClusterNode
             ShareNearCopies(keyspace, settings.RegionAround(Id));
         Replication.AddKeyspace(keyspace);
         Root?.Greeter.AddKeyspace(settings.Name, settings.Nodes.Contains(Id));
-        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log) { Self = Id, Cluster = Root }.Start(jobs);
+        ShardPlacer ??= StartShardPlacer(settings.Pace);
+        new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log)
+        {
+            Self = Id,
+            Cluster = Root,
+            FirstMapOf = ShardPlacer.FirstMapOf,
+        }.Start(jobs);
 
-        var balancer = new ShardBalancer(settings, keyspace, Balance, _parts.ReplaceAfter, jobs, _parts.Log) { Cluster = Root };
+        var balancer = new ShardBalancer(settings, keyspace, _parts.ReplaceAfter, jobs, _parts.Log) { Cluster = Root };
         _balancers = [.. _balancers, balancer];
-        RepeatAsLeader(ShardMaps.Group, $"balance {settings.Name}", settings.Pace.Balance, balancer.BalanceAsync, balancer.Rest, jobs);
         RepeatAsLeader(ShardMaps.Group, $"look for hand-overs in {settings.Name}", settings.Pace.HandOver, _ =>
         {
             balancer.HandOver();
@@ -267,6 +276,13 @@ internal sealed class ClusterNode
         Root = Root?.Local,
         IsReplaced = Root is null ? null : Root.Local.IsReplaced,
     });
+
+    private ShardPlacer StartShardPlacer(ShardPace pace)
+    {
+        var placer = new ShardPlacer(() => _balancers, new Placer(ClientOf, Time, _parts.Log), Balance, Root, Time);
+        RepeatAsLeader(ShardMaps.Group, "place the shards", pace.Balance, placer.PlaceAsync, placer.Rest);
+        return placer;
+    }
 
     private void OnRole(GroupId group, ReplicaRole role)
     {

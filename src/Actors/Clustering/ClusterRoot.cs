@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Sharding;
@@ -58,11 +59,16 @@ internal sealed class ClusterRoot : IShardNodes
 
     public IEnumerable<NodeId> Leaving => Local.Copy.Nodes.Values.Where(node => node.IsLeaving).Select(node => node.Name);
 
+    public IReadOnlyList<(GroupId Group, NodeId Node)> Copies => RecordedLoad.CopiesIn(Local.Copy);
+
+    public JoinBudget Joins => RecordedLoad.JoinsIn(Local.Copy);
+
     public void Start()
     {
         Greeter.Start();
         Backups.Start();
-        var placer = new GroupPlacer(_self, Local, Greeter.Keeper, _parts.ReplaceAfter, _parts.Log);
+        var placer = new GroupPlacer(
+            new Placer(_self.ClientOf, _self.Time, _parts.Log), Local, Greeter.Keeper, _self.Time, _parts.ReplaceAfter);
         var moved = new MovedCopies(_self, Local, _parts.Disk!.Store);
         _self.RepeatAsLeader(ReservedGroups.Root, "place the groups", Pause, _ => placer.PlaceAsync());
         _self.RepeatAsLeader(ReservedGroups.Root, "end decommissions", 2 * Pause, _ => Decommissions.EndAsync());
@@ -127,7 +133,7 @@ internal sealed class ClusterRoot : IShardNodes
     }
 
     private Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group) =>
-        _self.ClientOf(group).StatusAsync(CopyPlacer.Patience, asksAll: true);
+        _self.ClientOf(group).StatusAsync(Placer.StatusTimeout, asksAll: true);
 
     private async Task LookUpSeedsAsync(CancellationToken stop)
     {

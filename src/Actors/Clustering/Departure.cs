@@ -1,7 +1,7 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
-using Actors.Sharding;
 
 namespace Actors.Clustering;
 
@@ -17,7 +17,7 @@ internal sealed record Departure(string? Obstacle, ReplicaStatus? Leader = null,
     /// <summary>It can when it has all its copies without the node, and each of them knows that the removal is committed.</summary>
     public static async Task<Departure> CheckAsync(GroupHandle group, PlaceRecord record, NodeId node)
     {
-        var replicas = await group.StatusAsync(CopyPlacer.Patience).ConfigureAwait(false);
+        var replicas = await group.StatusAsync(Placer.StatusTimeout).ConfigureAwait(false);
         var hadNode = record.Nodes.Contains(node) || record.Left.Contains(node) || replicas.Any(replica => replica.Nodes.Contains(node));
         if (!hadNode || replicas.Count == 0)
             return new Departure(record.Nodes.Contains(node) ? "no running node has it in its settings" : null, null, replicas.Count == 0);
@@ -31,7 +31,7 @@ internal sealed record Departure(string? Obstacle, ReplicaStatus? Leader = null,
         if (Unaware(replicas).Count > 0)
         {
             await Task.Delay(CommitPause, group.Time).ConfigureAwait(false);
-            replicas = await group.StatusAsync(CopyPlacer.Patience).ConfigureAwait(false);
+            replicas = await group.StatusAsync(Placer.StatusTimeout).ConfigureAwait(false);
         }
 
         return new Departure(Unaware(replicas) is [_, ..] late ? $"{string.Join(", ", late)} must still confirm the move" : null, leader);

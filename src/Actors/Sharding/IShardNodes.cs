@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 
 namespace Actors.Sharding;
@@ -7,6 +8,11 @@ internal interface IShardNodes
 {
     /// <summary>The nodes that are being decommissioned, or have been.</summary>
     IEnumerable<NodeId> Leaving { get; }
+
+    /// <summary>See <see cref="Placement.Recorded"/>.</summary>
+    IReadOnlyList<(GroupId Group, NodeId Node)> Copies { get; }
+
+    JoinBudget Joins { get; }
 
     /// <summary>The settings with the nodes that may hold shards now, and their zones.</summary>
     KeyspaceSettings Present(KeyspaceSettings keyspace);

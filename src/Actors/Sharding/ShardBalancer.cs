@@ -1,39 +1,43 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Client;
 using Actors.Replication.Operations;
 using Actors.Wire;
 using Akka.Event;
 
 namespace Actors.Sharding;
 
-/// <summary>Keeps one keyspace in shape: it hands ranges over, moves copies, splits and merges.</summary>
-/// <remarks>Its rounds run on the node that leads the group with the maps. Two nodes at once do no harm.</remarks>
+/// <summary>All shards of a keyspace at about one moment.</summary>
+/// <param name="Sets">One for each home, because the shards of a home share its nodes.</param>
+internal sealed record KeyspaceSurvey(ShardBalancer Balancer, IReadOnlyList<GroupSurvey> Shards, IReadOnlyList<PlacementSet> Sets);
+
+/// <summary>Hands over, splits and merges the ranges of one keyspace. <see cref="ShardPlacer"/> moves its copies.</summary>
+/// <remarks>It works on the node that leads the group with the maps. Two nodes at once do no harm.</remarks>
 internal sealed class ShardBalancer
 {
-    private static readonly TimeSpan PausePerShard = TimeSpan.FromMilliseconds(5);     // a round asks every node about every shard
-
     private readonly KeyspaceSettings _settings;
     private readonly Keyspace _keyspace;
-    private readonly BalanceSwitch _switch;
     private readonly Jobs _jobs;
     private readonly ILoggingAdapter _log;
-    private readonly CopyPlacer _placer;
+    private readonly SilentNodes _silent;       // for each keyspace, because a node may answer for the others only
     private readonly RangeMover _mover;
     private readonly Action _reshape;
-    private volatile IReadOnlyList<ShardLook> _measured = [];
+    private readonly Action _recover;
+    private volatile IReadOnlyList<GroupSurvey> _measured = [];
+    private volatile IReadOnlyList<GroupId> _inDoubt = [];
 
     /// <param name="settings">The settings.</param>
     /// <param name="keyspace">The keyspace on this node.</param>
-    /// <param name="balance">The operator's wishes.</param>
     /// <param name="replaceAfter">How long a node must be down before other nodes take its place.</param>
     /// <param name="jobs">Runs what takes longer than a round.</param>
     /// <param name="log">Gets a line for each step.</param>
-    public ShardBalancer(
-        KeyspaceSettings settings, Keyspace keyspace, BalanceSwitch balance, TimeSpan replaceAfter, Jobs jobs, ILoggingAdapter log)
+    public ShardBalancer(KeyspaceSettings settings, Keyspace keyspace, TimeSpan replaceAfter, Jobs jobs, ILoggingAdapter log)
     {
-        (_settings, _keyspace, _switch, _jobs, _log) = (settings, keyspace, balance, jobs, log);
-        _placer = new CopyPlacer(id => (GroupHandle)keyspace.Group(id), keyspace.Time, replaceAfter);
+        _settings = settings;
+        _keyspace = keyspace;
+        _jobs = jobs;
+        _log = log;
+        _silent = new SilentNodes(keyspace.Time, replaceAfter);
         _mover = new RangeMover(
             keyspace.Table!, keyspace.Group, keyspace.Time, line => log.Info("keyspace '{0}': {1}", settings.Name, line))
         {
@@ -41,6 +45,11 @@ internal sealed class ShardBalancer
         };
         var reshaper = new ShardReshaper(() => Settings, keyspace, log);
         _reshape = jobs.OnDemand($"reshape {settings.Name}", stop => reshaper.ContinueAsync(_measured, stop));
+        _recover = jobs.OnDemand($"recover the ranges of {settings.Name}", async _ =>
+        {
+            await RecoverAsync().ConfigureAwait(false);
+            await Task.WhenAll(_inDoubt.Select(ConfirmAsync)).ConfigureAwait(false);
+        });
     }
 
     /// <summary>Null where the nodes are those of the settings.</summary>
@@ -55,7 +64,7 @@ internal sealed class ShardBalancer
         Settings is var settings && _keyspace.Map is { } map ? map.Groups.Select(shard => (shard.Group, settings.NodesOf(shard.Home))) : [];
 
     /// <summary>Called while another node leads.</summary>
-    public void Rest() => _placer.Rest();
+    public void Rest() => _silent.Reset();
 
     /// <summary>Continues the hand-overs that the map names. A new hand-over does not wait for the others.</summary>
     public void HandOver()
@@ -64,49 +73,40 @@ internal sealed class ShardBalancer
             _jobs.Start($"hand over ranges of {Settings.Name}", _ => MoveAsync());
     }
 
-    /// <summary>Looks at all shards, and takes the next steps.</summary>
-    /// <exception cref="OperationFailedException">The group with the maps does not answer.</exception>
-    public async Task BalanceAsync(CancellationToken stop)
+    /// <summary>Begins to compare the map with the shards, after a loss or a restore. Other keyspaces do not wait for that.</summary>
+    public void Recover(IReadOnlyList<GroupSurvey> shards)
     {
-        await RecoverAsync().ConfigureAwait(false);
-        var survey = await SurveyAsync().ConfigureAwait(false);
-        await Task.WhenAll(survey.Looks.Where(look => look.IsInDoubt).Select(look => ConfirmAsync(look.Shard.Group))).ConfigureAwait(false);
-        if (await _switch.IsOnAsync().ConfigureAwait(false))
-        {
-            var steps = survey.Plan();
-            await Task.WhenAll(steps.Select(TakeAsync)).ConfigureAwait(false);
-            if (steps.Count == 0 && !survey.Looks.Any(look => look.Shard.IsChanging || look.IsRestoring))
-            {
-                _measured = survey.Looks;
-                _reshape();
-            }
-        }
-        else
-        {
-            // A decommission is an order of its own.
-            var steps = survey.Homes.SelectMany(home => home.Placement.Plan([.. home.Shards.Where(HasLeavingNode)]));
-            await Task.WhenAll(steps.Where(step => step.Action is not PlacementAction.Lead).Select(TakeAsync)).ConfigureAwait(false);
-        }
-
-        await Task.Delay(survey.Looks.Count * PausePerShard, _keyspace.Time, stop).ConfigureAwait(false);
+        _inDoubt = [.. shards.Where(shard => shard.Conditions.HasFlag(ReplicaCondition.RangeInDoubt)).Select(shard => shard.Group.Id)];
+        _recover();
     }
 
-    /// <summary>What happens to a shard next, or what keeps it where it is.</summary>
-    public async Task<string> WhyAsync(GroupId shard) => await _switch.IsOnAsync().ConfigureAwait(false)
-        ? (await SurveyAsync().ConfigureAwait(false)).Why(shard)
-        : "balancing is off ('actors balance on')";
-
-    public async Task<ShardSurvey> SurveyAsync()
+    /// <summary>Begins the next split or merge, if one is due and no data is being copied.</summary>
+    public void Reshape(IReadOnlyList<GroupSurvey> shards)
     {
-        var drained = await _switch.DrainedAsync().ConfigureAwait(false);
-
-        // A new machine may take the name of a decommissioned node, and must get shards.
-        foreach (var removed in drained.Intersect(Cluster?.Leaving ?? []).Except(Settings.Nodes))
-            await _switch.DrainAsync(removed, isDrained: false).ConfigureAwait(false);
-        return await _placer.SurveyAsync(Settings, _keyspace.Map, drained.Concat(Cluster?.Leaving ?? [])).ConfigureAwait(false);
+        if (shards.Any(shard => shard.Group.IsChanging || shard.Conditions.HasFlag(ReplicaCondition.Restoring)))
+            return;
+        _measured = shards;
+        _reshape();
     }
 
-    private bool HasLeavingNode(PlacedShard shard) => Cluster?.Leaving.Any(shard.Nodes.Contains) is true;
+    /// <summary>Asks the replicas of all groups in the map.</summary>
+    /// <param name="drained">The nodes that should hold no copies.</param>
+    public async Task<KeyspaceSurvey> SurveyAsync(Placer placer, IReadOnlyList<NodeId> drained)
+    {
+        var settings = Settings;
+        var homeOf = _keyspace.Map?.Groups.ToDictionary(shard => shard.Group, shard => shard.Home) ?? [];
+        var shards = await placer.SurveyAsync([.. homeOf.Keys]).ConfigureAwait(false);
+        var up = shards.SelectMany(shard => shard.Answered).ToHashSet();
+        var silent = _silent.After(settings.Nodes, up);
+        return new KeyspaceSurvey(this, shards, [.. shards.Select(shard => shard.Group).GroupBy(shard => homeOf[shard.Id]).Select(SetOf)]);
+
+        PlacementSet SetOf(IGrouping<string, PlacedGroup> home)
+        {
+            var allowed = settings.NodesOf(home.Key);
+            HashSet<NodeId> gone = [.. silent, .. drained, .. home.SelectMany(shard => shard.Nodes).Except(allowed)];
+            return new PlacementSet(settings.CopiesWanted, allowed.Where(up.Contains).ToHashSet(), gone, settings.ZoneOf, [.. home]);
+        }
+    }
 
     private async Task MoveAsync()
     {
@@ -144,20 +144,6 @@ internal sealed class ShardBalancer
         catch (OperationFailedException e)
         {
             _log.Warning("the range of {0} cannot be confirmed now: {1}", shard, e.Message);
-        }
-    }
-
-    private async Task TakeAsync(PlacementStep step)
-    {
-        try
-        {
-            await _placer.TakeAsync(step).ConfigureAwait(false);
-            var action = step.Action switch { PlacementAction.Join => "joins", PlacementAction.Remove => "leaves", _ => "leads" };
-            _log.Info("balance: {0} {1} {2}", step.Node, action, step.Group);
-        }
-        catch (OperationFailedException e)
-        {
-            _log.Warning("balance: {0} does not change: {1}", step.Group, e.Message);
         }
     }
 }

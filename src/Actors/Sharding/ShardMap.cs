@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -53,29 +54,38 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     public PlaceOrder Order => Founding.Order;
 
     /// <summary>The first map of a keyspace. Each node holds and leads equally many of its shards.</summary>
-    public static ShardMap Found(KeyspaceSettings settings)
+    /// <param name="load">The copies of other groups. Nodes with few come first.</param>
+    public static ShardMap Found(KeyspaceSettings settings, CopiesPerNode? load = null)
     {
+        var rings = RingsOf(settings, load);
         var (founding, first) = (settings.Founding, FirstNumberOf(settings.Generation));
         var shards =
             from i in Enumerable.Range(0, founding.Count)
             let home = founding.HomeOf(i)
-            select new Shard(founding.RangeOf(i).From, GroupOf(settings.Name, first + i), HoldersOf(home, i, settings)) { Home = home };
+            let holders = HoldersOf(rings[home], i, settings)
+            select new Shard(founding.RangeOf(i).From, GroupOf(settings.Name, first + i), holders) { Home = home };
 
         // The positions of watches in an earlier generation are too old for this map.
         return new ShardMap(founding, [.. shards]) { Version = settings.FirstRevision, Forgotten = settings.FirstRevision };
     }
 
     /// <summary>The nodes on which a group begins. The next number begins with the next node.</summary>
-    private static List<NodeId> HoldersOf(string home, int number, KeyspaceSettings settings)
+    private static List<NodeId> HoldersOf(List<NodeId> ring, int number, KeyspaceSettings settings)
     {
-        var nodes = Spread(settings.NodesOf(home).Order(), settings).ToList();
-        var first = number % nodes.Count;
-        return [.. Spread([.. nodes[first..], .. nodes[..first]], settings).Take(settings.CopiesWanted)];
+        var first = number % ring.Count;
+        var nodes = ring[first..].Concat(ring[..first]).Select(node => new FirstNodes.Candidate(node, settings.ZoneOf(node)));
+        return FirstNodes.Choose(nodes, settings.CopiesWanted, []);
     }
 
-    /// <summary>One node of each zone, then the next of each.</summary>
-    private static IEnumerable<NodeId> Spread(IEnumerable<NodeId> nodes, KeyspaceSettings settings)
-        => nodes.GroupBy(settings.ZoneOf).SelectMany(zone => zone.Index()).OrderBy(node => node.Index).Select(node => node.Item);
+    /// <summary>The nodes of each home, in the order in which they get shards.</summary>
+    private static Dictionary<string, List<NodeId>> RingsOf(KeyspaceSettings settings, CopiesPerNode? load = null) =>
+        settings.Homes.ToDictionary(home => home, home =>
+        {
+            var nodes = settings.NodesOf(home).Order().Select(node => new FirstNodes.Candidate(node, settings.ZoneOf(node), LoadOf(node)));
+            return FirstNodes.Choose(nodes, int.MaxValue, []);
+
+            int LoadOf(NodeId node) => load?[node] ?? 0;
+        });
 
     /// <summary>The number of the shard that holds <paramref name="place"/>.</summary>
     public int Find(ReadOnlySpan<byte> place)
@@ -163,13 +173,14 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
     {
         var number = Groups.Max(shard => NumberOf(shard.Group));
         var added = new List<Shard>();
+        var rings = RingsOf(settings);
         foreach (var place in places.Except(Shards.Select(shard => shard.From), BytesComparer.Instance))
         {
             var home = Shards[Find(place)].Home;
             var hasRoom = Groups.Count() + added.Count < KeyspaceSettings.MaxShards;
             if (!hasRoom || settings.NodesOf(home).Count == 0)
                 continue;
-            added.Add(new Shard(place, GroupOf(settings.Name, number + 1), HoldersOf(home, number, settings)) { Home = home });
+            added.Add(new Shard(place, GroupOf(settings.Name, number + 1), HoldersOf(rings[home], number, settings)) { Home = home });
             number++;
         }
 
@@ -205,7 +216,7 @@ internal sealed record ShardMap(FoundingShards Founding, IReadOnlyList<Shard> Sh
         // The holder's own keys come before those of the new region, unless the new region is the first of all.
         var next = Order.HomeOf(holder.Home);
         var part = next.AsSpan().SequenceCompareTo(first) < 0 ? range with { From = first } : range with { To = next };
-        return Begin(part, holder.Group, home, settings.Name, HoldersOf(home, 0, settings));
+        return Begin(part, holder.Group, home, settings.Name, HoldersOf(RingsOf(settings)[home], 0, settings));
     }
 
     /// <summary>Decides which shard owns the range of a hand-over. Nothing changes when that is decided already.</summary>

@@ -26,11 +26,11 @@ internal sealed class ShardMapTable(IReplicatedGroup maps, string keyspace, int?
 
     /// <summary>Stores the first map, unless there is one. Another node may be first, and its map counts then.</summary>
     /// <exception cref="OperationFailedException">The group does not answer.</exception>
-    public async Task FoundAsync(Func<KeyspaceSettings> settings)
+    public async Task FoundAsync(Func<ShardMap> first)
     {
         // Any replica that has a map is enough, even if most are down.
         if (IsFree(await _table.ReadAsync(keyspace, ReadMode.Stale).ConfigureAwait(false)))
-            await _table.ChangeAsync(keyspace, map => IsFree(map) ? ShardMap.Found(settings()).Encode() : null).ConfigureAwait(false);
+            await _table.ChangeAsync(keyspace, map => IsFree(map) ? first().Encode() : null).ConfigureAwait(false);
 
         bool IsFree(byte[]? map) => map is null || (generation > 1 && ShardMap.Decode(keyspace, map).Generation < generation);
     }

@@ -29,6 +29,9 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
     /// <summary>Null where the nodes are those of the settings.</summary>
     public IShardNodes? Cluster { get; init; }
 
+    /// <summary>Makes the map with which the keyspace begins.</summary>
+    public Func<KeyspaceSettings, ShardMap> FirstMapOf { get; init; } = first => ShardMap.Found(first);
+
     private ShardMapTable Table => keyspace.Table!;
 
     /// <summary>Reads the map again when a request meets an outdated one. A node also follows it, to start new groups.</summary>
@@ -47,7 +50,7 @@ internal sealed class ShardMaps(Keyspace keyspace, KeyspaceSettings? settings, A
     private async Task FollowAsync(KeyspaceSettings own, CancellationToken stop)
     {
         if (keyspace.Map is null)
-            await Table.FoundAsync(() => FirstSettings(own)).ConfigureAwait(false);
+            await Table.FoundAsync(() => FirstMapOf(FirstSettings(own))).ConfigureAwait(false);
         await Table.FollowAsync(Open, stop).ConfigureAwait(false);
     }
 

@@ -5,7 +5,7 @@ internal sealed record ShardPace
 {
     public static ShardPace Default { get; } = new();
 
-    /// <summary>The pause between two looks at all shards.</summary>
+    /// <summary>The pause between two looks at all shards. That of the first keyspace counts for all.</summary>
     public TimeSpan Balance { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The pause between two looks for hand-overs in this node's map.</summary>

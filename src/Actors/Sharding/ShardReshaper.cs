@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -15,20 +16,20 @@ internal sealed class ShardReshaper(Func<KeyspaceSettings> present, Keyspace key
     /// <summary>Makes the next change, unless another one is under way: each change copies data.</summary>
     /// <param name="looks">The size and load of each shard.</param>
     /// <param name="stop">Ends the waiting for the change.</param>
-    public async Task ContinueAsync(IReadOnlyList<ShardLook> looks, CancellationToken stop)
+    public async Task ContinueAsync(IReadOnlyList<GroupSurvey> looks, CancellationToken stop)
     {
         if (keyspace.Map is not { } map || map.Moves.Any(move => move.IsUnderWay))
             return;
         var settings = present();
         (_sizes.Settings, _sizes.Founded) = (settings, map.Founding.Count);
-        var measured = looks.ToDictionary(look => look.Shard.Group);
+        var measured = looks.ToDictionary(look => look.Group.Id);
         if (settings.Homes.FirstOrDefault(home => map.Groups.All(shard => shard.Home != home)) is { } home)
             await LogAsync($"region {home} gets a shard", keyspace.ExtendAsync(home, settings)).ConfigureAwait(false);
         else if (map.Shards.All(shard => measured.ContainsKey(shard.Group)) && _sizes.Next([.. map.Shards.Select(SizeOf)], Now) is { } step)
             await TakeAsync(step, stop).ConfigureAwait(false);
 
         ShardSize SizeOf(Shard shard, int number) =>
-            new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Shard.EntriesPerSecond)
+            new(shard.Group, shard.Home, measured[shard.Group].Bytes, measured[shard.Group].Group.EntriesPerSecond)
             {
                 Width = map.Order.IsSorted ? 0 : map.RangeOf(number).Width(map.Order.HomeOf(shard.Home)),
             };

@@ -27,9 +27,11 @@ public sealed class ArchitectureTests
         ["Replication"] = ["Membership", "Regions", "Timing", "Storage", "Wire"],
         ["Typed"] = ["Membership", "Replication", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
-        ["Sharding"] = ["Membership", "Replication", "Storage", "Wire"],
+        ["Balancing"] = ["Membership", "Replication"],
+        ["Sharding"] = ["Balancing", "Membership", "Replication", "Storage", "Wire"],
         ["Backups"] = ["Membership", "Replication", "Sharding", "Timing", "Wire"],
-        ["Clustering"] = ["Backups", "Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],
+        ["Clustering"] =
+            ["Backups", "Balancing", "Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],
     };
 
     [Fact]

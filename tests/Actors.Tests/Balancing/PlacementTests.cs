@@ -1,9 +1,9 @@
 using System.Globalization;
+using Actors.Balancing;
 using Actors.Membership;
-using Actors.Sharding;
 using CsCheck;
 
-namespace Actors.Tests.ShardingTests;
+namespace Actors.Tests.BalancingTests;
 
 public sealed class PlacementTests
 {
@@ -19,17 +19,17 @@ public sealed class PlacementTests
     public void An_operator_learns_why_a_shard_stays()
     {
         NodeId[] nodes = [new("n1"), new("n2"), new("n3"), new("n4")];
-        var placement = new Placement(2, nodes.ToHashSet(), new HashSet<NodeId>(), node => node.Value);
-        PlacedShard[] even = [Shard(1, "n1", "n2"), Shard(2, "n3", "n4")];
+        var placement = new OneSet(2, nodes.ToHashSet(), new HashSet<NodeId>(), node => node.Value);
+        PlacedGroup[] even = [Shard(1, "n1", "n2"), Shard(2, "n3", "n4")];
         Assert.Equal("it has 2 copies in 2 zones, and no move would spread the shards more equally", placement.Why(new GroupId("s1"), even));
-        PlacedShard[] uneven = [Shard(1, "n1"), Shard(2, "n3", "n4")];
+        PlacedGroup[] uneven = [Shard(1, "n1"), Shard(2, "n3", "n4")];
         Assert.Equal("n2 joins it next", placement.Why(new GroupId("s1"), uneven));
         Assert.Equal("other shards change first", placement.Why(new GroupId("s2"), uneven));
 
-        static PlacedShard Shard(int number, params string[] members)
+        static PlacedGroup Shard(int number, params string[] members)
         {
             NodeId[] held = [.. members.Select(member => new NodeId(member))];
-            return new PlacedShard(new GroupId($"s{number}"), held[0], held, held, IsChanging: false);
+            return new PlacedGroup(new GroupId($"s{number}"), held[0], held, held, IsChanging: false);
         }
     }
 
@@ -52,50 +52,50 @@ public sealed class PlacementTests
     [Fact]
     public void A_group_never_loses_a_copy_that_is_up_before_it_has_another() => AnyWorld.Sample(world =>
     {
-        var fewest = world.Shards.ToDictionary(shard => shard.Group, shard => Math.Min(world.Copies, shard.Members.Count(world.Up.Contains)));
-        world.Settle(() => Assert.All(world.Shards, shard => Assert.True(shard.Members.Count(world.Up.Contains) >= fewest[shard.Group])));
+        var fewest = world.Shards.ToDictionary(shard => shard.Id, shard => Math.Min(world.Copies, shard.Members.Count(world.Up.Contains)));
+        world.Settle(() => Assert.All(world.Shards, shard => Assert.True(shard.Members.Count(world.Up.Contains) >= fewest[shard.Id])));
     });
 
     [Fact]
     public void Nothing_moves_while_a_node_may_be_restarting()
     {
         var (up, gone) = (Nodes(1, 2, 4), new HashSet<NodeId>());
-        var shard = new PlacedShard(new GroupId("s1"), Node(1), [Node(1), Node(2)], [Node(1), Node(2), Node(3)], IsChanging: false);
-        Assert.Empty(new Placement(3, up, gone, _ => "").Plan([shard]));
-        Assert.Equal([new PlacementStep(shard.Group, PlacementAction.Join, Node(4))], new Placement(3, up, Nodes(3), _ => "").Plan([shard]));
+        var shard = new PlacedGroup(new GroupId("s1"), Node(1), [Node(1), Node(2)], [Node(1), Node(2), Node(3)], IsChanging: false);
+        Assert.Empty(new OneSet(3, up, gone, _ => "").Plan([shard]));
+        Assert.Equal([new PlacementStep(shard.Id, PlacementAction.Join, Node(4))], new OneSet(3, up, Nodes(3), _ => "").Plan([shard]));
     }
 
     [Fact]
     public void A_drained_node_keeps_its_copy_until_another_node_has_one()
     {
-        var placement = new Placement(3, Nodes(1, 2, 3, 4), Nodes(3), _ => "");
-        var shard = new PlacedShard(new GroupId("s1"), Node(3), [Node(1), Node(2), Node(3)], [Node(1), Node(2), Node(3)], IsChanging: false);
-        Assert.Equal([new PlacementStep(shard.Group, PlacementAction.Join, Node(4))], placement.Plan([shard]));
+        var placement = new OneSet(3, Nodes(1, 2, 3, 4), Nodes(3), _ => "");
+        var shard = new PlacedGroup(new GroupId("s1"), Node(3), [Node(1), Node(2), Node(3)], [Node(1), Node(2), Node(3)], IsChanging: false);
+        Assert.Equal([new PlacementStep(shard.Id, PlacementAction.Join, Node(4))], placement.Plan([shard]));
         IReadOnlyList<NodeId> members = [.. shard.Members, Node(4)];
-        Assert.Equal([new PlacementStep(shard.Group, PlacementAction.Remove, Node(3))], placement.Plan([shard with { Members = members, Nodes = members }]));
+        Assert.Equal([new PlacementStep(shard.Id, PlacementAction.Remove, Node(3))], placement.Plan([shard with { Members = members, Nodes = members }]));
     }
 
     [Fact]
     public void A_shard_that_only_its_drained_node_can_lead_does_not_keep_other_shards_from_moving()
     {
-        var placement = new Placement(2, Nodes(1, 2, 3), Nodes(3), _ => "");
+        var placement = new OneSet(2, Nodes(1, 2, 3), Nodes(3), _ => "");
         var stuck = Led("s1", 3, 4);       // nodes 4 and 5 may be restarting
         Assert.Contains(new PlacementStep(new GroupId("s2"), PlacementAction.Lead, Node(2)), placement.Plan([stuck with { Nodes = [Node(3), Node(4), Node(5)] }, Led("s2", 1, 2), Led("s3", 1, 2)]));
 
-        static PlacedShard Led(string name, int primary, int backup) => new(new GroupId(name), Node(primary), [Node(primary), Node(backup)], [Node(primary), Node(backup)], IsChanging: false);
+        static PlacedGroup Led(string name, int primary, int backup) => new(new GroupId(name), Node(primary), [Node(primary), Node(backup)], [Node(primary), Node(backup)], IsChanging: false);
     }
 
     [Fact]
     public void The_load_of_the_led_shards_becomes_equal_and_the_steps_end() => Gen.Select(Gen.Int[2, 6], Gen.Double[0, 5_000].Array[1, 40]).Sample((nodes, loads) =>
     {
         List<NodeId> all = [.. Enumerable.Range(1, nodes).Select(Node)];
-        var shards = loads.Select((load, i) => new PlacedShard(new GroupId($"s{i}"), Node(1), all, all, IsChanging: false) { EntriesPerSecond = load }).ToList();
-        var placement = new Placement(nodes, all.ToHashSet(), new HashSet<NodeId>(), _ => "");
+        var shards = loads.Select((load, i) => new PlacedGroup(new GroupId($"s{i}"), Node(1), all, all, IsChanging: false) { EntriesPerSecond = load }).ToList();
+        var placement = new OneSet(nodes, all.ToHashSet(), new HashSet<NodeId>(), _ => "");
         for (var left = 10 * loads.Length * nodes; placement.Plan(shards) is { Count: > 0 } steps; left--)
         {
             Assert.True(left > 0, "balancing does not end");
             foreach (var step in steps)
-                shards = [.. shards.Select(shard => shard.Group == step.Group ? shard with { Primary = step.Node } : shard)];
+                shards = [.. shards.Select(shard => shard.Id == step.Group ? shard with { Primary = step.Node } : shard)];
         }
 
         // A shard with the usual load counts as much as two idle ones.
@@ -107,16 +107,26 @@ public sealed class PlacementTests
     [Fact]
     public void Only_a_few_nodes_join_at_a_time()
     {
-        var shards = Enumerable.Range(1, 20).Select(i => new PlacedShard(new GroupId($"s{i}"), Node(1), [Node(1)], [Node(1)], IsChanging: i <= 3)).ToList();
-        Assert.Single(new Placement(2, Nodes(1, 2), new HashSet<NodeId>(), _ => "").Plan(shards));
+        var shards = Enumerable.Range(1, 20).Select(i => new PlacedGroup(new GroupId($"s{i}"), Node(1), [Node(1)], [Node(1)], IsChanging: i <= 3)).ToList();
+        Assert.Single(new OneSet(2, Nodes(1, 2), new HashSet<NodeId>(), _ => "").Plan(shards));
     }
 
     private static NodeId Node(int number) => new($"n{number}");
 
     private static HashSet<NodeId> Nodes(params int[] numbers) => [.. numbers.Select(Node)];
 
+    private sealed class OneSet(int copies, HashSet<NodeId> up, HashSet<NodeId> gone, Func<NodeId, string> zoneOf)
+    {
+        public IReadOnlyList<PlacementStep> Plan(IReadOnlyList<PlacedGroup> shards) => Of(shards).Plan();
+
+        public string Why(GroupId shard, IReadOnlyList<PlacedGroup> shards) => Of(shards).Why(shard);
+
+        private Placement Of(IReadOnlyList<PlacedGroup> shards) =>
+            new([new PlacementSet(copies, up, gone, zoneOf, shards)], MaxJoins: 4) { BalancesNodes = true };
+    }
+
     /// <summary>Carries out the steps at once.</summary>
-    private sealed class World(int copies, int zones, HashSet<NodeId> up, HashSet<NodeId> gone, List<PlacedShard> shards)
+    private sealed class World(int copies, int zones, HashSet<NodeId> up, HashSet<NodeId> gone, List<PlacedGroup> shards)
     {
         public int Copies => copies;
 
@@ -124,7 +134,7 @@ public sealed class PlacementTests
 
         public HashSet<NodeId> Gone => gone;
 
-        public IReadOnlyList<PlacedShard> Shards => shards;
+        public IReadOnlyList<PlacedGroup> Shards => shards;
 
         public static World Random(int count, int copies, int shards, int zones, Random random)
         {
@@ -134,7 +144,7 @@ public sealed class PlacementTests
             {
                 random.Shuffle(nodes);
                 List<NodeId> members = [.. nodes.Take(random.Next(1, count + 1)).Union([up.First()])];
-                return new PlacedShard(new GroupId($"s{i}"), members.First(up.Contains), members, members, IsChanging: false);
+                return new PlacedGroup(new GroupId($"s{i}"), members.First(up.Contains), members, members, IsChanging: false);
             })]);
         }
 
@@ -145,11 +155,11 @@ public sealed class PlacementTests
         public void Settle(Action? afterEachStep = null)
         {
             var limit = 20 * shards.Count * (up.Count + gone.Count);
-            while (new Placement(copies, up, gone, ZoneOf).Plan(shards) is { Count: > 0 } steps)
+            while (new OneSet(copies, up, gone, ZoneOf).Plan(shards) is { Count: > 0 } steps)
             {
                 foreach (var step in steps)
                 {
-                    var at = shards.FindIndex(shard => shard.Group == step.Group);
+                    var at = shards.FindIndex(shard => shard.Id == step.Group);
                     shards[at] = Done(shards[at], step);
                     afterEachStep?.Invoke();
                 }
@@ -158,7 +168,7 @@ public sealed class PlacementTests
             }
         }
 
-        private PlacedShard Done(PlacedShard shard, PlacementStep step)
+        private PlacedGroup Done(PlacedGroup shard, PlacementStep step)
         {
             List<NodeId> members = step.Action switch
             {

@@ -22,8 +22,8 @@ public sealed class ShardNumberStoryTests
         var map = MapOf(cluster);
         Assert.Equal(later, map.Shards.Count);
         Assert.All(Enumerable.Range(0, later), i => Assert.Equal(1.0 / later, (double)map.RangeOf(i).Width([]) / ulong.MaxValue, 6));
-        var survey = cluster.Await(cluster["n1"].Node.Balancers[0].SurveyAsync());
-        Assert.Equal(SimSettings.Names(later), survey.Looks.Select(look => look.Shard.Primary).Order());
+        var survey = cluster.Await(cluster["n1"].Node.ShardPlacer!.SurveyAsync())[0];
+        Assert.Equal(SimSettings.Names(later), survey.Shards.Select(shard => shard.Group.Primary).Order());
         cluster.ShouldRead("early");
     }
 

@@ -1,7 +1,7 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Sharding;
 
 namespace Actors.Clustering;
 
@@ -148,7 +148,7 @@ internal sealed class Creations(ClusterNode self, IDefinitionReader reader, Rele
         if (!Copy.IsLeaving(node) && Copy.Group(created.Group)?.Nodes.Contains(node) is not true)
         {
             var group = self.ClientOf(created.Group);
-            if (!(await group.StatusAsync(CopyPlacer.Patience, asksAll: true).ConfigureAwait(false)).Any(each => each.Node == node))
+            if (!(await group.StatusAsync(Placer.StatusTimeout, asksAll: true).ConfigureAwait(false)).Any(each => each.Node == node))
                 return;
             await group.Operator.ChangeMembersAsync(node, join: true, StartLimit, stop).ConfigureAwait(false);
         }

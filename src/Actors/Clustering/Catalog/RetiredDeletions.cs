@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Client;
@@ -28,7 +29,7 @@ internal sealed class RetiredDeletions(LocalRoot local, RootTable table, Func<Gr
         var first = retired.Records[0].Group;
 
         // A node without a copy may still use it, and one that was rolled back may not have registered yet.
-        if (await clientOf(first).StatusAsync(CopyPlacer.Patience, asksAll: true).ConfigureAwait(false) is [_, ..] answers)
+        if (await clientOf(first).StatusAsync(Placer.StatusTimeout, asksAll: true).ConfigureAwait(false) is [_, ..] answers)
             throw Refused($"{retired.Subject} stays: it is still in the program of {Names(answers.Select(each => each.Node))}");
         return plan with
         {

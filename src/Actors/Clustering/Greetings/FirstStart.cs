@@ -84,7 +84,7 @@ internal sealed class FirstStart(LocalRoot local, ClusterSettings settings, Root
             return null;
 
         var usable = founders.FindAll(node => !node.IsEdge) is [_, ..] inner ? inner : founders;
-        var members = Beginnings.Choose(usable, Math.Max(3, Beginnings.SystemCopies(usable.Count)), [], _ => 0);
+        var members = Beginnings.Choose(usable, Math.Max(3, Beginnings.SystemCopies(usable.Count)), []);
         var root = RootMachine.GroupOn([], () => { });
         var first = Beginnings.FirstEntry(members, root.Commit, GroupLimits.Of(root), new Epoch(1), time);
         return new ClusterIdentity(Incarnation.Draw(random).Value, awaited.Nodes, awaited.Dead, first);

@@ -1,3 +1,4 @@
+using Actors.Balancing;
 using Actors.Membership;
 using Actors.Replication;
 
@@ -16,20 +17,14 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
     /// <summary>The size of a system group in a cluster with so many usable nodes.</summary>
     public static int SystemCopies(int nodes) => nodes >= 5 ? 5 : nodes >= 3 ? 3 : 1;
 
-    /// <summary>Takes the preferred nodes first, then those in other zones, and then those with the least load.</summary>
-    public static List<NodeCard> Choose(IReadOnlyList<NodeCard> nodes, int count, IReadOnlyList<NodeId> preferred, Func<NodeId, int> load)
+    /// <summary>See <see cref="FirstNodes.Choose"/>.</summary>
+    /// <param name="total">Decides between nodes with the same <paramref name="load"/>.</param>
+    public static List<NodeCard> Choose(
+        IReadOnlyList<NodeCard> nodes, int count, IReadOnlyList<NodeId> preferred, CopiesPerNode? load = null, CopiesPerNode? total = null)
     {
-        List<NodeCard> chosen = [.. preferred.SelectMany(name => nodes.Where(node => node.Name == name)).Take(count)];
-        while (chosen.Count < Math.Min(count, nodes.Count))
-        {
-            chosen.Add(nodes.Except(chosen).MinBy(node => (
-                chosen.Count(other => other.Zone.Split('/')[0] == node.Zone.Split('/')[0]),
-                chosen.Count(other => other.FailureZone == node.FailureZone),
-                load(node.Name),
-                node.Name))!);
-        }
-
-        return chosen;
+        var candidates = nodes.OrderBy(node => (total?[node.Name], node.Name))
+            .Select(node => new FirstNodes.Candidate(node.Name, node.FailureZone, load?[node.Name] ?? 0, node.Zone.Split('/')[0]));
+        return FirstNodes.Choose(candidates, count, preferred).ConvertAll(name => nodes.First(node => node.Name == name));
     }
 
     /// <param name="isAfterLoss">True for a group that begins again. Its status and its state machine must know that.</param>
@@ -51,14 +46,14 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
         _offeredAt = groups.ToDictionary(group => group.Key, group => _offeredAt.GetValueOrDefault(group.Key, time.GetTimestamp()));
         if (groups.Count == 0)
             yield break;
-        var load = copy.Groups.Values.Where(group => group.Placing is Placing.Copies).SelectMany(group => group.Nodes)
-            .CountBy(node => node).ToDictionary();
+        var load = new CopiesPerNode(copy.Groups.Values.Where(group => group.Placing is Placing.Copies).SelectMany(group => group.Nodes));
+        var total = new CopiesPerNode(RecordedLoad.CopiesIn(copy).Select(each => each.Node));
         foreach (var group in groups)
         {
             var offer = group.First().Offer;
-            if (MembersOf(copy, offer, [.. group.Select(each => each.Card)], load) is not [_, ..] members)
+            if (MembersOf(copy, offer, [.. group.Select(each => each.Card)], load, total) is not [_, ..] members)
                 continue;
-            members.ForEach(node => load[node.Name] = load.GetValueOrDefault(node.Name) + 1);
+            members.ForEach(node => load.Add(node.Name));
             if (offer.IsLossy)
             {
                 List<NodeId> nodes = [.. members.Select(node => node.Name).Order()];
@@ -79,12 +74,12 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
         }
     }
 
-    private List<NodeCard> MembersOf(RootCopy copy, Offer offer, List<NodeCard> offering, Dictionary<NodeId, int> load)
+    private List<NodeCard> MembersOf(RootCopy copy, Offer offer, List<NodeCard> offering, CopiesPerNode load, CopiesPerNode total)
     {
         var named = offer.Placing is Placing.System ? copy.Group(ReservedGroups.Root)?.Nodes ?? [] : offer.Members;
         List<NodeId> preferred = [.. named.Where(node => !copy.IsLeaving(node))];
         if (offer.Placing is Placing.Members)
-            return preferred.Count >= offer.MinInView && preferred.All(Offers) ? Choose(offering, preferred.Count, preferred, _ => 0) : [];
+            return preferred.Count >= offer.MinInView && preferred.All(Offers) ? Choose(offering, preferred.Count, preferred) : [];
 
         List<NodeId> usable = [.. copy.Usable.Select(node => node.Name).Union(offering.Select(node => node.Name))];
         var copies = offer.Placing is Placing.System ? Math.Max(offer.MinInView, SystemCopies(usable.Count)) : offer.Copies;
@@ -93,7 +88,7 @@ internal sealed class Beginnings(TimeProvider time, Func<NodeId, bool> isUp)
             || (offering.Count >= wanted && preferred.Count > 0 && preferred.Where(isUp).All(Offers));
         var isEnough = offering.Count >= Math.Max(Quorum.Majority(wanted), Math.Min(wanted, offer.MinInView));
         return isEnough && (isBest || time.GetElapsedTime(_offeredAt[offer.Group]) >= Patience)
-            ? Choose(offering, wanted, preferred, load.GetValueOrDefault)
+            ? Choose(offering, wanted, preferred, load, total)
             : [];
 
         bool Offers(NodeId name) => offering.Exists(node => node.Name == name);

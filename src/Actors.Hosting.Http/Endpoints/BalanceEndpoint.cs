@@ -11,6 +11,12 @@ internal sealed record BalanceState(bool On, IReadOnlyList<string> Drained)
 {
     /// <summary>For each drained node, the groups that stay on it.</summary>
     public Dictionary<string, string[]> Staying { get; init; } = [];
+
+    /// <inheritdoc cref="BalanceStatus.Moving"/>
+    public Dictionary<string, string[]> Moving { get; init; } = [];
+
+    /// <inheritdoc cref="BalanceStatus.Blocked"/>
+    public Dictionary<string, string[]> Blocked { get; init; } = [];
 }
 
 /// <summary>
@@ -25,8 +31,13 @@ internal static class BalanceEndpoint
         var balance = await AdminOf(request).GetBalanceAsync(request.Context.RequestAborted);
         await request.Context.AnswerAsync(new BalanceState(balance.IsOn, [.. balance.Drained.Select(node => node.Value)])
         {
-            Staying = balance.Staying.ToDictionary(node => node.Key.Value, node => node.Value.Select(group => group.Value).ToArray()),
+            Staying = Names(balance.Staying),
+            Moving = Names(balance.Moving),
+            Blocked = Names(balance.Blocked),
         });
+
+        static Dictionary<string, string[]> Names(IReadOnlyDictionary<NodeId, IReadOnlyList<GroupId>> groups) =>
+            groups.ToDictionary(node => node.Key.Value, node => node.Value.Select(group => group.Value).ToArray());
     }
 
     public static async Task PutAsync(ApiRequest request)

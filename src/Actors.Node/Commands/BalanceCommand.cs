@@ -30,9 +30,21 @@ internal static class BalanceCommand
     public static async Task ReportAsync(ClientContext context, string node, bool isDrained)
     {
         var state = (await context.ReadAsync("/v1/balance")).As<BalanceState>();
-        var (where, when) = (isDrained ? "away from" : "to", state.On ? "now" : "after 'actors balance on'");
-        await context.Terminal.Error.WriteLineAsync($"copies of shards move {where} {node} {when}; 'actors shards' shows how far they are");
+        foreach (var line in Outlook(state, node, isDrained))
+            await context.Terminal.Error.WriteLineAsync(line);
         await NodesCommand.ReportStayingAsync(context, node, state.Staying.GetValueOrDefault(node, []));
+    }
+
+    private static IEnumerable<string> Outlook(BalanceState state, string node, bool isDrained)
+    {
+        var blocked = state.Blocked.GetValueOrDefault(node, []).Length;
+        var when = state.On ? "now" : "after 'actors balance on'";
+        if (state.Moving.GetValueOrDefault(node) is not [])     // an older node does not say what moves
+            yield return $"copies of shards move {(isDrained ? "away from" : "to")} {node} {when}; 'actors shards' shows how far they are";
+        else if (blocked == 0)
+            yield return $"{node} holds no shards, and gets none";
+        if (blocked > 0)
+            yield return $"no other node can take {blocked} {(blocked == 1 ? "shard" : "shards")} of {node}: start a further node";
     }
 
     private static Command Drain(Terminal terminal, string name, HttpMethod method, string description)

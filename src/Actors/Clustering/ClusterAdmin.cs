@@ -152,13 +152,23 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         var drained = await Balance(cancellation).DrainedAsync().WaitAsync(cancellation).ConfigureAwait(false);
         var copy = self.Root?.Local.Copy ?? RootCopy.Empty;
         var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
-        return new BalanceStatus(isOn, drained) { Staying = drained.ToDictionary(node => node, StayingOn) };
+        var up = drained.Count > 0 && self.Root is { } root
+            ? await root.UpAsync().WaitAsync(cancellation).ConfigureAwait(false)
+            : self.Nodes.ToHashSet();
+        return new BalanceStatus(isOn, drained)
+        {
+            Staying = OfDrained(group => !CanMove(group)),
+            Moving = OfDrained(CanMove),
+            Blocked = OfDrained(group => homes.ContainsKey(group.Group) && !CanMove(group)),
+        };
 
-        IReadOnlyList<GroupId> StayingOn(NodeId node) =>
-            [.. copy.Groups.Values.Where(group => group.Nodes.Contains(node) && !CanMove(group)).Select(group => group.Group.Name)];
+        Dictionary<NodeId, IReadOnlyList<GroupId>> OfDrained(Func<PlaceRecord, bool> counts) => drained.ToDictionary(
+            node => node,
+            IReadOnlyList<GroupId> (node) =>
+                [.. copy.Groups.Values.Where(group => group.Nodes.Contains(node) && counts(group)).Select(group => group.Group.Name)]);
 
-        bool CanMove(PlaceRecord group) =>
-            homes.TryGetValue(group.Group, out var nodes) && nodes.Except(drained).Count(node => !copy.IsLeaving(node)) >= group.Copies;
+        bool CanMove(PlaceRecord group) => homes.TryGetValue(group.Group, out var allowed)
+            && allowed.Intersect(up.Union(group.Nodes)).Except(drained).Count(node => !copy.IsLeaving(node)) >= group.Copies;
     }
 
     public Task SetBalanceAsync(bool isOn, CancellationToken cancellation = default) =>

@@ -147,4 +147,10 @@ public sealed record BalanceStatus(bool IsOn, IReadOnlyList<NodeId> Drained)
 {
     /// <summary>For each drained node, the groups that stay on it: those that are no shards, and shards without another node.</summary>
     public IReadOnlyDictionary<NodeId, IReadOnlyList<GroupId>> Staying { get; init; } = new Dictionary<NodeId, IReadOnlyList<GroupId>>();
+
+    /// <summary>For each drained node, the shards that it still has and that another node can take.</summary>
+    public IReadOnlyDictionary<NodeId, IReadOnlyList<GroupId>> Moving { get; init; } = new Dictionary<NodeId, IReadOnlyList<GroupId>>();
+
+    /// <summary>For each drained node, the shards that no running node can take. They are among <see cref="Staying"/>.</summary>
+    public IReadOnlyDictionary<NodeId, IReadOnlyList<GroupId>> Blocked { get; init; } = new Dictionary<NodeId, IReadOnlyList<GroupId>>();
 }

@@ -29,6 +29,16 @@ public sealed class NodesApiTests
             await (await node.SendAsync("POST /v1/decommissions", body)).ProblemAsync(400, "bad-parameter");
     }
 
+    [Fact]
+    public async Task A_drain_without_another_node_says_that_nothing_moves()
+    {
+        await using var node = new WebNode();
+        await StartAsync(node);
+        await RunAsync(node, "keyspace create parcels --copies 1");
+
+        Assert.StartsWith("no other node can take 1 shard of n1: start a further node\n", await RunAsync(node, "balance drain n1"));
+    }
+
     [LongFact]
     public async Task A_leaving_node_says_itself_when_it_may_be_turned_off_and_says_it_again()
     {

@@ -98,11 +98,18 @@ public sealed class ExaminationTests
         var (admin, node) = (cluster["n1"].Admin, cluster["n3"].Name);
         cluster.Await(admin.DrainAsync(node));
         Assert.Equal([ReservedGroups.Root, ShardMaps.Group, new("orders.s1")], cluster.Await(admin.GetBalanceAsync()).Staying[node]);
+        Assert.Equal("n3 should leave it, but no other node can take the copy", cluster.Await(admin.ExplainAsync("orders.s1")));
 
         cluster.Await(admin.SetBalanceAsync(false));
         cluster.Add("n4");
         cluster.Wait(5);
-        Assert.Equal([ReservedGroups.Root, ShardMaps.Group], cluster.Await(admin.GetBalanceAsync()).Staying[node]);
+        var balance = cluster.Await(admin.GetBalanceAsync());
+        Assert.Equal([ReservedGroups.Root, ShardMaps.Group], balance.Staying[node]);
+        Assert.Equal((1, 0), (balance.Moving[node].Count, balance.Blocked[node].Count));
+
+        cluster["n4"].Stop();
+        balance = cluster.Await(admin.GetBalanceAsync());
+        Assert.Equal((0, 1), (balance.Moving[node].Count, balance.Blocked[node].Count));
     }
 
     [Fact]

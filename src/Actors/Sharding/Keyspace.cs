@@ -153,16 +153,34 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
             number = next.Version;
             return next;
         }).ConfigureAwait(false);
+        var begun = map.Moves.First(move => move.Number == number);
         while (map.Moves.FirstOrDefault(move => move.Number == number) is not { State: MoveState.Taken or MoveState.Ended })
         {
             if (!map.Moves.Any(move => move.Number == number && move.State is MoveState.Open))
-                throw new OperationFailedException(Outcome.Unavailable, $"{shard} keeps its range, because the hand-over "
-                    + $"did not succeed in time: see the log of the node that leads '{ShardMaps.Group}'");
+                throw await GivenUpAsync(begun).ConfigureAwait(false);
             await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false);
             map = await Table.ReadAsync().ConfigureAwait(false);
         }
 
         Refresh();
+    }
+
+    private async Task<OperationFailedException> GivenUpAsync(RangeMove move)
+    {
+        var why = $"the hand-over did not succeed in time: see the log of the node that leads '{ShardMaps.Group}'";
+        try
+        {
+            var source = await ShardLevels.OfAsync(Group(move.Source)).ConfigureAwait(false);
+            var target = await ShardLevels.OfAsync(Group(move.Target)).ConfigureAwait(false);
+            if (target.IsBelow(source))
+                why = target.WhyBelow(source, move.Target);
+        }
+        catch (OperationFailedException)
+        {
+            // One of the shards is down, so the levels are not the first cause.
+        }
+
+        return new OperationFailedException(Outcome.Unavailable, $"{move.Source} keeps its range, because {why}");
     }
 
     /// <summary>Explains why <paramref name="key"/> has no shard key.</summary>

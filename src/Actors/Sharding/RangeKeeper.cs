@@ -126,14 +126,23 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
 
     // ---- What the copy reads ----
 
-    public void Read(RangeRead read, IStateReader state, IBufferWriter<byte> reply)
+    public void Read(RangeRead read, IStateReader state, IBufferWriter<byte> reply) => reply.Write(read.Kind switch
     {
-        var owner = OwnerIn(state);
-        reply.Write(
-            read.Kind is RangeReadKind.Owner ? owner.Encode()
-            : owner.Move is not { IsIncoming: false } move || move.Number != read.Number ? throw new CommandRejectedException("the hand-over has ended")
-            : read.Kind is RangeReadKind.Tokens ? ReadTokens(read, move.Range, state)
-            : ReadKeys(read, move.Range, state));
+        RangeReadKind.Owner => OwnerIn(state).Encode(),
+        RangeReadKind.Levels => ShardLevels.Of(state).Encode(),
+        RangeReadKind.Tokens => ReadTokens(read, GivenRange(read, state), state),
+        _ => ReadKeys(read, GivenRange(read, state), state),
+    });
+
+    private PlaceRange GivenRange(RangeRead read, IStateReader state)
+    {
+        if (OwnerIn(state).Move is not { IsIncoming: false } move || move.Number != read.Number)
+            throw new CommandRejectedException("the hand-over has ended");
+
+        // Each page is checked, because the level may rise during the copy.
+        if (read.Target.IsBelow(ShardLevels.Of(state)))
+            throw new CommandRejectedException("the target may be at a lower level than the data: finish the upgrade of all nodes");
+        return move.Range;
     }
 
     private byte[] ReadKeys(RangeRead read, PlaceRange range, IStateReader state)

@@ -26,6 +26,11 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
     /// <summary>A mover that adds nothing to its copy for this long has ended.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>A new group reaches its levels within some heartbeats. After this time, the mover logs what it waits for.</summary>
+    private static readonly TimeSpan LevelTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan LevelPause = TimeSpan.FromMilliseconds(50);
+
     private const int MostCopies = 3;       // a range that changes faster than the source can note would be copied without an end
     private const int MostRounds = 10;      // under constant load, the last changes are copied while the range is sealed
 
@@ -111,11 +116,12 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
             var source = await OwnerOfAsync(move.Source).ConfigureAwait(false);
             if (source.Move is { IsClosed: true } given && given.Number == move.Number)
                 return await ResumeAsync(move).ConfigureAwait(false);
+            var levels = await AwaitLevelsAsync(move).ConfigureAwait(false);
             if (await IsBeingCopiedAsync(move).ConfigureAwait(false))
                 return move;
             if (_copies.GetValueOrDefault(move.Number) == MostCopies)
                 return await DecideAsync(move, isTaken: false).ConfigureAwait(false);
-            var copy = await BeginAsync(move).ConfigureAwait(false);
+            var copy = await BeginAsync(move, levels).ConfigureAwait(false);
             _copies[move.Number] = _copies.GetValueOrDefault(move.Number) + 1;
             for (var round = 0; round < MostRounds && !await copy.AddChangesAsync().ConfigureAwait(false); round++)
                 NoteProgress(move);
@@ -161,7 +167,21 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
         return isGrowing;
     }
 
-    private async Task<RangeCopy> BeginAsync(RangeMove move)
+    /// <summary>Waits until the target has reached the levels of the source, and returns those of the target.</summary>
+    private async Task<ShardLevels> AwaitLevelsAsync(RangeMove move)
+    {
+        var source = await ShardLevels.OfAsync(group(move.Source)).ConfigureAwait(false);
+        for (var start = time.GetTimestamp(); ; await Task.Delay(LevelPause, time).ConfigureAwait(false))
+        {
+            var target = await ShardLevels.OfAsync(group(move.Target)).ConfigureAwait(false);
+            if (!target.IsBelow(source))
+                return target;
+            if (time.GetElapsedTime(start) > LevelTimeout)
+                throw new OperationFailedException(Outcome.Unavailable, target.WhyBelow(source, move.Target));
+        }
+    }
+
+    private async Task<RangeCopy> BeginAsync(RangeMove move, ShardLevels target)
     {
         await ApplyAsync(move.Source, new RangeStep(RangeStepKind.Give) { Number = move.Number, Range = move.Range }).ConfigureAwait(false);
         var taken = (await ApplyAsync(move.Target, new RangeStep(RangeStepKind.Take) { Number = move.Number, Range = move.Range }).ConfigureAwait(false)).Index;
@@ -173,7 +193,8 @@ internal sealed class RangeMover(ShardMapTable table, Func<GroupId, IReplicatedG
 
         async Task<(RangePage Page, long Revision)> ReadAsync(RangeRead read, TimeSpan? limit)
         {
-            var reply = Checked(move.Source, await group(move.Source).QueryAsync((read with { MaxBytes = ChunkBytes }).Encode(), timeout: limit).ConfigureAwait(false));
+            var query = read with { MaxBytes = ChunkBytes, Target = target };
+            var reply = Checked(move.Source, await group(move.Source).QueryAsync(query.Encode(), timeout: limit).ConfigureAwait(false));
             return (RangePage.Decode(reply.Payload), reply.Index);
         }
     }

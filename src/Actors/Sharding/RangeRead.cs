@@ -19,6 +19,9 @@ internal enum RangeReadKind : byte
 
     /// <summary>The group's <see cref="RangeOwner"/>.</summary>
     Owner = 153,
+
+    /// <summary>The group's <see cref="ShardLevels"/>.</summary>
+    Levels = 154,
 }
 
 /// <summary>A query for a part of the data that a source hands over.</summary>
@@ -30,6 +33,9 @@ internal readonly record struct RangeRead(RangeReadKind Kind, long Number, long 
 {
     /// <summary>The size of the answer.</summary>
     public int MaxBytes { get; init; } = RangeChunk.LongestBytes;
+
+    /// <summary>The levels that the target has reached. The source gives it no data of a higher level.</summary>
+    public ShardLevels Target { get; init; }
 
     /// <summary>What a shard says that it owns, and the revision at which that was so.</summary>
     /// <exception cref="OperationFailedException">The shard did not answer.</exception>
@@ -48,6 +54,7 @@ internal readonly record struct RangeRead(RangeReadKind Kind, long Number, long 
         writer.Block(From.Key.Span);
         writer.Int32(From.Offset);
         writer.Int32(MaxBytes);
+        writer.Raw(Target.Encode());
         return writer.ToArray();
     }
 
@@ -55,7 +62,11 @@ internal readonly record struct RangeRead(RangeReadKind Kind, long Number, long 
     public static RangeRead Decode(ReadOnlyMemory<byte> query)
     {
         var reader = new ByteReader(query);
-        return new RangeRead((RangeReadKind)reader.Byte(), reader.Int64(), reader.Int64(), new StateCursor(reader.Block(), reader.Int32())) { MaxBytes = reader.Int32() };
+        return new RangeRead((RangeReadKind)reader.Byte(), reader.Int64(), reader.Int64(), new StateCursor(reader.Block(), reader.Int32()))
+        {
+            MaxBytes = reader.Int32(),
+            Target = reader.Remaining > 0 ? ShardLevels.Read(ref reader) : ShardLevels.OfReleasedMover,
+        };
     }
 }
 

@@ -69,7 +69,7 @@ internal sealed partial class ShardMachine(
             case ShardRequest.MiddleOfWrites:
                 reply.Write(_range.OwnerIn(state).Served is { } written ? _writes.MiddleIn(written) : null);
                 break;
-            case >= (byte)RangeReadKind.All and <= (byte)RangeReadKind.Owner:
+            case >= (byte)RangeReadKind.All and <= (byte)RangeReadKind.Levels:
                 _range.Read(RangeRead.Decode(query.ToArray()), state, reply);
                 break;
             default:

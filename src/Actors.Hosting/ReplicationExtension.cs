@@ -219,7 +219,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         var labels = new ConcurrentDictionary<string, string>
         {
             ["pid"] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture),
-            ["detours"] = "",       // these change, but the number of labels must not: a message may be written at that moment
+            [NodeStatus.LibraryLabel] = ProgramVersions.Library,
+            [NodeStatus.ApplicationLabel] = ProgramVersions.Application,
+            ["detours"] = "",
             ["log-bytes"] = "",
             [Purge.QuarantinesLabel] = "",
             ["http"] = settings.Http is { } http ? $"{(settings.Tls is null ? "http" : "https")}://{http}" : "",

@@ -42,6 +42,9 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.DoesNotContain(
             metadata.Descendants().Where(e => e.Name.LocalName == "dependency").Select(e => (string)e.Attribute("version")!),
             version => version.Split(',')[0].Contains('-', StringComparison.Ordinal));      // a stable package needs no prerelease
+        Assert.All(
+            metadata.Descendants().Where(e => e.Name.LocalName == "dependency" && ((string)e.Attribute("id")!).Split('.')[0] == "Actors"),
+            dependency => Assert.Equal($"[{Value("version")}]", (string)dependency.Attribute("version")!));
 
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
     }

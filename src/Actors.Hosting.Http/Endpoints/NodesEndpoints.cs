@@ -8,7 +8,14 @@ namespace Actors.Hosting.Http;
 
 /// <summary>One node in <c>GET /v1/nodes</c>: see <see cref="NodeStatus"/>.</summary>
 internal sealed record ListedNode(
-    string Name, string State, bool Up, string Address, string Zone, IReadOnlyList<string> Tags, IReadOnlyList<string> Groups);
+    string Name, string State, bool Up, string Address, string Zone, IReadOnlyList<string> Tags, IReadOnlyList<string> Groups)
+{
+    /// <inheritdoc cref="NodeStatus.LibraryVersion"/>
+    public string LibraryVersion { get; init; } = "";
+
+    /// <inheritdoc cref="NodeStatus.ApplicationVersion"/>
+    public string ApplicationVersion { get; init; } = "";
+}
 
 /// <summary>The answer of <c>GET /v1/nodes</c>: see <see cref="NodeList"/>.</summary>
 internal sealed record NodesDocument(string ClusterId, string Condition, IReadOnlyList<ListedNode> Nodes);
@@ -55,7 +62,11 @@ internal static class NodesEndpoints
 
         static ListedNode Entry(NodeStatus node) => new(
             node.Name.Value, GroupMode.Word(node.State), node.IsUp, node.Address, node.Zone, node.Tags,
-            [.. node.Groups.Select(group => group.Value)]);
+            [.. node.Groups.Select(group => group.Value)])
+        {
+            LibraryVersion = node.LibraryVersion,
+            ApplicationVersion = node.ApplicationVersion,
+        };
     }
 
     private static async Task BeginAsync(HttpContext context, IClusterAdmin admin)

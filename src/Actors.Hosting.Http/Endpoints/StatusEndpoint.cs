@@ -34,6 +34,14 @@ internal sealed record NodeEntry(string Name, int Pid, string Http, bool Reachab
     /// <summary>The size of the node's write-ahead log. Left out while it is not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LogBytes { get; init; }
+
+    /// <summary>See <see cref="NodeStatus.LibraryVersion"/>. Left out while it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LibraryVersion { get; init; }
+
+    /// <summary>See <see cref="NodeStatus.ApplicationVersion"/>. Left out while it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApplicationVersion { get; init; }
 }
 
 /// <summary>One replica of a group: a member or learner of its view, or a replica that waits to join.</summary>
@@ -71,6 +79,14 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
     /// <summary>The guard of linearizable reads. Left out while no replica reports it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reads { get; init; }
+
+    /// <summary>The level of the library in the group. Left out while no replica reports it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Level { get; init; }
+
+    /// <summary>The level of its state machine. Left out together with <see cref="Level"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? MachineLevel { get; init; }
 
     /// <summary>About how many bytes a copy of the group's state takes on disk.</summary>
     public long StateBytes { get; init; }
@@ -114,6 +130,10 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WeakestEntry? Weakest { get; init; }
 
+    /// <summary>One line for each level that cannot rise yet. Left out when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? LevelWaits { get; init; }
+
     /// <summary>Left out while nothing is stuck.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
@@ -147,6 +167,8 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         {
             Zone = node.Zone.Length > 0 ? node.Zone : self.Zones.GetValueOrDefault(node.Name.Value),
             State = node.State is NodeState.Active ? null : GroupMode.Word(node.State),
+            LibraryVersion = node.LibraryVersion.Length > 0 ? node.LibraryVersion : null,
+            ApplicationVersion = node.ApplicationVersion.Length > 0 ? node.ApplicationVersion : null,
         });
         var copies = health.Groups.ToDictionary(group => group.Group.Value, group => group.Copies);
         var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards.Select(shard => (shard, keyspace))).ToDictionary();
@@ -155,6 +177,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         return new StatusDocument([.. nodes], [.. groups.Select(group => group with { Copies = copies.GetValueOrDefault(group.Name) })])
         {
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
+            LevelWaits = health.LevelWaits is [_, ..] waits ? [.. waits.Select(wait => wait.Line)] : null,
             Stuck = stuck.Count > 0 ? stuck : null,
             Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
             Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
@@ -212,6 +235,8 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             [.. names.Select(name => answered.TryGetValue(name, out var replica) ? Describe(replica, newest) : Unreachable(name))])
         {
             DataLoss = [.. (newest?.Losses ?? []).Select(loss => new LossEntry(loss.At.Epoch.Value, loss.At.Index, loss.AtLeast))],
+            Level = replicas.Max(replica => replica.Level),
+            MachineLevel = replicas.Where(replica => replica.Level is not null).Max(replica => (int?)replica.MachineLevel),
             Lossy = newest?.IsLossy ?? false,
             Nodes = [.. (newest?.Nodes ?? []).Select(node => node.Value)],
             Keyspace = keyspace?.Name,

@@ -66,6 +66,7 @@ internal sealed class LiveEndpoint(
             foreach (var (name, data) in features.SelectMany(feature => feature.PageData()))
                 events.Add(name, data);
             events.Add("nodes", document.Nodes);
+            events.Add("levels", document.LevelWaits ?? []);
             events.Add("groups", document.Groups.Select(group => group.Name));
             events.AddChanged("group", document.Groups, group => group.Name);
             events.Add("retired", document.Retired ?? []);

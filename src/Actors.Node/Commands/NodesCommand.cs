@@ -11,6 +11,7 @@ internal static class NodesCommand
     private const int MaxGroups = 10;
     private const int MaxNamed = 3;      // how many obstacles a line of progress names
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly string[] Header = ["node", "state", "up", "address", "zone", "groups", "tags", "library", "application"];
 
     public static Command Create(Terminal terminal)
     {
@@ -25,11 +26,13 @@ internal static class NodesCommand
                 return ExitCode.Ok;
             }
 
-            terminal.Print(TextTable.Lines([["node", "state", "up", "address", "zone", "groups", "tags"], .. list.Nodes.Select(Row)]));
+            terminal.Print(TextTable.Lines([Header, .. list.Nodes.Select(Row)]));
             if (list.ClusterId.Length > 0)
                 await terminal.Error.WriteLineAsync($"cluster-id = {list.ClusterId}");
             if (list.Condition.Length > 0)
                 await terminal.Error.WriteLineAsync(list.Condition);
+            foreach (var line in (await context.ReadAsync("/v1/status")).As<StatusDocument>().LevelWaits ?? [])
+                await terminal.Error.WriteLineAsync(line);
             return ExitCode.Ok;
         }, hasGroup: false);
         command.Add(Decommission(terminal));
@@ -52,7 +55,7 @@ internal static class NodesCommand
         string[] cells =
         [
             node.Name, node.State, node.Up ? "yes" : "no", node.Address, node.Zone, TextTable.Number(node.Groups.Count),
-            string.Join(',', node.Tags),
+            string.Join(',', node.Tags), node.LibraryVersion, node.ApplicationVersion,
         ];
         return [.. cells.Select(cell => cell.Length > 0 ? cell : "-")];
     }

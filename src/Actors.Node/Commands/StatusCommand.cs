@@ -31,11 +31,20 @@ internal static class StatusCommand
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
                 await terminal.Text.WriteLineAsync($"{node.Name} sends its messages by Akka.Remote, which is slower, to {node.Detours}");
+            foreach (var line in Versions(status).Concat(status.LevelWaits ?? []))
+                await terminal.Error.WriteLineAsync(line);
             foreach (var line in Verdict(status).Concat(BacklogEntry.Lines(status)).Concat(BackupLines.Status(status.Backup)))
                 await terminal.Error.WriteLineAsync(line);      // scripts read the table
             return ExitCode.Ok;
         });
     }
+
+    private static IEnumerable<string> Versions(StatusDocument status) =>
+        from node in status.Nodes
+        where node.LibraryVersion is not null
+        let application = node.ApplicationVersion ?? "unknown"
+        group node.Name by $"library {node.LibraryVersion}, application {application}" into same
+        select $"{string.Join(", ", same)}: {same.Key}";
 
     private static IEnumerable<string> Verdict(StatusDocument status)
     {

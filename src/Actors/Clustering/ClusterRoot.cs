@@ -79,18 +79,15 @@ internal sealed class ClusterRoot : IShardNodes
     }
 
     /// <summary>The nodes that answer now.</summary>
-    public async Task<IReadOnlySet<NodeId>> UpAsync()
-    {
-        // A released node does not know the root.
-        IEnumerable<GroupId> groups = Local.Copy.Cluster.IsSettled ? [ReservedGroups.Root] : [ReservedGroups.Root, .. Local.Replicas.Keys];
-        var answers = await Task.WhenAll(groups.Select(StatusAsync)).ConfigureAwait(false);
-        return answers.SelectMany(replicas => replicas).Select(replica => replica.Node).Append(_self.Id).ToHashSet();
-    }
+    public async Task<IReadOnlySet<NodeId>> UpAsync() =>
+        (await AskAllNodesAsync().ConfigureAwait(false)).Select(replica => replica.Node).Append(_self.Id).ToHashSet();
 
-    public async Task<NodeList> ListAsync() => await ListAsync(await UpAsync().ConfigureAwait(false)).ConfigureAwait(false);
+    public async Task<NodeList> ListAsync() => await ListAsync(await AskAllNodesAsync().ConfigureAwait(false)).ConfigureAwait(false);
 
-    public async Task<NodeList> ListAsync(IReadOnlySet<NodeId> up)
+    /// <param name="answers">Any answers of the nodes that are up.</param>
+    public async Task<NodeList> ListAsync(IEnumerable<ReplicaStatus> answers)
     {
+        var up = answers.ToLookup(replica => replica.Node);
         IReadOnlyList<(NodeId Name, bool IsUp)> awaited = [];
         await Greeter.RunAsync(() => awaited = Local.Identity is null ? Greeter.AwaitedNodes() : []).ConfigureAwait(false);
         var copy = Local.Copy;
@@ -99,13 +96,13 @@ internal sealed class ClusterRoot : IShardNodes
         var nodes =
             from name in Local.Nodes.Union(copy.Nodes.Keys).Union(awaited.Select(node => node.Name)).Order()
             let record = copy.Node(name) ?? new NodeRecord(name == _self.Id ? Local.Card : new NodeCard(name), NodeState.Joining)
-            select new NodeStatus(name, record.State, up.Contains(name) || awaited.Contains((name, true)))
+            select new NodeStatus(name, record.State, name == _self.Id || up.Contains(name) || awaited.Contains((name, true)))
             {
                 Address = Settings.Network.AddressOf(name) ?? record.Card.Address,
                 Zone = record.Card.Zone,
                 Tags = record.Card.Tags,
                 Groups = [.. groups[name]],
-            };
+            }.WithVersionsOf(up[name].FirstOrDefault());
         return new NodeList(copy.Cursor > 0 ? ClusterIdentity.TextOf(Local.Identity!.Id) : "", Local.Condition, [.. nodes]);
     }
 
@@ -130,6 +127,13 @@ internal sealed class ClusterRoot : IShardNodes
         var holders = said.Count(node => node.Word.MayHold);
         return !keyspace.IsOpen || (Local.Copy.Cluster.IsSettled && holders > 0 && Present(keyspace).HasEnoughRegions
             && (holders >= Quorum.Majority(said.Count) || said.TrueForAll(node => node.Word.Name is not null)));
+    }
+
+    private async Task<IEnumerable<ReplicaStatus>> AskAllNodesAsync()
+    {
+        // A released node does not know the root.
+        IEnumerable<GroupId> groups = Local.Copy.Cluster.IsSettled ? [ReservedGroups.Root] : [ReservedGroups.Root, .. Local.Replicas.Keys];
+        return (await Task.WhenAll(groups.Select(StatusAsync)).ConfigureAwait(false)).SelectMany(replicas => replicas);
     }
 
     private Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group) =>

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication;
 
 namespace Actors.Clustering;
 
@@ -24,6 +25,9 @@ public enum NodeState : byte
 /// <param name="IsUp">True when it has answered just now.</param>
 public sealed record NodeStatus(NodeId Name, NodeState State, bool IsUp)
 {
+    internal const string LibraryLabel = "library-version";
+    internal const string ApplicationLabel = "application-version";
+
     /// <summary>The address of its last start; empty when none is known.</summary>
     public string Address { get; init; } = "";
 
@@ -35,6 +39,19 @@ public sealed record NodeStatus(NodeId Name, NodeState State, bool IsUp)
 
     /// <summary>The groups that it belongs to, with the shards and the system groups.</summary>
     public IReadOnlyList<GroupId> Groups { get; init; } = [];
+
+    /// <summary>Its version of the library. It is <c>older</c> for one that reports none, and empty without an answer.</summary>
+    public string LibraryVersion { get; init; } = "";
+
+    /// <summary>The informational version of its entry assembly; empty when it is not known.</summary>
+    public string ApplicationVersion { get; init; } = "";
+
+    /// <param name="answer">The node's answer for any group, also for one that it does not hold.</param>
+    internal NodeStatus WithVersionsOf(ReplicaStatus? answer) => answer is null ? this : this with
+    {
+        LibraryVersion = answer.Labels.GetValueOrDefault(LibraryLabel, "older"),
+        ApplicationVersion = answer.Labels.GetValueOrDefault(ApplicationLabel, ""),
+    };
 }
 
 /// <summary>The nodes of the cluster, as one of them knows them.</summary>

@@ -13,13 +13,17 @@ public sealed class NodesApiTests
         await using var node = new WebNode();
         await StartAsync(node);
 
-        Assert.Matches(@"\nn1 +active +yes +\S*127\.0\.0\.1:\d+ +- +\d +-$", await WebNode.RunAsync("nodes", "--at", node.Url));
+        Assert.Matches(
+            @"\nn1 +active +yes +\S*127\.0\.0\.1:\d+ +- +\d +- +0\.1\.\d+(\+\w{7})? +\d\S+$",
+            await WebNode.RunAsync("nodes", "--at", node.Url));
         Assert.Contains("start a new node first", await RunAsync(node, "nodes decommission n1", exitCode: 1));
         Assert.Contains("leave out --dead", await RunAsync(node, "nodes decommission n1 --dead", exitCode: 1));
         Assert.Equal("the cluster has no node 'n9': it has n1\n", await RunAsync(node, "nodes recommission n9", exitCode: 2));
         foreach (var line in (string[])["group create carts", "group delete carts --yes", "group create carts"])
             await RunAsync(node, line);
-        Assert.Equal("the weakest group, carts, survives 0 more failures\n", await RunAsync(node, "status"));
+        Assert.Matches(
+            @"^n1: library 0\.1\.\S+, application \d\S+\nthe weakest group, carts, survives 0 more failures\n$",
+            await RunAsync(node, "status"));
         Assert.Equal("no group is stuck\n", await RunAsync(node, "accept-loss --all"));
         Assert.Contains("leave out --group", await RunAsync(node, "accept-loss --all --group stock", exitCode: 2));
         await (await node.SendAsync("POST /v1/groups/default/accept-loss?kind=empty")).ProblemAsync(409, "not-accepted");
@@ -34,7 +38,7 @@ public sealed class NodesApiTests
     {
         await using var node = new WebNode();
         await StartAsync(node);
-        await RunAsync(node, "keyspace create parcels --copies 1");
+        await RunAsync(node, "keyspace create parcels copies=1");
 
         Assert.StartsWith("no other node can take 1 shard of n1: start a further node\n", await RunAsync(node, "balance drain n1"));
     }

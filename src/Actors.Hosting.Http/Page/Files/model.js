@@ -15,6 +15,8 @@ export const cluster = {
   rows: new Map(),        // of the time line, by second
   rowNodes: [],
   events: [],
+  /** @type {string[]} */
+  levelWaits: [],
   /** @type {?{group: string, survives: number}} */
   weakest: null,
   /** @type {{group: string, kind: string, line: string}[]} */
@@ -31,6 +33,7 @@ export const cluster = {
     switch (name) {
       case "nodes": this.nodes = data; break;
       case "retired": this.retired = data; break;
+      case "levels": this.levelWaits = data; break;
       case "health":
       case "trials": Object.assign(this, data); break;
       case "groups": this.names = data; break;

@@ -35,13 +35,24 @@ export function showNodes() {
     set(row, { "data-tone": tone, "data-colour": colour(node.name) });
     say(row.querySelector(".state"), condition);
     say(row.querySelector(".facts"), facts.filter(fact => fact).join(" · "));
+    say(row.querySelector(".versions"), versionsOf(node));
     keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], ([action]) => action, ([action, word]) =>
       html("button", { "aria-label": `${word}: ${node.name}`, class: action === "start" ? "main" : null, onclick: event => act(event.currentTarget, node, action) }, word), () => {});
   });
+  keyed(byId("level-waits"), cluster.levelWaits, (_, i) => i, () => html("li", {}), say);
   byId("no-trials").hidden = cluster.up !== null;
 }
 
-const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }), html("menu", {}), html("p", { class: "bad", role: "alert" }));
+/**
+ * @param {{libraryVersion?: string, applicationVersion?: string}} node
+ * @returns {string} empty for a node that does not answer
+ */
+function versionsOf({ libraryVersion, applicationVersion }) {
+  return libraryVersion ? `library ${libraryVersion} · application ${applicationVersion || "unknown"}` : "";
+}
+
+const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }),
+  html("span", { class: "versions soft" }), html("menu", {}), html("p", { class: "bad", role: "alert" }));
 
 async function act(button, node, action) {
   const complaint = button.closest("li").lastChild;

@@ -62,6 +62,9 @@ public sealed record ClusterReport(
     /// <summary>The groups and keyspaces that the programs of their nodes no longer have. Empty in the report of one group.</summary>
     public IReadOnlyList<RetiredGroup> Retired { get; init; } = [];
 
+    /// <summary>The levels that cannot rise yet. That is usual during an upgrade, so they are no troubles.</summary>
+    public IReadOnlyList<LevelWait> LevelWaits => LevelWait.In(Replicas);
+
     /// <summary>The group that survives the fewest failures; null while none has begun. Among equals, system groups come last.</summary>
     public GroupHealth? Weakest => Groups.MinBy(group => (group.Survives, ReservedGroups.Contains(group.Group), group.Group));
 }

@@ -31,7 +31,7 @@ internal sealed class Examination(ClusterNode self)
         stuck.RemoveAll(trouble => trouble.Kind is TroubleKind.Waiting && IsOfCopy(trouble.Group));
         stuck.AddRange(copies.Select(copy => copy.Trouble));
         return new ClusterReport(
-            await NodesAsync([self.Id, .. answers.Select(replica => replica.Node)]).ConfigureAwait(false),
+            await NodesAsync(answers).ConfigureAwait(false),
             answers,
             [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>().Where(health => !IsOfCopy(health.Group))],
             only is null ? [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))] : stuck)
@@ -86,11 +86,18 @@ internal sealed class Examination(ClusterNode self)
         }
     }
 
-    private async Task<IReadOnlyList<NodeStatus>> NodesAsync(HashSet<NodeId> up)
+    private async Task<IReadOnlyList<NodeStatus>> NodesAsync(List<ReplicaStatus> answers)
     {
         if (self.Root is not { } root)
-            return [.. self.Nodes.Select(node => new NodeStatus(node, NodeState.Active, up.Contains(node)))];
-        var list = await root.ListAsync(up).ConfigureAwait(false);
+        {
+            var nodes =
+                from node in self.Nodes
+                let answer = answers.Find(replica => replica.Node == node)
+                select new NodeStatus(node, NodeState.Active, node == self.Id || answer is not null).WithVersionsOf(answer);
+            return [.. nodes];
+        }
+
+        var list = await root.ListAsync(answers).ConfigureAwait(false);
         return [.. list.Nodes.IntersectBy(self.Nodes, node => node.Name)];
     }
 }

@@ -14,7 +14,9 @@ internal static class StatusLabels
     /// <summary>The labels of the node, followed by the fields.</summary>
     public static List<KeyValuePair<string, string>> Pack(ReplicaStatus status)
     {
-        List<KeyValuePair<string, string>> labels = [.. status.Labels];
+        var labels = new List<KeyValuePair<string, string>>();
+        foreach (var label in status.Labels)        // their number may change meanwhile
+            labels.Add(label);
         Add(Conditions, (int)status.Conditions);
         Add(Level, status.Level);
         Add(HighestLevel, status.HighestLevel);

@@ -64,6 +64,8 @@ public sealed partial class ReplicationNode
         _machineLevels.Remove(group);
         _elsewhere.Remove(group);
         _environment.Root!.Forget(group);
+        if (!_groups.Keys.Any(other => other.Name == group.Name))       // the next generation has the same series
+            ReplicaMeter.OnDeleted(group, _environment.Node);
         ShareMemory();
         StopWhenReady();
 

@@ -52,14 +52,19 @@ internal sealed class ReplicaMeter
 
     public ReplicaMeter(GroupId group, NodeId node)
     {
-        _tags = [new KeyValuePair<string, object?>("group", group.Name.Value), new KeyValuePair<string, object?>("node", node.Value)];
+        _tags = TagsOf(group, node);
         Living[this] = true;
         foreach (var counter in (Counter<long>[])[Elections, Kicks, Refusals, Lost])
             counter.Add(0, _tags);      // an alarm on any increase sees the first event only if the series existed before
     }
 
+    /// <summary>Gives the tags of counters and histograms that have ended. A meter has no way to tell its listeners.</summary>
+    public static event Action<KeyValuePair<string, object?>[]>? GroupDeleted;
+
     /// <summary>Null unless this replica leads a group with a backlog.</summary>
     public BacklogStatus? Backlog { get; set; }
+
+    public static void OnDeleted(GroupId group, NodeId node) => GroupDeleted?.Invoke(TagsOf(group, node));
 
     public void Role(ReplicaRole role, Epoch epoch)
     {
@@ -110,6 +115,9 @@ internal sealed class ReplicaMeter
     public void Refused() => Refusals.Add(1, _tags);
 
     public void End() => Living.TryRemove(this, out _);
+
+    private static KeyValuePair<string, object?>[] TagsOf(GroupId group, NodeId node) =>
+        [new("group", group.Name.Value), new("node", node.Value)];
 
     private static IEnumerable<Measurement<long>> Each(Func<ReplicaMeter, long> value) => Living.Keys.Select(replica => new Measurement<long>(value(replica), replica._tags));
 

@@ -145,6 +145,8 @@ public static class ReplicationHosting
         services.TryAddSingleton(provider => provider.GetRequiredService<ActorSystem>().GetGroupCatalog());
         services.TryAddSingleton(typeof(IRequiredGroup<>), typeof(RequiredGroup<>));
         services.TryAddSingleton(typeof(TypedGroup<,>), typeof(HostedGroup<,>));
+        services.TryAddKeyedSingleton(typeof(TypedGroup<,>), KeyedService.AnyKey, typeof(NamedGroup<,>));
+        services.AddHostedService(provider => new TypedGroupRequests(services, provider));
         services.TryAddSingleton(typeof(TypedKeyspace<,>), typeof(HostedKeyspace<,>));
         return services;
     }

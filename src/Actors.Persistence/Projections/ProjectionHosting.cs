@@ -37,8 +37,9 @@ public static class ProjectionHosting
         settings = (settings ?? new ProjectionSettings()).Validated(name);
         if (typeof(T).IsAssignableTo(typeof(IStateMachine)))
         {
-            new FeatureGroup(typeof(T), system => Projections.Of(system).Create<T>(), system => Projections.Of(system).GroupOf<T>(name))
-                .AddTo(builder);
+            var group = new FeatureGroup(
+                name, typeof(T), system => Projections.Of(system).Create<T>(), system => Projections.Of(system).GroupOf<T>(name));
+            group.AddTo(builder);
         }
 
         return builder.WithActors((system, _) => Projections.Of(system).Start<T>(name, source, settings));

@@ -52,9 +52,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     [Fact]
     public async Task The_template_takes_any_name_and_references_the_packages_of_its_own_version()
     {
-        string[] hive = ["--debug:custom-hive", _scratch.File("hive")];
-        await RequireAsync([NodeProgram.DotNet, "new", "install", packages.FileOf("Actors.Templates"), .. hive], _scratch.Path);
-        await RequireAsync([NodeProgram.DotNet, "new", "actors", "--name", "my-shop", "--no-update-check", .. hive], _scratch.Path);
+        await CreateFromTemplateAsync();
 
         Assert.Equal(packages.Version, Read("Directory.Packages.props").Descendants("ActorsVersion").Single().Value);
         Assert.Contains("namespace my_shop;", File.ReadLines(_scratch.File("my-shop/Cart.cs")));
@@ -131,6 +129,13 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.Contains("is back, reserved 6 apples: True", story.Output, StringComparison.Ordinal);
     }
 
+    private async Task CreateFromTemplateAsync()
+    {
+        string[] hive = ["--debug:custom-hive", _scratch.File("hive")];
+        await RequireAsync([NodeProgram.DotNet, "new", "install", packages.FileOf("Actors.Templates"), .. hive], _scratch.Path);
+        await RequireAsync([NodeProgram.DotNet, "new", "actors", "--name", "my-shop", "--no-update-check", .. hive], _scratch.Path);
+    }
+
     /// <summary>Builds a copy of a sample outside the checkout. Returns its program.</summary>
     private async Task<string> BuildFromPackagesAsync(string name)
     {
@@ -142,11 +147,15 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
             File.Copy(file, _scratch.File(Path.GetFileName(file)));
         var project = await File.ReadAllTextAsync(Path.Combine(sample, $"{name}.csproj"));
         await File.WriteAllTextAsync(Path.Combine(copy, $"{name}.csproj"), ProjectOfOurs().Replace(project, $"""<PackageReference Include="$1" VersionOverride="{packages.Version}" />"""));
+        await BuildAsync(copy, "--output", _scratch.File("bin"));
+        return _scratch.File($"bin/{name}.dll");
+    }
 
+    private async Task BuildAsync(params string[] arguments)
+    {
         // Packages of others come from the cache of this build. The project's own packages must be those made for this test, not installed ones.
         string[] restore = [$"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}", $"-p:RestoreFallbackFolders={Packages.Cache}"];
-        await RequireAsync([NodeProgram.DotNet, "build", copy, "--output", _scratch.File("bin"), .. restore, .. NothingStays], _scratch.Path);
-        return _scratch.File($"bin/{name}.dll");
+        await RequireAsync([NodeProgram.DotNet, "build", .. arguments, .. restore, .. NothingStays], _scratch.Path);
     }
 
     private async Task<CommandResult> RequireAsync(string[] commandLine, string folder)

@@ -1,10 +1,12 @@
 using System.Text;
 using Actors.Clustering;
 using Actors.Hosting.Configuration;
+using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
+using Actors.Typed;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
@@ -15,6 +17,10 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
 {
     private const int MaxValueLength = 256;
     private const int MaxSettings = 64;
+
+    public IReadOnlyList<FeatureGroup> Features { get; init; } = [];
+
+    public IEnumerable<Func<IStateMachine>> JournalMachines { get; init; } = [];
 
     public GroupSettings Maps => node.Maps;
 
@@ -36,11 +42,12 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
         var id = new GroupId(definition.Name);
         if (node.Keyspaces.FirstOrDefault(keyspace => keyspace.Owns(id)) is { } owner)
             throw new ArgumentException($"group name '{id}' belongs to keyspace '{owner.Name}': choose another name");
-        var (make, with) = ActorsBlock.ReadGroup(definition.Name, block, node.StateMachines);
+        var (make, with) = ActorsBlock.ReadGroup(definition.Name, block, MachinesFor(definition));
         return (definition.Founders.Count == 0 ? node : node with { DefaultMembers = definition.Founders }).LaterGroup(id, make, with);
     });
 
-    public KeyspaceSettings KeyspaceOf(Definition definition) => Read(definition, block => node.LaterKeyspace(definition.Name, block));
+    public KeyspaceSettings KeyspaceOf(Definition definition) =>
+        Read(definition, block => node.LaterKeyspace(definition.Name, block, MachinesFor(definition)));
 
     public string? NameOf(string stateMachine) => stateMachine switch
     {
@@ -48,6 +55,35 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
         MachineNames.Leases => Persistence.LeaseMachine.Name,
         _ => node.StateMachines.FirstOrDefault(named => MachineNames.Of(named.Value()).Accepts(stateMachine)).Key,
     };
+
+    public string? NameForCopyOf(string stateMachine) => MachineInCode(SettingFor(stateMachine)) is null ? null : SettingFor(stateMachine);
+
+    public bool AddsLater(string group) => Features.Any(feature => feature.Name == group);
+
+    public bool IsOfProjection(string group, string stateMachine, byte[] lastKey) =>
+        MachineNames.Of(typeof(ProjectionControl)).Accepts(stateMachine) || ProjectedState.IsOffsetOf(group, lastKey);
+
+    /// <summary>The name of a state machine, with only the characters that a setting may have.</summary>
+    private static string SettingFor(string stateMachine) =>
+        string.Concat(MachineNames.WithoutVersions(stateMachine).Take(MaxValueLength).Select(c => IsPlain(c) ? c : '_'));
+
+    private static bool IsPlain(char c) => char.IsAsciiLetterOrDigit(c) || c is ' ' or '.' or ',' or '-' or '_';
+
+    private IReadOnlyDictionary<string, Func<IStateMachine>> MachinesFor(Definition definition)
+    {
+        var name = definition.Settings.GetValueOrDefault("state-machine", ActorsBlock.KeyValue);
+        var isRegistered = name is ActorsBlock.KeyValue or Persistence.LeaseMachine.Name || node.StateMachines.ContainsKey(name);
+        return !isRegistered && MachineInCode(name) is { } make
+            ? new Dictionary<string, Func<IStateMachine>> { [name] = make }
+            : node.StateMachines;
+    }
+
+    // Former names count, so a copy survives the renaming of its class.
+    private Func<IStateMachine>? MachineInCode(string setting) => node.Groups
+        .Where(group => !ReservedGroups.Contains(group.Id)).Select(group => group.StateMachine)
+        .Concat(node.Keyspaces.Select(keyspace => keyspace.StateMachine))
+        .Concat(JournalMachines)
+        .FirstOrDefault(make => MachineNames.Of(make()).All.Select(SettingFor).Contains(setting));
 
     private static T Read<T>(Definition definition, Func<HoconValue, T> read)
     {
@@ -78,7 +114,5 @@ internal sealed class DefinitionReader(NodeSettings node) : IDefinitionReader
         }
 
         return ConfigurationFactory.ParseString(block.Append('}').ToString()).GetValue("settings");
-
-        static bool IsPlain(char c) => char.IsAsciiLetterOrDigit(c) || c is ' ' or '.' or ',' or '-' or '_';
     }
 }

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Actors.Clustering;
+using Actors.Hosting.Journals;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 
@@ -17,10 +19,11 @@ internal sealed class GroupCatalog : IGroupCatalog
     private readonly DefinitionReader _reader;
     private readonly Catalog? _catalog;
 
-    public GroupCatalog(ClusterNode node, NodeSettings settings, ILoggingAdapter log)
+    public GroupCatalog(ClusterNode node, NodeSettings settings, ActorSystem system)
     {
-        (_node, _reader) = (node, new DefinitionReader(settings));
-        _catalog = node.Root is null ? null : new Catalog(node, _reader, log);
+        _node = node;
+        _reader = new(settings) { Features = FeatureGroup.AllOf(system), JournalMachines = JournalViews.MachinesOf(system) };
+        _catalog = node.Root is null ? null : new Catalog(node, _reader, Logging.GetLogger(system, typeof(GroupCatalog)));
         _catalog?.Released.StartIfNeeded(_reader.ReleasedGroup, isExpected: settings.IsWholeNode);
     }
 

@@ -42,7 +42,8 @@ internal sealed record NodeSettings(
     public IReadOnlyList<KeyspaceSettings> Keyspaces { get; init; } = [];
 
     /// <summary>Reads and checks the block of a keyspace that is created while the node runs.</summary>
-    public Func<string, HoconValue, KeyspaceSettings> LaterKeyspace { get; init; } = null!;
+    public Func<string, HoconValue, IReadOnlyDictionary<string, Func<IStateMachine>>, KeyspaceSettings> LaterKeyspace { get; init; } =
+        null!;
 
     /// <summary>See <see cref="IDefinitionReader.Maps"/>.</summary>
     public GroupSettings Maps { get; init; } = null!;

@@ -67,7 +67,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         foreach (var keyspace in Settings.Keyspaces)
             Node.AddKeyspace(keyspace);
         var participants = Node.StartBroadcast(Settings.BroadcastGroups);
-        Catalog = new GroupCatalog(Node, Settings, Logging.GetLogger(system, typeof(GroupCatalog)));
+        Catalog = new GroupCatalog(Node, Settings, system);
         ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, Node.Jobs);
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");

@@ -18,6 +18,15 @@ public sealed partial class ReplicationOptions
     /// <summary>The id of the backup in <see cref="RestoreFrom"/>. By default the newest one.</summary>
     public string RestoreBackup { get; set; } = "";
 
+    /// <summary>The groups and keyspaces of that backup that are left out.</summary>
+    public IReadOnlyList<string> RestoreSkip { get; set; } = [];
+
+    /// <summary>The present names of renamed groups and keyspaces, by their names in that backup.</summary>
+    public IDictionary<string, string> RestoreMap { get; } = new Dictionary<string, string>();
+
+    private RestoreOptions FirstRestore =>
+        new() { Backup = RestoreBackup.Length > 0 ? RestoreBackup : null, Skip = [.. RestoreSkip], Map = RestoreMap.ToDictionary() };
+
     private static T InSetting<T>(string setting, Func<T> read)
     {
         try
@@ -50,7 +59,7 @@ public sealed partial class ReplicationOptions
             BytesPerSecond = Backup.BytesPerSecond,
             HoldLimit = Backup.HoldLimit,
             RestoreFrom = RestoreFrom.Length > 0 ? Source() : null,
-            RestoreBackup = RestoreBackup.Length > 0 ? RestoreBackup : null,
+            Restore = RestoreFrom.Length > 0 ? FirstRestore : null,
         };
         return settings with { Backups = plan, BackupConnections = [.. opened.OfType<IDisposable>()] };
 
@@ -91,6 +100,9 @@ public sealed partial class ReplicationOptions
         { Endpoint: not "", To: not "" } when !BackupTargets.IsUrl(Backup.To) && !BackupTargets.IsUrl(RestoreFrom) =>
             "backup.endpoint is for S3, but actors.backup.to is a folder: write \"s3://BUCKET/FOLDER\", or remove the endpoint",
         _ when RestoreBackup.Length > 0 && RestoreFrom.Length == 0 => "restore-backup needs actors.restore-from: write both, or neither",
+        _ when RestoreSkip.Count > 0 && RestoreFrom.Length == 0 => "restore-skip needs actors.restore-from: write both, or neither",
+        _ when RestoreMap.Count > 0 && RestoreFrom.Length == 0 => "restore-map needs actors.restore-from: write both, or neither",
+        _ when FirstRestore.MappingMistake() is { } mistake => $"restore-{mistake}",
         _ when Nodes.Count > RootRules.MaxNodes && (Backup.Every is not null || RestoreFrom.Length > 0) =>
             $"nodes: backups and restores need a cluster of at most {RootRules.MaxNodes} nodes",
         _ => null,

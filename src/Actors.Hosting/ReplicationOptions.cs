@@ -221,9 +221,9 @@ public sealed partial class ReplicationOptions
                 TraceShare = TraceShare,
                 StateMachines = StateMachines.ToImmutableDictionary(),
                 Maps = Registers(ShardMaps.Group),
-                LaterKeyspace = (name, block) =>
+                LaterKeyspace = (name, block, machines) =>
                 {
-                    var (make, with) = KeyspaceBlock.Read(this, name, block);
+                    var (make, with) = KeyspaceBlock.Read(this, name, block, machines);
                     return Keyspace(name, make, with);
                 },
             };

@@ -46,7 +46,7 @@ public static class PersistenceHosting
             .AddHocon(Plugins, HoconAddMode.Append)
             .AddHocon(Defaults, HoconAddMode.Append)
             .AddSetup(new GroupSetup<JournalMachine>(group))
-            .AddSetup(new JournalViews(JournalView.AllOf))
+            .AddSetup(new JournalViews(JournalView.AllOf, () => new JournalMachine()))
             .WithActors((system, registry) =>
             {
                 PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas

@@ -21,6 +21,14 @@ internal sealed record NewRun(string Kind)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Replace { get; init; }
 
+    /// <inheritdoc cref="Replace"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Skip { get; init; }
+
+    /// <inheritdoc cref="Replace"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Dictionary<string, string>? Map { get; init; }
+
     public bool? SkipUnavailable { get; init; }
 
     public long? BytesPerSecond { get; init; }

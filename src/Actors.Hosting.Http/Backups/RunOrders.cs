@@ -17,6 +17,7 @@ internal static class RunOrders
         Require(order.Kind is not "check" || order is { Scope: null, Name: null }, "scope", "and name are not for a check");
         Require(order.Kind is "restore" || order.As is null, "as", "is only for a restore");
         Require(order.Kind is "restore" || order.Replace is not true, "replace", "is only for a restore");
+        Require(order is { Kind: "restore" } or { Skip: null, Map: null }, "skip", "and map are only for a restore");
         Require(order.Kind is not "backup" || order.Backup is null, "backup", "is only for a restore or a check");
         Require(
             order is { Kind: "backup" } or { KeepSeconds: null, BytesPerSecond: null, SkipUnavailable: null or false },
@@ -48,6 +49,8 @@ internal static class RunOrders
                 Backup = order.Backup,
                 As = order.As,
                 Replace = order.Replace is true,
+                Skip = order.Skip ?? [],
+                Map = order.Map ?? [],
             };
             return async (repository, progress, stop) => [await admin.RestoreAsync(repository, restore, progress, stop)];
         }

@@ -19,7 +19,7 @@ internal static class ActorsBlock
             config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
             "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
             "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
-            "backup", "restore-from", "restore-backup");
+            "backup", "restore-from", "restore-backup", "restore-skip", "restore-map");
         var notes = new List<string>();
         var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions

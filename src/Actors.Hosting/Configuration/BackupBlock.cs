@@ -1,6 +1,6 @@
 namespace Actors.Hosting.Configuration;
 
-/// <summary>Reads the HOCON block <c>actors.backup</c>, and the two settings of a restore.</summary>
+/// <summary>Reads the HOCON block <c>actors.backup</c>, and the settings of a restore.</summary>
 internal static class BackupBlock
 {
     public static void ReadTo(ReplicationOptions options, SettingsBlock actors, ICollection<string> notes)
@@ -18,6 +18,10 @@ internal static class BackupBlock
             HoldLimit = block.Duration("hold-limit", options.Backup.HoldLimit),
         };
         (options.RestoreFrom, options.RestoreBackup) = (Text(actors, "restore-from"), Text(actors, "restore-backup"));
+        options.RestoreSkip = actors.Has("restore-skip") ? actors.List("restore-skip") : [];
+        var map = actors.Block("restore-map");
+        foreach (var name in map.Names)
+            options.RestoreMap[name] = map.Text(name, "the present name");
     }
 
     private static string Text(SettingsBlock block, string key) => block.Has(key) ? block.Text(key, "") : "";

@@ -30,8 +30,8 @@ internal static class KeyspaceBlock
 
     /// <summary>Reads the block of a created keyspace.</summary>
     public static (Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With) Read(
-        ReplicationOptions options, string name, HoconValue block) =>
-        Read(options, SettingsBlock.Of(block, $"actors.keyspaces.{name}", Keys), options.StateMachines.AsReadOnly());
+        ReplicationOptions options, string name, HoconValue block, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines) =>
+        Read(options, SettingsBlock.Of(block, $"actors.keyspaces.{name}", Keys), stateMachines);
 
     private static (Func<IStateMachine> Make, Func<KeyspaceSettings, KeyspaceSettings> With) Read(
         ReplicationOptions options, SettingsBlock block, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)

@@ -24,7 +24,9 @@ internal static class RestoreCommand
             Description = "Deletes all keys that the keyspace has now; needs --keyspace and --backup",
             Arity = ArgumentArity.Zero,
         };
-        var options = new RunOptions("restore", "--from", backup, name, replace);
+        var skip = new Option<string[]>("--skip") { Description = "With --all: leaves a group or keyspace out", HelpName = "NAME" };
+        var map = new Option<string[]>("--map") { Description = "With --all: renames a group or keyspace", HelpName = "OLD=NEW" };
+        var options = new RunOptions("restore", "--from", backup, name, replace, skip, map);
         var description = "Loads a backup into groups and keyspaces without keys. They serve no requests until the restore is complete. "
             + "If it was interrupted, run it again";
         return ClientCommand.Create(terminal, "restore", description, [files, .. options.All], async context =>
@@ -42,11 +44,28 @@ internal static class RestoreCommand
             var order = options.OrderOf(parsed) with { Backup = parsed.GetValue(backup), As = parsed.GetValue(name) };
             if (parsed.GetValue(replace))
                 order = order with { Replace = true };
+            if (parsed.GetValue(skip) is [_, ..] skipped)
+                order = order with { Skip = skipped };
+            if (parsed.GetValue(map) is [_, ..] pairs)
+                order = order with { Map = MapOf(pairs) };
             var restored = await (paths.Length > 0 ? ShardRestore.RunAsync(context, order, paths) : options.RunAsync(context, order));
             var source = BackupSummary.SourceOf(restored.ClusterName, restored.ClusterId, restored.Time);
             await terminal.Error.WriteLineAsync($"restored {BackupLines.Content(restored)} from {restored.Id}, {source}");
             return ExitCode.Ok;
         }, timeoutSeconds: DaySeconds);
+    }
+
+    private static Dictionary<string, string> MapOf(string[] pairs)
+    {
+        var map = new Dictionary<string, string>();
+        foreach (var pair in pairs)
+        {
+            if (pair.Split('=') is not [var old, var present] || map.ContainsKey(old))
+                throw new CommandException(ExitCode.Usage, $"--map {pair}: write OLD=NEW, once for each old name");
+            map[old] = present;
+        }
+
+        return map;
     }
 
     private static async Task<int> RestoreFileAsync(ClientContext context, string path)

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Actors.Hosting;
 using Actors.Hosting.Journals;
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
@@ -26,8 +28,24 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
 
     public IReadOnlyList<string> Plugins => plugins;
 
-    /// <summary>The journals of an actor system. Plugin ids that share their groups are one journal.</summary>
-    public static IReadOnlyList<IJournalView> AllOf(ActorSystem system) =>
+    /// <summary>The journals of the plugins, and then the restored copies that no plugin uses.</summary>
+    public static IReadOnlyList<IJournalView> AllOf(ActorSystem system)
+    {
+        var (node, used) = (IHostedNode.Of(system).Node, OfPlugins(system));
+        var copies = node.Replication.Groups.Where(IsCopy).OrderBy(id => id.Value.Length).ThenBy(id => id).ToList();
+        return [.. used, .. copies.GroupBy(FirstOf, ClientOf).Select(copy => new JournalView(new JournalGroups([.. copy], "groups"), []))];
+
+        bool IsCopy(GroupId id) => node.Catalog?.Find(id.Value, isKeyspace: false) is not null
+            && node.DescriptorOf(id) is { Kind: GroupKind.Journal } && !used.Exists(view => view.Groups.Contains(id.Value));
+
+        // The name of a first group may end in a number too, such as a date.
+        GroupId FirstOf(GroupId id) => copies.FirstOrDefault(first => first.Value == node.DescriptorOf(id)?.Owner, id);
+
+        JournalClient ClientOf(GroupId id) => new(node.Connect(id), TimeProvider.System, Patience);
+    }
+
+    // Plugin ids that share their groups are one journal.
+    private static List<JournalView> OfPlugins(ActorSystem system) =>
     [
         .. from plugin in PersistenceGroups.Of(system).Plugins
            let known = plugin.Value.Known

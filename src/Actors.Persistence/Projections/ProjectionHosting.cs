@@ -35,19 +35,18 @@ public static class ProjectionHosting
         }
 
         settings = (settings ?? new ProjectionSettings()).Validated(name);
+        FeatureOf<ProjectionControl>(ProjectionControl.Group.Value).AddTo(builder);
         if (typeof(T).IsAssignableTo(typeof(IStateMachine)))
-        {
-            var group = new FeatureGroup(
-                name, typeof(T), system => Projections.Of(system).Create<T>(), system => Projections.Of(system).GroupOf<T>(name));
-            group.AddTo(builder);
-        }
-
+            FeatureOf<T>(name).AddTo(builder);
         return builder.WithActors((system, _) => Projections.Of(system).Start<T>(name, source, settings));
     }
 
     /// <summary>The operations on the projections of an actor system that was started with <see cref="WithProjection"/>.</summary>
     public static ProjectionAdmin GetProjections(this ActorSystem system) =>
         new(Projections.Of(system).Control, TimeProvider.System, IHostedNode.Of(system).Projections);
+
+    private static FeatureGroup FeatureOf<T>(string name) where T : class =>
+        new(name, typeof(T), system => Projections.Of(system).Create<T>(), system => Projections.Of(system).GroupOf<T>(name));
 
     /// <summary>The projections of one actor system.</summary>
     private sealed class Projections(ExtendedActorSystem system) : IExtension

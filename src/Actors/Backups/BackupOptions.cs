@@ -1,3 +1,6 @@
+using System.Collections.ObjectModel;
+using System.IO.Hashing;
+using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 
@@ -76,4 +79,34 @@ public sealed record RestoreOptions
 
     /// <summary>True to delete all keys that the selected keyspace has now. It needs <see cref="Backup"/>.</summary>
     public bool Replace { get; init; }
+
+    /// <summary>The groups and keyspaces that a restore of everything leaves out.</summary>
+    public IReadOnlyList<string> Skip { get; init; } = [];
+
+    /// <summary>For a restore of everything: the present names of renamed groups and keyspaces, by their names in the backup.</summary>
+    public IReadOnlyDictionary<string, string> Map { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Tells different values of <see cref="Skip"/> and <see cref="Map"/> apart; 0 without any.</summary>
+    internal long Fingerprint
+    {
+        get
+        {
+            var rules = string.Join(' ', Skip.Union(Map.Select(pair => $"{pair.Key}={pair.Value}")).Order(StringComparer.Ordinal));
+            return rules.Length == 0 ? 0 : unchecked((long)XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(rules)));
+        }
+    }
+
+    /// <summary>What is wrong with <see cref="Skip"/> or <see cref="Map"/>, beginning with that word; usually null.</summary>
+    internal string? MappingMistake()
+    {
+        if (Selection.Scope is not BackupScope.All && Skip.Count + Map.Count > 0)
+            return "skip and map are only for a restore of everything: use --as for one part";
+        if (!Skip.All(IsName))
+            return "skip takes names of groups and keyspaces: use a-z, 0-9, '-', '_' and '.'";
+        if (!Map.Keys.Concat(Map.Values).All(name => IsName(name) && !ReservedGroups.Contains(new GroupId(name))))
+            return "map takes names of your own groups and keyspaces: use a-z, 0-9, '-', '_' and '.'";
+        return Skip.FirstOrDefault(Map.ContainsKey) is { } both ? $"skip and map both name '{both}': choose one" : null;
+
+        static bool IsName(string? name) => Name.IsValid(name ?? "");
+    }
 }

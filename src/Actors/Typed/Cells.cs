@@ -47,13 +47,7 @@ internal sealed class Cells
     private readonly MachineCall _call;
     private readonly byte[] _prefix;
 
-    public Cells(MachineCall call, CellKind kind, string name)
-    {
-        var prefix = new ByteWriter(32);
-        prefix.Byte((byte)kind);
-        prefix.Text(name);      // with its length, so that no name is the beginning of another one
-        (_call, _prefix) = (call, prefix.ToArray());
-    }
+    public Cells(MachineCall call, CellKind kind, string name) => (_call, _prefix) = (call, PrefixOf(kind, name));
 
     public IValueCodec Codec => _call.Codec;
 
@@ -68,6 +62,14 @@ internal sealed class Cells
             else
                 _call.Context.State.Put(_prefix, BytesOf(value));
         }
+    }
+
+    public static byte[] PrefixOf(CellKind kind, string name)
+    {
+        var prefix = new ByteWriter(32);
+        prefix.Byte((byte)kind);
+        prefix.Text(name);      // with its length, so that no name is the beginning of another one
+        return prefix.ToArray();
     }
 
     /// <summary>Big-endian, so that numbers from 0 are in order as keys.</summary>

@@ -51,6 +51,9 @@ internal static class ProjectedState
         return request;
     }
 
+    /// <summary>True for the key of an offset of this projection. Offsets come last in a state.</summary>
+    public static bool IsOffsetOf(string projection, byte[] key) => key.AsSpan().StartsWith(Cells.PrefixOf(CellKind.Offsets, projection));
+
     public static byte[] Answer(MachineCall call, byte[] request, Action<ReadOnlySpan<byte>> apply)
     {
         var reader = new ByteReader(request);

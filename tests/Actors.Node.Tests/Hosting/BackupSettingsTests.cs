@@ -29,6 +29,10 @@ public sealed class BackupSettingsTests : IDisposable
     [InlineData("backup { to = \"s3://b\", endpoint = \"https://a:secret@s3.test\" }", "actors.backup.to: the endpoint must be like")]
     [InlineData("backup { to = b, endpoint = \"https://s3.test\" }", "actors.backup.endpoint is for S3")]
     [InlineData("backup { to = b, key-file = gone }", "actors.backup.key-file: the key file gone does not exist")]
+    [InlineData("restore-skip = [a]", "actors.restore-skip needs actors.restore-from")]
+    [InlineData("restore-map.a = b", "actors.restore-map needs actors.restore-from")]
+    [InlineData("restore-from = old, restore-map.a = actors.root", "actors.restore-map takes names of your own groups")]
+    [InlineData("restore-from = old, restore-map.a = b, restore-skip = [a]", "actors.restore-skip and map both name 'a'")]
     [InlineData("restore-backup = 1", "actors.restore-backup needs actors.restore-from")]
     public void A_wrong_setting_is_refused_with_its_name(string settings, string line)
     {
@@ -46,10 +50,11 @@ public sealed class BackupSettingsTests : IDisposable
         var plan = PlanOf($$"""
             backup { to = "s3://b/shop/", endpoint = "insecure-http://s3.test", key-file = "{{_file.Escaped()}}" }
             backup { every = 1h, keep = 7d, bytes-per-second = 0, hold-limit = 10s }
-            restore-from = old, restore-backup = 1-a
+            restore-from = old, restore-backup = 1-a, restore-skip = [mails], restore-map { "old.stock" = new.stock }
             """);
 
-        Assert.Equal(("s3://b/shop", Path.GetFullPath("old"), "1-a"), (plan.To!.Name, plan.RestoreFrom!.Name, plan.RestoreBackup));
+        Assert.Equal(("s3://b/shop", Path.GetFullPath("old"), "1-a"), (plan.To!.Name, plan.RestoreFrom!.Name, plan.Restore!.Backup));
+        Assert.Equal(("mails", "new.stock"), (plan.Restore.Skip.Single(), plan.Restore.Map["old.stock"]));
         Assert.Equal([1, 7, 0, 10], [plan.Every?.TotalHours, plan.Keep?.TotalDays, plan.BytesPerSecond, plan.HoldLimit.TotalSeconds]);
         Assert.NotEmpty(plan.To.Cipher.KeyId);
         Assert.Equal(plan.To.Cipher.KeyId, plan.RestoreFrom.Cipher.KeyId);

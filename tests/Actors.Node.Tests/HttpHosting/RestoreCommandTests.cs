@@ -88,6 +88,36 @@ public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
         Assert.Contains("go to the live targets", await RunAsync("backlog run paused --keyspace old-diaries"));
     }
 
+    [Fact]
+    public async Task A_typed_keyspace_gets_a_copy_that_the_code_does_not_name()
+    {
+        await DiaryIn("diaries").SubmitAsync("note saved");
+        var saved = await DiaryIn("diaries").SubmitAsync("look");
+        await RunAsync("backup --all");
+        await DiaryIn("diaries").SubmitAsync("note later");
+
+        await RunAsync("restore --keyspace diaries --as yesterday");
+
+        Assert.Contains("saved", saved);
+        Assert.Equal(saved, await DiaryIn("yesterday").SubmitAsync("look"));
+        await RunAsync("keyspace delete yesterday --yes");
+
+        TypedGroup<string, string> DiaryIn(string name) =>
+            new TypedKeyspace<string, string>(_system.GetReplication().Keyspace(name)).Of("ann");
+    }
+
+    [Fact]
+    public async Task A_restore_of_everything_skips_and_renames_parts()
+    {
+        await RunAsync("put a saved");
+        await RunAsync("backup --all");
+        Assert.Contains("write OLD=NEW", await RunAsync("restore --all --map orders", exitCode: 2));
+
+        Assert.Contains("'default' is not restored", await RunAsync("restore --all --skip default --skip stock --map orders=sales"));
+
+        Assert.Equal("saved", await RunAsync("get a --keyspace sales"));
+    }
+
     private async Task<string> RunAsync(string line, int exitCode = 0)
     {
         var (code, output, error) = await TestTerminal.RunAsync([.. line.Split(' '), "--at", _node.Url]);

@@ -21,6 +21,6 @@ internal sealed record BackupPlan
 
     public BackupRepository? RestoreFrom { get; init; }
 
-    /// <summary>See <see cref="RestoreOptions.Backup"/>.</summary>
-    public string? RestoreBackup { get; init; }
+    /// <summary>What to take from <see cref="RestoreFrom"/>. Null for all of the newest backup.</summary>
+    public RestoreOptions? Restore { get; init; }
 }

@@ -98,10 +98,14 @@ internal sealed record RestoreRecord(string Key, RestorePhase Phase = RestorePha
     /// <summary>True when it may have removed keys or added shards. Only a complete restore may then open the groups.</summary>
     public bool IsIrreversible { get; init; }
 
+    /// <summary>See <see cref="Backups.RestoreOptions.Fingerprint"/>.</summary>
+    public long Fingerprint { get; init; }
+
     public static RestoreRecord? In(RootCopy copy, string key) => copy.Rows.TryGetValue(key, out var row)
         ? RootFields.Decode(row.Value, (ref r) => new RestoreRecord(key, r.Word<RestorePhase>(), r.Text(), r.UInt128())
         {
             IsIrreversible = r.Remaining > 0 && r.Bool(),
+            Fingerprint = r.Remaining > 0 ? r.Int64() : 0,
         })
         : null;
 
@@ -118,5 +122,6 @@ internal sealed record RestoreRecord(string Key, RestorePhase Phase = RestorePha
         w.Text(Backup);
         w.UInt128(Id);
         w.Bool(IsIrreversible);
+        w.Int64(Fingerprint);
     }));
 }

@@ -69,6 +69,8 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
         Require(options.As is null || !isAll, "only a group, keyspace or journal can get another name");
         Require(!options.Replace || options.Selection.Scope is BackupScope.Keyspace, "only a keyspace can be replaced: select one");
         Require(!options.Replace || options.Backup is not null, "the newest backup may have the damage too: name the one that replaces");
+        if (options.MappingMistake() is { } mistake)
+            throw GroupOperator.Misuse(mistake);
         if (options.As is not null)
             RequireValid(options.Selection with { Name = options.As });
         return LockedAsync(
@@ -157,7 +159,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
         try
         {
             var run = new RestoreRun(self, parts.Random, held, Open(Plan.RestoreFrom!), null, jobs.Stopping);
-            var restored = await run.RunAsync(new() { Backup = Plan.RestoreBackup }, RestoreRecord.First).ConfigureAwait(false);
+            var restored = await run.RunAsync(Plan.Restore ?? new(), RestoreRecord.First).ConfigureAwait(false);
             var source = BackupSummary.SourceOf(restored.ClusterName, restored.ClusterId, restored.Time);
             Log($"backup {restored.Id} {source}, is restored: actors.restore-from is ignored from now on", restored);
             return true;

@@ -25,12 +25,14 @@ internal sealed class RestoreRun(
         _manifest = await repository.ChooseAsync(backup, options.Selection, stop).ConfigureAwait(false);
         if (record.Phase is RestorePhase.Ending && key == RestoreRecord.First && record.Backup != _manifest.Id)
             throw Refused($"the cluster has the data of backup {record.Backup} already: name that one");
-        Select(options);
+        if (record.Backup == _manifest.Id && record.Fingerprint != options.Fingerprint)
+            throw Refused($"an interrupted restore of backup {record.Backup} has skipped or mapped other parts: give the same again");
+        await SelectAsync(options).ConfigureAwait(false);
         var earlier = record;
         var needsKeys = options.Replace || _targets.Exists(target => !target.Exists);
         var beginsAgain = record.Phase is RestorePhase.Ending && needsKeys;     // the groups may have served since, or were deleted
         if (record.Backup != _manifest.Id || beginsAgain)
-            record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value);
+            record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value) { Fingerprint = options.Fingerprint };
         if (record.Phase is RestorePhase.Filling)
         {
             await PrepareAsync(options, earlier).ConfigureAwait(false);
@@ -59,22 +61,19 @@ internal sealed class RestoreRun(
         }
     }
 
-    private void Select(RestoreOptions options)
+    private async Task SelectAsync(RestoreOptions options)
     {
-        var isWhole = _manifest.IsWhole && options is { Selection.Scope: BackupScope.All, As: null };
-        _targets =
-        [
-            .. from part in _manifest.Parts
-               where options.Selection.Includes(part)
-               let name = options.As is null ? part.Name : options.As + part.Name[options.Selection.Name.Length..]
-               select new RestoreTarget(self, held, part, name, stop) { IsOfWholeCluster = isWhole, Replaces = options.Replace },
-        ];
-        foreach (var order in _targets.FindAll(target => ReservedGroups.Contains(new GroupId(target.Part.Name)) && !target.Exists))
+        var chunks = new ChunkReader(repository, _manifest, new StepMeter("", 0, null, self.Time), stop);
+        var mapping = new RestoreMapping(
+            _manifest, options, chunks, self.Catalog?.Reader, part => new RestoreTarget(self, held, part, part.Name, stop).Exists);
+        await mapping.DecideAsync().ConfigureAwait(false);
+        _warnings.AddRange(mapping.Warnings);
+        _targets = mapping.Parts.ConvertAll(each => new RestoreTarget(self, held, each.Part, each.Name, stop)
         {
-            _targets.Remove(order);
-            _warnings.Add($"group '{order.Name}' is not restored, because the cluster lacks its broadcast group");
-        }
-
+            IsOfWholeCluster = mapping.IsWhole,
+            IsCopy = options.As is not null && each.Name != each.Part.Name,
+            Replaces = options.Replace,
+        });
         if (options.Replace && _manifest.LeftOut.FirstOrDefault(name => ShardNames.IsKeptFor(options.Selection.Name, name)) is { } shard)
             throw Refused($"backup {_manifest.Id} lacks {shard}, so its keys would be lost: name another backup, or use --as");
         if (_manifest.LeftOut.Count > 0)
@@ -103,9 +102,10 @@ internal sealed class RestoreRun(
         if (self.Time.GetUtcNow() is var now && now < _manifest.Time - ClusterClock.Tolerance)
             throw Refused($"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions");
         var missing = _targets.FindAll(target => !target.Exists);
-        var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, target.Part, target.Name));
+        var isFirst = earlier.Key == RestoreRecord.First;
+        var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, target, AdviceFor(target)));
         missing.ForEach(target => target.RequireHomes(self.Root!.Local.Copy.Usable.Select(node => node.Zone.Split('/')[0])));
-        await Task.WhenAll(_targets.Except(missing).Select(target => target.CheckAsync())).ConfigureAwait(false);
+        await Task.WhenAll(_targets.Except(missing).Select(CheckAsync)).ConfigureAwait(false);
         await ReaderFor("checking").ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
         if (_targets.Exists(target => target.IsCopy))
         {
@@ -120,6 +120,21 @@ internal sealed class RestoreRun(
             await target.CheckAsync().ConfigureAwait(false);
             if (!target.Part.IsCreated)
                 _warnings.Add($"{definition} was created with the default nodes and limits, because its own were in a configuration");
+        }
+
+        string AdviceFor(RestoreTarget target) =>
+            options.Selection.Scope is BackupScope.All ? $"; or {RestoreMapping.AdviceFor(target.Part, isFirst)}" : "";
+
+        async Task CheckAsync(RestoreTarget target)
+        {
+            try
+            {
+                await target.CheckAsync().ConfigureAwait(false);
+            }
+            catch (OperationFailedException e) when (isFirst && e.Outcome is Outcome.Failed)
+            {
+                throw Refused(e.Message + AdviceFor(target));
+            }
         }
     }
 
@@ -145,7 +160,7 @@ internal sealed class RestoreRun(
 
     private Task CloseAllAsync(RestoreRecord record)
     {
-        var ownNames = _targets.Where(target => !target.IsCopy && !target.IsOfWholeCluster).Select(target => target.Name);
+        var ownNames = _targets.Where(target => target.Name == target.Part.Name && !target.IsOfWholeCluster).Select(target => target.Name);
 
         // Without a cut, a target may have counted further than its sender. It would take new messages of that channel for copies.
         var plan = new RestorePlan(record.Id).WithTargets(_manifest.IsConsistentCut ? ownNames : []);

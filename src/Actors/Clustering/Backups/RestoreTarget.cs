@@ -29,7 +29,8 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
     /// <summary>See <see cref="RestoreOptions.Replace"/>.</summary>
     public bool Replaces { get; init; }
 
-    public bool IsCopy => name != part.Name;
+    /// <summary>See <see cref="RestoredCopy"/>.</summary>
+    public bool IsCopy { get; init; }
 
     /// <summary>True when an owner was closed below <see cref="GroupLevel.RestorePlans"/>.</summary>
     public bool LacksPlan { get; private set; }

@@ -24,25 +24,29 @@ internal static class SavedDefinitions
     }
 
     /// <summary>A checked definition for a part that the cluster lacks.</summary>
-    public static Definition For(ClusterNode self, SavedPart part, string name)
+    /// <param name="advice">The end of a refusal.</param>
+    public static Definition For(ClusterNode self, RestoreTarget target, string advice)
     {
+        var (part, name) = (target.Part, target.Name);
         var settings = part.Settings.ToDictionary();
         var definition = new Definition(name, part.IsKeyspace, settings);
         try
         {
-            settings["state-machine"] = self.Catalog?.Reader.NameOf(part.StateMachine)
+            // A part that the program has renamed must not come back under its old name, where no code would read it.
+            var (reader, isBeside) = (self.Catalog?.Reader, target.IsCopy || part.IsCreated);
+            settings["state-machine"] = reader?.NameOf(part.StateMachine) ?? (isBeside ? reader?.NameForCopyOf(part.StateMachine) : null)
                 ?? throw new ArgumentException($"{self.Id} has no name for the state machine {part.StateMachine}");
             foreach (var (key, value) in part.Order is { } order ? SettingsOf(order) : [])
                 settings[key] = value;
             var members = settings.GetValueOrDefault("members")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
             if (members.Except(self.Nodes.Select(node => node.Value)).Any() && settings.Remove("members"))
                 settings.Remove("min-in-view");
-            self.Catalog.Creations.Check(definition);
+            self.Catalog!.Creations.Check(definition);
             return definition;
         }
         catch (ArgumentException e)
         {
-            throw GroupOperator.Refused($"the cluster lacks {definition}, and cannot create it ({e.Message}): add it first");
+            throw GroupOperator.Refused($"the cluster lacks {definition}, and cannot create it ({e.Message}): add it first{advice}");
         }
     }
 

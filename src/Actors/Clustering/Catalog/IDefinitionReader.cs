@@ -16,4 +16,14 @@ internal interface IDefinitionReader
 
     /// <summary>The value of <c>state-machine</c> for the full name of a type; null when the node has none.</summary>
     string? NameOf(string stateMachine) => null;
+
+    /// <summary>As <see cref="NameOf"/>, for the state machine of a group, keyspace or journal that the program adds in its code.</summary>
+    string? NameForCopyOf(string stateMachine) => null;
+
+    /// <summary>True for the group of a projection of the program, also before the program has started it.</summary>
+    bool AddsLater(string group) => false;
+
+    /// <summary>True for the read model of a projection, and for the group that directs all projections.</summary>
+    /// <param name="lastKey">The last key of the machine's state; empty without one.</param>
+    bool IsOfProjection(string group, string stateMachine, byte[] lastKey) => false;
 }

@@ -74,8 +74,7 @@ internal sealed class PersistenceGroups : IExtension
                 return data;
             if (Settings.IsFixed(id))
                 return _plugins[id] = new PluginData(Own());
-            foreach (var group in Settings.NamesOf(Settings.GroupOf(id)))
-                IHostedNode.Of(_system).Node.Root?.Absences.Expect(group);      // it starts only when the first journal answers
+            ExpectGroupsOf(id);
             _plugins[id] = data = new PluginData(JournalOf(PluginSettings.FirstGroup, id), Own, AwaitsRestore, Jobs.Stopping);
             Jobs.Start($"find the groups of {id}", _ => ReportAsync(id, data));
             return data;
@@ -114,6 +113,20 @@ internal sealed class PersistenceGroups : IExtension
                 ? known.Group
                 : throw new ConfigurationException(
                     $"the journals '{first}' and '{known.First}' both need group '{name}': change the setting 'group' of one");
+        }
+    }
+
+    // The groups start only when the first journal has answered. They must not look retired until then.
+    private void ExpectGroupsOf(string id)
+    {
+        try
+        {
+            foreach (var group in Settings.NamesOf(Settings.GroupOf(id)))
+                IHostedNode.Of(_system).Node.Root?.Absences.Expect(group);
+        }
+        catch (ConfigurationException)
+        {
+            // A plugin that shares the first journal needs no number of groups. For any other, ReportAsync logs the error.
         }
     }
 

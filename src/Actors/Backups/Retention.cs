@@ -1,5 +1,6 @@
 using System.Globalization;
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Replication.Operations;
 
 namespace Actors.Backups;
@@ -74,7 +75,7 @@ internal static class Retention
     }
 
     private static bool HasAllOf(Manifest manifest, string name) => manifest.Parts.Any(part => part.Name == name)
-        && !manifest.LeftOut.Any(group => GroupId.Parse(group) is { } shard && ShardNames.OwnerOf(shard).Keyspace == name);
+        && !manifest.LeftOut.Any(group => GroupId.Parse(group) is { } shard && GroupDescriptor.FromName(shard).Owner == name);
 
     private static IEnumerable<string> PathsOf(Manifest manifest) => manifest.Chunks.Select(name => $"{manifest.ChunkFolder}/{name}");
 }

@@ -1,9 +1,13 @@
 using System.Net;
 using System.Text;
+using Actors.Cluster.Tests;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
+using Actors.Persistence;
+using Actors.Persistence.Projections;
 using Actors.Replication.KeyValue;
 using Actors.Tests.NodeTests;
+using Actors.Typed;
 
 namespace Actors.Tests.HttpHostingTests;
 
@@ -125,6 +129,35 @@ public sealed class CatalogApiTests
         Assert.DoesNotContain("retired", await RunAsync(node, "status --json", 0, ""), StringComparison.Ordinal);
     }
 
+    [LongFact]
+    public async Task An_old_node_stays_ready_while_a_release_removes_the_last_projection_which_is_then_deleted()
+    {
+        var ports = Ports.Free(2);
+        await using var old1 = new WebNode { Cluster = ports };
+        await using var old2 = new WebNode { Name = "n2", Cluster = ports };
+        await Task.WhenAll(new[] { old1, old2 }.Select(node => node.StartWorkerAsync(akka =>
+            akka.WithReplicationApi(node.Port).WithReplicatedPersistence().WithProjection<Totals>("totals", Source.All))));
+        await Task.WhenAll(old1.ReadyAsync(""), old2.ReadyAsync(""));
+
+        await using var new1 = await ReleaseAsync(old1);
+        await RunAsync(new1, "group delete totals --yes", 1, "is not retired: start n2");
+        await old2.ReadyAsync("");
+        await using var new2 = await ReleaseAsync(old2);
+
+        await RunAsync(new1, "projections delete totals --yes", 0, "projection totals is deleted");
+        await RunAsync(new1, "projections delete totals --yes", 2, "'actors group delete projections --yes'");
+        await RunAsync(new2, "group delete projections --yes", 0, "is deleted");
+
+        static async Task<WebNode> ReleaseAsync(WebNode old)
+        {
+            await old.StopAsync();
+            var next = new WebNode { Name = old.Name, Cluster = old.Cluster, Replication = own => own.DataDirectory = old.FileOf("data") };
+            await next.StartWorkerAsync(akka => akka.WithReplicationApi(next.Port).WithReplicatedPersistence());
+            await next.ReadyAsync("");
+            return next;
+        }
+    }
+
     private static async Task<WebNode> StartAsync()
     {
         var node = new WebNode();
@@ -138,5 +171,12 @@ public sealed class CatalogApiTests
         var (code, output, error) = await TestTerminal.RunAsync([.. line.Split(' '), "--at", node.Url]);
         Assert.True(code == exitCode && (output + error).Contains(words, StringComparison.Ordinal), $"{line}: {code} {output}{error}");
         return output;
+    }
+
+    private sealed class Totals : StateMachine<string, long>, IProjection<string>
+    {
+        public string? CommandOf(Akka.Persistence.Query.EventEnvelope envelope) => envelope.PersistenceId;
+
+        protected override long Apply(string command) => Counter(command).Add(1);
     }
 }

@@ -117,6 +117,36 @@ public sealed class RetiredGroupStoryTests : BackupStory
     }
 
     [Fact]
+    public void A_group_that_the_program_starts_later_is_not_retired()
+    {
+        Begin(Without.WithCopies("tenant").WithCopies("old"));
+        Cluster.Started += (member, _) => member.Node.Root!.Absences.Expect("tenant");
+
+        Release(Without, "n1", "n2", "n3");
+
+        Assert.Equal("old", Assert.Single(Report.Retired).Name);
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void The_release_gets_through_a_cluster_with_more_nodes_than_copies(string kind)
+    {
+        var five = SimSettings.Names(5);
+        Begin(With(kind) with { InitialNodes = five });
+        foreach (var member in Cluster.Members)
+        {
+            Assert.Empty(Cluster.Await(new NodeProbes(member.Node).WhyNeededAsync()));
+            Release(Without with { InitialNodes = five }, member.Name.Value);
+            Assert.Empty(Cluster.Await(BackUp(at: "n5")).LeftOut);
+        }
+
+        var groups = Report.Retired.Single().Records.Select(record => record.Group).ToList();
+        Cluster.Await(Delete(kind));
+        Cluster.Wait(5);
+        Assert.DoesNotContain(Cluster.Members, member => groups.Exists(member.Holds));
+    }
+
+    [Fact]
     public void A_group_stays_while_a_node_without_a_copy_has_it()
     {
         BeginWith("group");

@@ -56,7 +56,7 @@ internal sealed class AbsenceReporter(
 
         // The root may not know yet that an adopted group is a shard.
         var group = new GroupId(name);
-        return started.Has(group) || _expected.ContainsKey(name) || Has(ShardNames.OwnerOf(group).Keyspace, isKeyspace: true);
+        return started.Has(group) || _expected.ContainsKey(name) || Has(GroupDescriptor.FromName(group).Owner, isKeyspace: true);
     }
 
     // Such a group was created. Its definition reaches the root some time after the upgrade.

@@ -12,7 +12,7 @@ internal sealed record DeclaredSet(string Name, bool IsKeyspace, IReadOnlyList<P
         var keyspaces = copy.Keyspaces();
         return from record in copy.Groups.Values
                where ReservedGroups.HasUserData(record.Group)
-               let owner = ShardNames.OwnerOf(record.Group).Keyspace
+               let owner = GroupDescriptor.FromName(record.Group).Owner
                let isShard = keyspaces.Contains(owner)
                group record by (Name: isShard ? owner : record.Group.Name.Value, IsKeyspace: isShard) into set
                where copy.DefinitionOf(set.Key.Name, set.Key.IsKeyspace) is null

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication;
 
 namespace Actors.Clustering;
 
@@ -44,7 +45,7 @@ public sealed record RetiredGroup(string Name, bool IsKeyspace, long Bytes, IRea
     }
 
     /// <summary>True for the group, or a shard of the keyspace.</summary>
-    internal bool Has(GroupId group) => Name == (IsKeyspace ? ShardNames.OwnerOf(group).Keyspace : group.Name.Value);
+    internal bool Has(GroupId group) => Name == (IsKeyspace ? GroupDescriptor.FromName(group).Owner : group.Name.Value);
 
     internal bool Is(string name, bool isKeyspace) => Name == name && IsKeyspace == isKeyspace;
 

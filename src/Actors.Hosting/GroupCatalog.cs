@@ -23,7 +23,7 @@ internal sealed class GroupCatalog : IGroupCatalog
     {
         _node = node;
         _reader = new(settings) { Features = FeatureGroup.AllOf(system), JournalMachines = JournalViews.MachinesOf(system) };
-        _catalog = node.Root is null ? null : new Catalog(node, _reader, Logging.GetLogger(system, typeof(GroupCatalog)));
+        _catalog = node.Root is null ? null : node.StartCatalog(_reader, Logging.GetLogger(system, typeof(GroupCatalog)));
         _catalog?.Released.StartIfNeeded(_reader.ReleasedGroup, isExpected: settings.IsWholeNode);
     }
 

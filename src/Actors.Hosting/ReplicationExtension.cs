@@ -55,9 +55,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
         Node = new ClusterNode(PartsOf(system, store, incarnation), Settings.Groups);
         Projections = Node.Root is { } root ? new ProjectionRoster(root.Local, root.Table, root.RetiredDeletions, Node.Replication) : null;
-        Probes = new NodeProbes(Node);
+        Probes = Node.NewProbes();
         if (Node.Root is not null)
-            new ClusterMeter(Node).Start();
+            Node.NewMeter().Start();
         Node.Jobs.Repeat("describe the store", LogSizeInterval, _ =>
         {
             if (store is RocksDbStore files)

@@ -11,7 +11,7 @@ internal sealed class SimDefinitions(SimCluster cluster) : IDefinitionReader
 
     /// <summary>Call it before the first node.</summary>
     public static void AddTo(SimCluster cluster) => cluster.Started += (member, _) =>
-        member.Node.Catalog = new Catalog(member.Node, new SimDefinitions(cluster), Akka.Event.NoLogger.Instance);
+        member.Node.StartCatalog(new SimDefinitions(cluster), Akka.Event.NoLogger.Instance);
 
     public GroupSettings GroupOf(Definition definition) => cluster.Settings.WithCopies(definition.Name).Groups[^1] with
     {

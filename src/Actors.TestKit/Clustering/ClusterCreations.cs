@@ -28,7 +28,7 @@ internal sealed class ClusterCreations : IDefinitionReader
         {
             if (member.Node.Root is null || member.Settings.IsStranger)
                 return;
-            var (node, catalog) = (member.Node, _catalogs[member] = new Catalog(member.Node, this, Akka.Event.NoLogger.Instance));
+            var (node, catalog) = (member.Node, _catalogs[member] = member.Node.StartCatalog(this, Akka.Event.NoLogger.Instance));
             node.Jobs.Repeat("count", TimeSpan.FromSeconds(3 + random.NextDouble()), _ => CountAsync(node, catalog));
         };
     }

@@ -18,9 +18,6 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     /// <summary>How long a group may take to have a leader after an accepted loss.</summary>
     public static readonly TimeSpan LeaderLimit = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a replica may take to answer. A stopped node must not delay the status.</summary>
-    public static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);
-
     private static readonly TimeSpan ChangeLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan VerifyLimit = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -31,7 +28,10 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     private ReplicationHandle Groups => self.Replication;
 
-    public Task<NodeList> NodesAsync(CancellationToken cancellation = default) => Root(cancellation).ListAsync().WaitAsync(cancellation);
+    private LossRecovery Losses => new(self, self.Root?.Metadata, self.Examination);
+
+    public Task<NodeList> NodesAsync(CancellationToken cancellation = default) =>
+        Root(cancellation).Metadata.ListAsync().WaitAsync(cancellation);
 
     public Task DecommissionAsync(IReadOnlyCollection<NodeId> nodes, bool isDead = false, CancellationToken cancellation = default)
     {
@@ -46,13 +46,13 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         Root(cancellation).Decommissions.CancelAsync(node).WaitAsync(cancellation);
 
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(CancellationToken cancellation = default) =>
-        Groups.StatusAsync(StatusLimit).WaitAsync(cancellation);
+        Groups.StatusAsync(ILocalGroups.StatusTimeout).WaitAsync(cancellation);
 
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(GroupId group, CancellationToken cancellation = default) =>
-        Groups.StatusAsync(group, StatusLimit).WaitAsync(cancellation);
+        Groups.StatusAsync(group, ILocalGroups.StatusTimeout).WaitAsync(cancellation);
 
     public Task<ClusterReport> ExamineAsync(GroupId? group = null, CancellationToken cancellation = default) =>
-        new Examination(self).RunAsync(group).WaitAsync(cancellation);
+        self.Examination.RunAsync(group).WaitAsync(cancellation);
 
     public Task HandOverAsync(GroupId group, NodeId node, CancellationToken cancellation = default) =>
         Groups.Find(group).Operator.HandOverAsync(node, ChangeLimit, cancellation);
@@ -98,13 +98,13 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     }
 
     public Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(string name, BacklogList list, int limit, CancellationToken cancellation) =>
-        new BacklogReviews(self, name, list).ListAsync(limit, cancellation);
+        new BacklogReviews(self, self.Root?.Local, name, list).ListAsync(limit, cancellation);
 
     public Task<long> RunBacklogAsync(string name, BacklogList list, string? id, CancellationToken cancellation) =>
-        new BacklogReviews(self, name, list).ChangeAsync(StepKind.Run, id, cancellation);
+        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Run, id, cancellation);
 
     public Task<long> DropBacklogAsync(string name, BacklogList list, string? id, CancellationToken cancellation) =>
-        new BacklogReviews(self, name, list).ChangeAsync(StepKind.Drop, id, cancellation);
+        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Drop, id, cancellation);
 
     public Task SplitAsync(GroupId shard, CancellationToken cancellation = default) =>
         BalancerOf(shard, cancellation).Keyspace.SplitAsync(shard, cancellation).WaitAsync(cancellation);
@@ -153,7 +153,7 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         var copy = self.Root?.Local.Copy ?? RootCopy.Empty;
         var homes = self.Balancers.SelectMany(balancer => balancer.NodesOfShards()).ToDictionary();
         var up = drained.Count > 0 && self.Root is { } root
-            ? await root.UpAsync().WaitAsync(cancellation).ConfigureAwait(false)
+            ? await root.Metadata.UpAsync().WaitAsync(cancellation).ConfigureAwait(false)
             : self.Nodes.ToHashSet();
         return new BalanceStatus(isOn, drained)
         {
@@ -179,16 +179,16 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     public Task UndrainAsync(NodeId node, CancellationToken cancellation = default) => DrainAsync(node, isDrained: false, cancellation);
 
     public Task<LossPlan> PlanLossAsync(GroupId group, NodeId? from = null, CancellationToken cancellation = default) =>
-        new LossRecovery(self).PlanAsync(group, from).WaitAsync(cancellation);
+        Losses.PlanAsync(group, from).WaitAsync(cancellation);
 
     public Task<LossRound> PlanLossesAsync(CancellationToken cancellation = default) =>
-        new LossRecovery(self).PlanRoundAsync(cancellation).WaitAsync(cancellation);
+        Losses.PlanRoundAsync(cancellation).WaitAsync(cancellation);
 
     public async Task AcceptLossAsync(LossPlan plan, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(plan);
         var group = Groups.Find(plan.Group).Operator;
-        await new LossRecovery(self).AcceptAsync(plan, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
+        await Losses.AcceptAsync(plan, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
         await UntilAsync(
             async () => !(await group.LeaderAsync(cancellation).ConfigureAwait(false)).IsNone,
             LeaderLimit,

@@ -10,11 +10,12 @@ using Actors.Replication.Order;
 using Actors.Sharding;
 using Actors.Storage;
 using Akka.Actor;
+using Akka.Event;
 
 namespace Actors.Clustering;
 
 /// <summary>One node: its groups, keyspaces, broadcast groups and jobs. Applications, clients and the simulator all build it.</summary>
-internal sealed class ClusterNode
+internal sealed class ClusterNode : IGroupHost
 {
     private readonly NodeParts _parts;
     private readonly Action<object> _send;
@@ -62,8 +63,10 @@ internal sealed class ClusterNode
     /// <summary>Null without <see cref="NodeParts.Cluster"/>.</summary>
     public ClusterRoot? Root { get; }
 
-    /// <summary>Null until one was made for this node.</summary>
-    public Catalog? Catalog { get; set; }
+    /// <summary>Null before <see cref="StartCatalog"/>.</summary>
+    public Catalog? Catalog { get; private set; }
+
+    public Examination Examination => new(this, Root?.Metadata, Root?.Decommissions);
 
     public TimeProvider Time => _parts.Time;
 
@@ -131,11 +134,11 @@ internal sealed class ClusterNode
         new ShardMaps(keyspace, settings, shard => Start(shard, isShard: true), _parts.Log)
         {
             Self = Id,
-            Cluster = Root,
+            Cluster = Root?.ShardNodes,
             FirstMapOf = ShardPlacer.FirstMapOf,
         }.Start(jobs);
 
-        var balancer = new ShardBalancer(settings, keyspace, _parts.ReplaceAfter, jobs, _parts.Log) { Cluster = Root };
+        var balancer = new ShardBalancer(settings, keyspace, _parts.ReplaceAfter, jobs, _parts.Log) { Cluster = Root?.ShardNodes };
         _balancers = [.. _balancers, balancer];
         RepeatAsLeader(ShardMaps.Group, $"look for hand-overs in {settings.Name}", settings.Pace.HandOver, _ =>
         {
@@ -144,6 +147,21 @@ internal sealed class ClusterNode
         }, jobs: jobs);
         return keyspace;
     }
+
+    /// <summary>Starts the created groups and keyspaces. The node must have a root, and those of its configuration.</summary>
+    public Catalog StartCatalog(IDefinitionReader reader, ILoggingAdapter log)
+    {
+        var pause = TimeSpan.FromSeconds(1);
+        Catalog = new Catalog(this, Root!.Metadata, Root.Greeter, Root.RetiredDeletions, reader, log);
+        RepeatAsLeader(ReservedGroups.Root, "end deletions", pause, Catalog.Deletions.EndAsync);
+        RepeatAsLeader(ReservedGroups.Root, "take late nodes into created groups", pause, Catalog.Creations.TakeInLateAsync);
+        return Catalog;
+    }
+
+    public NodeProbes NewProbes() => new(this, Examination, Root?.Local, Root?.Backups);
+
+    /// <summary>The node must have a root.</summary>
+    public ClusterMeter NewMeter() => new(this, Examination, Root!.Local, Root.Backups);
 
     /// <summary>Ends the groups and keyspaces that the root has deleted, and frees their disk.</summary>
     public void DropDeleted()
@@ -218,7 +236,7 @@ internal sealed class ClusterNode
             Jobs.Repeat("move broadcast groups", TimeSpan.FromSeconds(1), _ => root.Decommissions.MoveBroadcastAsync(_parts.Log));
         foreach (var group in Root is { Settings.IsOpen: true } ? groups : [])
         {
-            var founders = new BroadcastFounders(handle, Root!, Time, _parts.Log);
+            var founders = new BroadcastFounders(handle, Root!.Local, Root.Settings.InitialNodes, Time, _parts.Log);
             Jobs.Start($"begin broadcast group {group.Id}", stop => founders.RunAsync(group, stop));
         }
 
@@ -272,14 +290,14 @@ internal sealed class ClusterNode
         ViewAuthority = client => new DirectoryClient(client),
         ModeFound = (group, mode) => _modes[group] = mode,
         RoleFound = OnRole,
-        FindDestination = envelope => Destinations.Find(this, envelope),
+        FindDestination = envelope => Destinations.Find(this, Root?.Local.Copy, envelope),
         Root = Root?.Local,
         IsReplaced = Root is null ? null : Root.Local.IsReplaced,
     });
 
     private ShardPlacer StartShardPlacer(ShardPace pace)
     {
-        var placer = new ShardPlacer(() => _balancers, new Placer(ClientOf, Time, _parts.Log), Balance, Root, Time);
+        var placer = new ShardPlacer(() => _balancers, new Placer(ClientOf, Time, _parts.Log), Balance, Root?.ShardNodes, Time);
         RepeatAsLeader(ShardMaps.Group, "place the shards", pace.Balance, placer.PlaceAsync, placer.Rest);
         return placer;
     }

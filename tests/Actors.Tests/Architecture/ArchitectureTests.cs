@@ -1,5 +1,7 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Actors.Storage;
+using Actors.Tests.Manual;
 using Akka.Actor;
 
 namespace Actors.Tests.Architecture;
@@ -43,6 +45,30 @@ public sealed class ArchitectureTests
                     where !MayUse.TryGetValue(Folder(type), out var allowed) || !allowed.Contains(Folder(used))
                     select $"{type} uses {used}: {Folder(type)} must not use {Folder(used)}";
         Assert.Empty(wrong.Distinct());
+    }
+
+    /// <summary>These folders share one namespace with released types, so the source says where a type is.</summary>
+    [Fact]
+    public void A_folder_of_Clustering_uses_only_those_before_it()
+    {
+        List<string> order = ["Root", "Parts", "Greetings", "Catalog", "Moves", "Backups", "Health", "Admin", "Clustering", "Clients"];
+        const string Declaration = @"(?m)^(?:internal|public) [a-z ]+(\w+)";
+        var folders = (
+            from file in Directory.GetFiles(ManualPage.FileOf("src/Actors/Clustering"), "*.cs", SearchOption.AllDirectories)
+            from declared in Regex.Matches(File.ReadAllText(file), Declaration)
+            select (declared.Groups[1].Value, Directory.GetParent(file)!.Name)).Distinct().ToDictionary();
+
+        var wrong = from type in OwnTypes().Where(IsOfClustering)
+                    from used in References.TypesOf(type).Where(IsOfClustering)
+                    where order.IndexOf(FolderOf(used)) > order.IndexOf(FolderOf(type))
+                    select $"{type} uses {used}: {FolderOf(type)} must not use {FolderOf(used)}";
+
+        Assert.Equal(order.Order(), folders.Values.Distinct().Order());
+        Assert.Equal("", string.Join('\n', wrong.Distinct()));
+
+        static bool IsOfClustering(Type type) => type.Namespace == "Actors.Clustering";
+
+        string FolderOf(Type type) => type.DeclaringType is { } outer ? FolderOf(outer) : folders[type.Name.Split('`')[0]];
     }
 
     [Fact]

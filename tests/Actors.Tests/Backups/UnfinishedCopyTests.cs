@@ -25,7 +25,7 @@ public sealed class UnfinishedCopyTests : BackupStory
         var trouble = Assert.Single(report.Troubles);
         Assert.Equal((TroubleKind.Restore, 1), (trouble.Kind, report.Weakest!.Survives));
         Assert.Matches($"'actors restore --{kind} {name} --as copy --backup {options.Backup}.*'actors {kind} delete copy'", trouble.Line);
-        Assert.Empty(Cluster.Await(new NodeProbes(Cluster["n2"].Node).WhyNeededAsync()));
+        Assert.Empty(Cluster.Await(Cluster["n2"].Node.NewProbes().WhyNeededAsync()));
         var backup = Cluster.Await(BackUp());
         Assert.Equal($"{kind} 'copy' is not saved, because its restore is not complete", Assert.Single(backup.Warnings));
         Assert.Equal(backup.Id, Cluster["n1"].Admin.BackupStatus.LastGoodId);

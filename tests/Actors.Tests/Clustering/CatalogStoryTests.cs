@@ -354,7 +354,7 @@ public sealed class CatalogStoryTests : IDisposable
         {
             if (member.Node.Root is null)
                 return;
-            var catalog = _catalogs[member.Name.Value] = new Catalog(member.Node, new Reader(), Akka.Event.NoLogger.Instance);
+            var catalog = _catalogs[member.Name.Value] = member.Node.StartCatalog(new Reader(), Akka.Event.NoLogger.Instance);
             catalog.Released.StartIfNeeded(() => Reader.Plain(ReleasedCatalog.Group.Value, Three) with { Placing = Placing.System }, true);
         };
         return _cluster.Begin();

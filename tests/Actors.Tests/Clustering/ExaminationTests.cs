@@ -116,7 +116,7 @@ public sealed class ExaminationTests
     public void One_node_measures_the_cluster_and_any_node_does_when_the_root_has_no_leader()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(3)).Begin();
-        var meters = cluster.Members.ToDictionary(node => node, node => new ClusterMeter(node.Node));
+        var meters = cluster.Members.ToDictionary(node => node, node => node.Node.NewMeter());
         Assert.Empty(Collect());
         cluster.Wait(1);
         Assert.Equal([1], Collect());

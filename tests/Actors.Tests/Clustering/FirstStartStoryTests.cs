@@ -56,7 +56,7 @@ public sealed class FirstStartStoryTests
 
         cluster.Wait(15);
 
-        var line = Assert.Single(cluster.Await(new Clustering.NodeProbes(node.Node).WhyNotServingAsync()));
+        var line = Assert.Single(cluster.Await(node.Node.NewProbes().WhyNotServingAsync()));
         Assert.Matches("^actors.restore-from begins a new cluster.*remove actors.cluster-id", line);
     }
 

@@ -156,7 +156,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         _cluster.Started += (member, _) =>
         {
             member.Node.StartBroadcast(_file.BroadcastGroups);
-            _catalogs[member.Name] = new Catalog(member.Node, new DefinitionReader(_file), Akka.Event.NoLogger.Instance);
+            _catalogs[member.Name] = member.Node.StartCatalog(new DefinitionReader(_file), Akka.Event.NoLogger.Instance);
         };
         Read(first);
         _cluster.Begin();

@@ -17,7 +17,7 @@ public sealed class NodeProbesTests : IDisposable
     {
         var leader = _cluster.Running.Single(member => member.Local.Replicas[Stock].Leads);
         var (cut, third) = (_cluster.Running.First(member => member != leader), _cluster.Running.Last(member => member != leader));
-        var probes = new NodeProbes(cut.Node);
+        var probes = cut.Node.NewProbes();
         Assert.Empty(_cluster.Await(probes.WhyNotServingAsync()));
 
         _cluster.Simulation.Network.CutOneWay(leader.Name, cut.Name);
@@ -59,7 +59,7 @@ public sealed class NodeProbesTests : IDisposable
         Assert.Empty(WhyNotServing("n1"));
 
         _cluster["n3"].StartEmpty();
-        var probes = new NodeProbes(_cluster["n3"].Node);
+        var probes = _cluster["n3"].Node.NewProbes();
         for (var tries = 0; _cluster.Await(probes.WhyNotServingAsync()) is [var why, ..]; tries++)
         {
             Assert.True(tries < 1_000, why);
@@ -75,7 +75,7 @@ public sealed class NodeProbesTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
-    private IReadOnlyList<string> WhyNotServing(string node) => _cluster.Await(new NodeProbes(_cluster[node].Node).WhyNotServingAsync());
+    private IReadOnlyList<string> WhyNotServing(string node) => _cluster.Await(_cluster[node].Node.NewProbes().WhyNotServingAsync());
 
-    private IReadOnlyList<string> WhyNeeded(string node) => _cluster.Await(new NodeProbes(_cluster[node].Node).WhyNeededAsync());
+    private IReadOnlyList<string> WhyNeeded(string node) => _cluster.Await(_cluster[node].Node.NewProbes().WhyNeededAsync());
 }

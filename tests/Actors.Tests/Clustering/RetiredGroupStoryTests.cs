@@ -25,12 +25,12 @@ public sealed class RetiredGroupStoryTests : BackupStory
         BeginWith(kind);
         foreach (var member in Cluster.Members)
         {
-            Assert.Empty(Cluster.Await(new NodeProbes(member.Node).WhyNeededAsync()));
+            Assert.Empty(Cluster.Await(member.Node.NewProbes().WhyNeededAsync()));
             member.Stop();
             Cluster.Wait(5);
             Assert.Empty(Cluster.Await(BackUp(at: Cluster.Running.Last().Name.Value)).LeftOut);
             Release(Without, member.Name.Value);
-            Assert.All(Cluster.Members, each => Assert.Empty(Cluster.Await(new NodeProbes(each.Node).WhyNotServingAsync())));
+            Assert.All(Cluster.Members, each => Assert.Empty(Cluster.Await(each.Node.NewProbes().WhyNotServingAsync())));
             Assert.DoesNotContain(Cluster.Await(Cluster["n3"].Admin.ExamineAsync()).Troubles, trouble => trouble.MayNeedLoss);
         }
 
@@ -135,7 +135,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Begin(With(kind) with { InitialNodes = five });
         foreach (var member in Cluster.Members)
         {
-            Assert.Empty(Cluster.Await(new NodeProbes(member.Node).WhyNeededAsync()));
+            Assert.Empty(Cluster.Await(member.Node.NewProbes().WhyNeededAsync()));
             Release(Without with { InitialNodes = five }, member.Name.Value);
             Assert.Empty(Cluster.Await(BackUp(at: "n5")).LeftOut);
         }

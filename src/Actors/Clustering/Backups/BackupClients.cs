@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace Actors.Clustering;
 
 /// <summary>The clients of one backup. In the node's own clients, a release would wait behind the commands that are held.</summary>
-internal sealed class BackupClients(ClusterNode self, NodeParts parts)
+internal sealed class BackupClients(LocalRoot local, NodeParts parts)
 {
     private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(2);
 
@@ -39,7 +39,7 @@ internal sealed class BackupClients(ClusterNode self, NodeParts parts)
                 throw new OperationCanceledException();
             if (!_clients.TryGetValue((group, node), out client))
             {
-                List<NodeId> nodes = node.IsNone ? [.. (self.Root!.Local.HoldersOf(group) ?? []).Union(self.Nodes)] : [node];
+                List<NodeId> nodes = node.IsNone ? [.. (local.HoldersOf(group) ?? []).Union(local.Nodes)] : [node];
                 _clients[(group, node)] = client = parts.ActorOf(
                     GroupClient.Props(group, nodes, default, parts.Peers, parts.Clock, parts.Client),
                     $"{ReplicationNode.ClientNodePrefix}backup-{parts.Random.NextInt64():x}");

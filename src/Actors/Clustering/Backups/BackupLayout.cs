@@ -19,7 +19,7 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
     public static GroupId IdOf(RootCopy copy, string name, bool isKeyspace) =>
         isKeyspace ? copy.DefinitionOf(name, isKeyspace)?.Group ?? new(name) : copy.PresentOf(new(name));
 
-    public static ShardMapTable TableOf(ClusterNode self, GroupId id) => new(self.ClientOf(ShardMaps.Group), id.Name.Value, id.Generation);
+    public static ShardMapTable TableOf(ILocalGroups self, GroupId id) => new(self.ClientOf(ShardMaps.Group), id.Name.Value, id.Generation);
 
     /// <summary>True when no range has changed its owner since an earlier reading, not even there and back.</summary>
     public bool IsUnchangedSince(DataSet earlier) => Id == earlier.Id && Owners.SequenceEqual(earlier.Owners)
@@ -39,10 +39,10 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
     /// <summary>A backup of everything is whole without these copies.</summary>
     public IReadOnlyList<RestoredCopy> Unfinished { get; private init; } = [];
 
-    public static async Task<BackupLayout> ReadAsync(ClusterNode self, BackupSelection selection)
+    public static async Task<BackupLayout> ReadAsync(ILocalGroups self, ClusterMetadata metadata, BackupSelection selection)
     {
-        var root = await self.Root!.Table.ReadAsync().ConfigureAwait(false);
-        Catalog.RequireSettled(root, self.Root.Local);
+        var root = await metadata.Table.ReadAsync().ConfigureAwait(false);
+        Catalog.RequireSettled(root, metadata.Local);
         var keyspaces = root.Keyspaces();
         var retired = RetiredGroup.In(root).FindAll(each => each.IsRetired && selection.Includes(each.Name, each.IsKeyspace, DescriptorOf));
         var unfinished = selection.Scope is BackupScope.All ? RestoredCopy.UnfinishedIn(root) : [];
@@ -84,7 +84,7 @@ internal sealed record BackupLayout(RootCopy Root, IReadOnlyList<DataSet> Sets, 
     }
 
     /// <summary>The present map, unless an accepted loss may have set it back.</summary>
-    public static async Task<ShardMap> MapOfAsync(ClusterNode self, RootCopy root, GroupId keyspace)
+    public static async Task<ShardMap> MapOfAsync(ILocalGroups self, RootCopy root, GroupId keyspace)
     {
         var table = DataSet.TableOf(self, keyspace);
         var loss = root.Group(ShardMaps.Group)?.LostAt > Epoch.Zero ? await table.LossAsync().ConfigureAwait(false) : 0;

@@ -6,7 +6,7 @@ namespace Actors.Clustering;
 
 /// <summary>Lets one backup, removal or restore run at a time. Its holder renews a row of the root.</summary>
 /// <param name="holder">A random number above 0.</param>
-internal sealed class BackupLock(ClusterNode self, long holder)
+internal sealed class BackupLock(ILocalGroups self, ClusterMetadata metadata, long holder)
 {
     /// <summary>Another node takes a lock that it has seen unchanged for so long.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
@@ -19,7 +19,7 @@ internal sealed class BackupLock(ClusterNode self, long holder)
     /// <summary>The record when the lock was taken.</summary>
     public BackupRecord Record { get; private set; } = new();
 
-    private RootTable Table => self.Root!.Table;
+    private RootTable Table => metadata.Table;
 
     private OperationFailedException Lost =>
         new(Outcome.Unavailable, $"{self.Id} was silent for {Patience.TotalSeconds} s, so another node has taken its place: try again");
@@ -84,7 +84,7 @@ internal sealed class BackupLock(ClusterNode self, long holder)
 
     private async Task TakeAsync(string name, CancellationToken stop)
     {
-        var local = self.Root!.Local;
+        var local = metadata.Local;
         for (var (start, seen) = (self.Time.GetTimestamp(), (long?)null); ; await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false))
         {
             var copy = await Table.ReadAsync().WaitAsync(stop).ConfigureAwait(false);

@@ -9,7 +9,8 @@ namespace Actors.Clustering;
 
 /// <summary>One backup under the lock: the cut, the chunks, the manifest, and then the removal of old backups.</summary>
 /// <param name="process">See <see cref="BackupSerial.Writer"/>.</param>
-internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock held, Jobs jobs, BackupRepository repository, int process)
+internal sealed class BackupRun(
+    IGroupHost self, ClusterMetadata metadata, NodeParts parts, BackupLock held, Jobs jobs, BackupRepository repository, int process)
 {
     private const int MostDeletions = 8;
 
@@ -18,7 +19,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
 
     private readonly List<string> _warnings = [];
     private readonly TwinGuard _twins = new(repository, jobs.Stopping);
-    private BackupLedger _ledger = BackupLedger.In(self.Root!.Local.Copy);
+    private BackupLedger _ledger = BackupLedger.In(metadata.Local.Copy);
     private long _generation = held.Record.Generation;
     private Task _draftDeletion = Task.CompletedTask;
     private TimeSpan _dueAt;
@@ -78,11 +79,12 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
 
     private async Task<Manifest> CutAndSaveAsync(string cluster, BackupOptions options, IProgress<BackupProgress>? progress)
     {
-        var (clients, keeping, reader) = (new BackupClients(self, parts), jobs.Part(), (CutReader?)null);
+        var (clients, keeping, reader) = (new BackupClients(metadata.Local, parts), jobs.Part(), (CutReader?)null);
         try
         {
             var skew = await ClusterClock.SkewAsync(self, Stop).ConfigureAwait(false);
-            var cut = await new Cutter(self, clients, options, parts.Backups.HoldLimit, parts.Random).CutAsync(Stop).ConfigureAwait(false);
+            var cutter = new Cutter(self, metadata, clients, options, parts.Backups.HoldLimit, parts.Random);
+            var cut = await cutter.CutAsync(Stop).ConfigureAwait(false);
             var time = cut.Time - skew;
             if (skew != TimeSpan.Zero)
                 _warnings.Add($"the clock of {self.Id} says {cut.Time:u}, and the other nodes say {time:u}: correct it");
@@ -128,7 +130,7 @@ internal sealed class BackupRun(ClusterNode self, NodeParts parts, BackupLock he
 
     private async Task<long> EstimateAsync(Cut cut)
     {
-        var asked = cut.Marks.Keys.Select(group => self.ClientOf(group).StatusAsync(ClusterAdmin.StatusLimit));
+        var asked = cut.Marks.Keys.Select(group => self.ClientOf(group).StatusAsync(ILocalGroups.StatusTimeout));
         return (await Task.WhenAll(asked).WaitAsync(Stop).ConfigureAwait(false))
             .Sum(replicas => replicas.Select(replica => replica.StateBytes).DefaultIfEmpty().Max());
     }

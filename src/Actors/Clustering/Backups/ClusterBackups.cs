@@ -9,7 +9,7 @@ namespace Actors.Clustering;
 
 /// <summary>Starts backups and restores on this node: for an operator, by the schedule, and at the cluster's first start.</summary>
 /// <remarks>Every node with the settings tries, and the <see cref="BackupLock"/> lets one of them work.</remarks>
-internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
+internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, NodeParts parts, Func<Catalog?> catalog)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RestorePause = TimeSpan.FromSeconds(5);
@@ -29,9 +29,9 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
         ? StatusOf(record) with { LastGoodId = record.LastGoodId, LastGoodTime = record.LastGoodTime }
         : StatusOf(record);
 
-    private RootCopy Copy => self.Root!.Local.Copy;
+    private RootCopy Copy => metadata.Local.Copy;
 
-    private BackupOwner? Owner => self.Root!.Local.Identity is { } identity
+    private BackupOwner? Owner => metadata.Local.Identity is { } identity
         ? new BackupOwner(ClusterIdentity.TextOf(identity.Id), id => BackupLedger.HasRecorded(Copy, id))
         : null;
 
@@ -75,7 +75,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
             RequireValid(options.Selection with { Name = options.As });
         return LockedAsync(
             "a restore",
-            (held, jobs) => new RestoreRun(self, parts.Random, held, Open(from), progress, jobs.Stopping).RunAsync(options, KeyOf()),
+            (held, jobs) => NewRestore(held, jobs, from, progress).RunAsync(options, KeyOf()),
             cancellation);
 
         string KeyOf() => !AwaitsRestore ? $"{RestoreRecord.Prefix}{options.Selection}/{options.As}"
@@ -96,7 +96,10 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
     private BackupRepository Open(BackupRepository repository) => repository.WithPresentKeys().OwnedBy(Owner);
 
     private BackupRun NewBackup(BackupLock held, Jobs jobs, BackupRepository to) =>
-        new(self, parts, held, jobs, Open(to), _process ??= parts.Random.Next());
+        new(self, metadata, parts, held, jobs, Open(to), _process ??= parts.Random.Next());
+
+    private RestoreRun NewRestore(BackupLock held, Jobs jobs, BackupRepository from, IProgress<BackupProgress>? progress) =>
+        new(self, metadata, parts, catalog(), held, Open(from), progress, jobs.Stopping);
 
     private BackupStatus StatusOf(BackupRecord record) => new()
     {
@@ -109,7 +112,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
 
     private Task<T> LockedAsync<T>(string name, Func<BackupLock, Jobs, Task<T>> work, CancellationToken cancellation)
     {
-        var held = new BackupLock(self, parts.Random.NextInt64(1, long.MaxValue));
+        var held = new BackupLock(self, metadata, parts.Random.NextInt64(1, long.MaxValue));
         return held.RunAsync(name, jobs => work(held, jobs), cancellation);
     }
 
@@ -158,7 +161,7 @@ internal sealed class ClusterBackups(ClusterNode self, NodeParts parts)
             return true;
         try
         {
-            var run = new RestoreRun(self, parts.Random, held, Open(Plan.RestoreFrom!), null, jobs.Stopping);
+            var run = NewRestore(held, jobs, Plan.RestoreFrom!, progress: null);
             var restored = await run.RunAsync(Plan.Restore ?? new(), RestoreRecord.First).ConfigureAwait(false);
             var source = BackupSummary.SourceOf(restored.ClusterName, restored.ClusterId, restored.Time);
             Log($"backup {restored.Id} {source}, is restored: actors.restore-from is ignored from now on", restored);

@@ -13,11 +13,11 @@ internal static class ClusterClock
     private const int Tries = 20;
 
     /// <summary>How far this node is ahead of the time that most nodes have reached; zero within <see cref="Tolerance"/>.</summary>
-    public static async Task<TimeSpan> SkewAsync(ClusterNode self, CancellationToken stop)
+    public static async Task<TimeSpan> SkewAsync(ILocalGroups self, CancellationToken stop)
     {
         for (var attempt = 0; attempt < Tries; attempt++)
         {
-            var replicas = await self.ClientOf(ReservedGroups.Root).StatusAsync(ClusterAdmin.StatusLimit, asksAll: true)
+            var replicas = await self.ClientOf(ReservedGroups.Root).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true)
                 .WaitAsync(stop).ConfigureAwait(false);
             var clocks = replicas.Select(replica => replica.WallClock).OfType<DateTimeOffset>().Order().ToList();
             var members = replicas.Select(replica => replica.Members.Count).DefaultIfEmpty().Max();

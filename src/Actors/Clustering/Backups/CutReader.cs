@@ -9,7 +9,7 @@ using Actors.Wire;
 namespace Actors.Clustering;
 
 /// <summary>Reads the frozen states of a cut. All replicas have the same, so another one continues where one has failed.</summary>
-internal sealed class CutReader(ClusterNode self, BackupClients clients, Cut cut, CancellationToken stop)
+internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cut, CancellationToken stop)
 {
     private static readonly TimeSpan PageLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);

@@ -22,7 +22,8 @@ internal sealed record Cut(UInt128 Id, DateTimeOffset Time, BackupLayout Layout,
 }
 
 /// <summary>Holds all groups, and releases them when all holds are committed. No clock decides whether that was a cut.</summary>
-internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOptions options, TimeSpan holdLimit, Random random)
+internal sealed class Cutter(
+    ILocalGroups self, ClusterMetadata metadata, BackupClients clients, BackupOptions options, TimeSpan holdLimit, Random random)
 {
     private const int Tries = 5;
 
@@ -65,7 +66,7 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
 
     private async Task<BackupLayout> ReadLayoutAsync()
     {
-        var layout = await BackupLayout.ReadAsync(self, options.Selection).ConfigureAwait(false);
+        var layout = await BackupLayout.ReadAsync(self, metadata, options.Selection).ConfigureAwait(false);
         RequireSkipped([.. layout.Unknown.Select(keyspace => keyspace.Why)]);
         return layout;
     }
@@ -76,7 +77,7 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
         var answers = await Task.WhenAll(layout.Sets.SelectMany(set => set.Owners).Select(AskAsync)).ConfigureAwait(false);
         var down = answers.Where(answer => answer.Why is not null).ToList();
         var unused = new List<GroupId>();
-        var removed = RetiredGroup.In(self.Root!.Local.Copy);
+        var removed = RetiredGroup.In(metadata.Local.Copy);
         foreach (var (group, _) in options.Selection.Scope is BackupScope.All ? down : [])
         {
             if (unused.Contains(group))
@@ -108,12 +109,11 @@ internal sealed class Cutter(ClusterNode self, BackupClients clients, BackupOpti
     // All its nodes answer, but none of them for this group. Nodes of b994a23 do not report what their program lacks.
     private async Task<bool> IsUnusedAsync(PlaceRecord record)
     {
-        var root = self.Root!;
-        if (self.SettingsOf(record.Group) is not null || root.Local.Copy.Created.Values.Any(created => created.Has(record.Group)))
+        if (self.SettingsOf(record.Group) is not null || metadata.Local.Copy.Created.Values.Any(created => created.Has(record.Group)))
             return false;
-        var replicas = self.ClientOf(record.Group).StatusAsync(ClusterAdmin.StatusLimit, asksAll: true);
-        var up = await root.UpAsync().ConfigureAwait(false);
-        return record.Nodes.Except(up).All(root.Local.Copy.IsGone) && await replicas.ConfigureAwait(false) is [];
+        var replicas = self.ClientOf(record.Group).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true);
+        var up = await metadata.UpAsync().ConfigureAwait(false);
+        return record.Nodes.Except(up).All(metadata.Local.Copy.IsGone) && await replicas.ConfigureAwait(false) is [];
     }
 
     private void RequireSkipped(List<string> troubles)

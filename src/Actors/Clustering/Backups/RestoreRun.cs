@@ -8,19 +8,19 @@ namespace Actors.Clustering;
 
 /// <summary>One restore under the lock. It checks everything, closes all its groups, fills them, and only then opens them.</summary>
 internal sealed class RestoreRun(
-    ClusterNode self, Random random, BackupLock held, BackupRepository repository, IProgress<BackupProgress>? progress,
-        CancellationToken stop)
+    ILocalGroups self, ClusterMetadata metadata, NodeParts parts, Catalog? catalog, BackupLock held, BackupRepository repository,
+    IProgress<BackupProgress>? progress, CancellationToken stop)
 {
     private readonly List<string> _warnings = [];
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
 
-    private RootCopy Root => self.Root!.Local.Copy;
+    private RootCopy Root => metadata.Local.Copy;
 
     /// <param name="key">The key of its <see cref="RestoreRecord"/>.</param>
     public async Task<BackupSummary> RunAsync(RestoreOptions options, string key)
     {
-        var record = RestoreRecord.In(self.Root!.Local.Copy, key) is { Phase: not RestorePhase.Done } open ? open : new RestoreRecord(key);
+        var record = RestoreRecord.In(Root, key) is { Phase: not RestorePhase.Done } open ? open : new RestoreRecord(key);
         var backup = options.Backup ?? (record.Phase is RestorePhase.Ending ? record.Backup : null);
         _manifest = await repository.ChooseAsync(backup, options.Selection, stop).ConfigureAwait(false);
         if (record.Phase is RestorePhase.Ending && key == RestoreRecord.First && record.Backup != _manifest.Id)
@@ -32,7 +32,7 @@ internal sealed class RestoreRun(
         var needsKeys = options.Replace || _targets.Exists(target => !target.Exists);
         var beginsAgain = record.Phase is RestorePhase.Ending && needsKeys;     // the groups may have served since, or were deleted
         if (record.Backup != _manifest.Id || beginsAgain)
-            record = new RestoreRecord(key, Backup: _manifest.Id, Id: Incarnation.Draw(random).Value) { Fingerprint = options.Fingerprint };
+            record = new(key, Backup: _manifest.Id, Id: Incarnation.Draw(parts.Random).Value) { Fingerprint = options.Fingerprint };
         if (record.Phase is RestorePhase.Filling)
         {
             await PrepareAsync(options, earlier).ConfigureAwait(false);
@@ -64,11 +64,10 @@ internal sealed class RestoreRun(
     private async Task SelectAsync(RestoreOptions options)
     {
         var chunks = new ChunkReader(repository, _manifest, new StepMeter("", 0, null, self.Time), stop);
-        var mapping = new RestoreMapping(
-            _manifest, options, chunks, self.Catalog?.Reader, part => new RestoreTarget(self, held, part, part.Name, stop).Exists);
+        var mapping = new RestoreMapping(_manifest, options, chunks, catalog?.Reader, Exists);
         await mapping.DecideAsync().ConfigureAwait(false);
         _warnings.AddRange(mapping.Warnings);
-        _targets = mapping.Parts.ConvertAll(each => new RestoreTarget(self, held, each.Part, each.Name, stop)
+        _targets = mapping.Parts.ConvertAll(each => new RestoreTarget(self, metadata.Local, held, each.Part, each.Name, stop)
         {
             IsOfWholeCluster = mapping.IsWhole,
             IsCopy = options.As is not null && each.Name != each.Part.Name,
@@ -78,6 +77,8 @@ internal sealed class RestoreRun(
             throw Refused($"backup {_manifest.Id} lacks {shard}, so its keys would be lost: name another backup, or use --as");
         if (_manifest.LeftOut.Count > 0)
             _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
+
+        bool Exists(SavedPart part) => new RestoreTarget(self, metadata.Local, held, part, part.Name, stop).Exists;
     }
 
     // An earlier try may have closed only some groups, and clients may have written to the others.
@@ -103,8 +104,8 @@ internal sealed class RestoreRun(
             throw Refused($"the clock of {self.Id} says {now:u}, before the backup: correct it, because it sets the later revisions");
         var missing = _targets.FindAll(target => !target.Exists);
         var isFirst = earlier.Key == RestoreRecord.First;
-        var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, target, AdviceFor(target)));
-        missing.ForEach(target => target.RequireHomes(self.Root!.Local.Copy.Usable.Select(node => node.Zone.Split('/')[0])));
+        var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, catalog, target, AdviceFor(target)));
+        missing.ForEach(target => target.RequireHomes(Root.Usable.Select(node => node.Zone.Split('/')[0])));
         await Task.WhenAll(_targets.Except(missing).Select(CheckAsync)).ConfigureAwait(false);
         await ReaderFor("checking").ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
         if (_targets.Exists(target => target.IsCopy))
@@ -116,7 +117,7 @@ internal sealed class RestoreRun(
 
         foreach (var (target, definition) in missing.Zip(definitions))
         {
-            await self.Catalog!.Creations.CreateAsync(definition).WaitAsync(stop).ConfigureAwait(false);
+            await catalog!.Creations.CreateAsync(definition).WaitAsync(stop).ConfigureAwait(false);
             await target.CheckAsync().ConfigureAwait(false);
             if (!target.Part.IsCreated)
                 _warnings.Add($"{definition} was created with the default nodes and limits, because its own were in a configuration");
@@ -148,7 +149,7 @@ internal sealed class RestoreRun(
         var command = $"actors restore --{scope.ToString().ToLowerInvariant()} {name} --as {options.As} --backup {_manifest.Id}";
         if (options.Replace)
             command += " --replace";
-        if (repository.Name != self.Admin.Backups?.Name)
+        if (repository.Name != parts.Backups.To?.Name)
             command += " --from TARGET";
         if (!_manifest.IsConsistentCut)
             command = $"actors restore --keyspace {target.Name} FILE...";
@@ -187,7 +188,7 @@ internal sealed class RestoreRun(
 
     private async Task<RestoreRecord> RestoreBoundariesAsync(RestoreRecord record)
     {
-        var boundaries = new RestoredBoundaries(self, repository, _manifest, stop);
+        var boundaries = new RestoredBoundaries(self, metadata, repository, _manifest, stop);
         foreach (var target in _targets)
         {
             while (target.Map is { Order.IsSorted: true } map && _targets.TrueForAll(each => each.BeganEmpty))
@@ -199,7 +200,7 @@ internal sealed class RestoreRun(
                     break;
 
                 // A late chunk of an earlier try was cut for the earlier ranges. The new id keeps it out.
-                record = record with { Id = Incarnation.Draw(random).Value, IsIrreversible = true };
+                record = record with { Id = Incarnation.Draw(parts.Random).Value, IsIrreversible = true };
                 await RecordAsync(record).ConfigureAwait(false);
                 await target.ReplaceMapAsync(next).ConfigureAwait(false);
                 await CloseAllAsync(record).ConfigureAwait(false);
@@ -242,7 +243,8 @@ internal sealed class RestoreRun(
     {
         if (_targets.TrueForAll(target => target.IsOfWholeCluster))
             return;
-        if ((await self.Admin.StatusAsync(stop).ConfigureAwait(false)).Any(replica => replica.Backlog is { Paused: > 0 }))
+        var replicas = await self.Replication.StatusAsync(ILocalGroups.StatusTimeout).WaitAsync(stop).ConfigureAwait(false);
+        if (replicas.Any(replica => replica.Backlog is { Paused: > 0 }))
             _warnings.Add("restored messages, timers or effects are paused: see 'actors status', then run or drop them");
     }
 

@@ -11,7 +11,8 @@ using static Actors.Replication.Operations.GroupOperator;
 namespace Actors.Clustering;
 
 /// <summary>The group or keyspace that gets one part of a backup. Each step may be repeated.</summary>
-internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart part, string name, CancellationToken stop)
+internal sealed class RestoreTarget(
+    ILocalGroups self, LocalRoot local, BackupLock held, SavedPart part, string name, CancellationToken stop)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -45,7 +46,7 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
         ? Root.Keyspaces().Contains(name) || self.Replication.Keyspaces.Contains(name)
         : Root.Group(Id) is not null || self.SettingsOf(Id) is not null);
 
-    private RootCopy Root => self.Root!.Local.Copy;
+    private RootCopy Root => local.Copy;
 
     private GroupId Id => DataSet.IdOf(Root, name, part.IsKeyspace);
 
@@ -239,7 +240,7 @@ internal sealed class RestoreTarget(ClusterNode self, BackupLock held, SavedPart
     {
         for (var start = self.Time.GetTimestamp(); self.Time.GetElapsedTime(start) < GroupOperations.AbsenceLimit;)
         {
-            var replicas = await self.ClientOf(group).StatusAsync(ClusterAdmin.StatusLimit).ConfigureAwait(false);
+            var replicas = await self.ClientOf(group).StatusAsync(ILocalGroups.StatusTimeout).ConfigureAwait(false);
             if (replicas.All(replica => replica.Condition.Length == 0))
                 return;
             await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false);

@@ -5,7 +5,8 @@ using Actors.Sharding;
 namespace Actors.Clustering;
 
 /// <summary>Chooses the shards for the restore of a keyspace by range. It begins with one shard, which may not hold all data.</summary>
-internal sealed class RestoredBoundaries(ClusterNode self, BackupRepository repository, Manifest manifest, CancellationToken stop)
+internal sealed class RestoredBoundaries(
+    ILocalGroups self, ClusterMetadata metadata, BackupRepository repository, Manifest manifest, CancellationToken stop)
 {
     /// <summary>The map with the boundaries of the backup; null when it cannot take them.</summary>
     public async Task<ShardMap?> AddToAsync(ShardMap map, SavedPart part, string keyspace)
@@ -15,7 +16,7 @@ internal sealed class RestoredBoundaries(ClusterNode self, BackupRepository repo
         var places = part.Boundaries?.Open(repository.CipherOf(manifest)) ?? await BySizeAsync(part, settings).ConfigureAwait(false);
 
         // A new group begins only when all its nodes are up.
-        var up = await self.Root!.UpAsync().ConfigureAwait(false);
+        var up = await metadata.UpAsync().ConfigureAwait(false);
         var next = map.Presplit(places, settings with { Nodes = [.. settings.Nodes.Where(up.Contains)], Copies = settings.CopiesWanted });
         if (next.Version == map.Version)
             return map;

@@ -9,7 +9,7 @@ namespace Actors.Clustering;
 /// <summary>Writes the definitions of groups and keyspaces into a backup, and fits them to the cluster of a restore.</summary>
 internal static class SavedDefinitions
 {
-    public static SavedPart PartOf(ClusterNode self, Cut cut, DataSet set, BackupCipher cipher)
+    public static SavedPart PartOf(ILocalGroups self, Cut cut, DataSet set, BackupCipher cipher)
     {
         var marks = set.Owners.Where(cut.Marks.ContainsKey).Select(group => cut.Marks[group]).ToList();
         var created = cut.Layout.Root.DefinitionOf(set.Name, set.Map is not null);
@@ -25,7 +25,7 @@ internal static class SavedDefinitions
 
     /// <summary>A checked definition for a part that the cluster lacks.</summary>
     /// <param name="advice">The end of a refusal.</param>
-    public static Definition For(ClusterNode self, RestoreTarget target, string advice)
+    public static Definition For(ILocalGroups self, Catalog? catalog, RestoreTarget target, string advice)
     {
         var (part, name) = (target.Part, target.Name);
         var settings = part.Settings.ToDictionary();
@@ -33,7 +33,7 @@ internal static class SavedDefinitions
         try
         {
             // A part that the program has renamed must not come back under its old name, where no code would read it.
-            var (reader, isBeside) = (self.Catalog?.Reader, target.IsCopy || part.IsCreated);
+            var (reader, isBeside) = (catalog?.Reader, target.IsCopy || part.IsCreated);
             settings["state-machine"] = reader?.NameOf(part.StateMachine) ?? (isBeside ? reader?.NameForCopyOf(part.StateMachine) : null)
                 ?? throw new ArgumentException($"{self.Id} has no name for the state machine {part.StateMachine}");
             foreach (var (key, value) in part.Order is { } order ? SettingsOf(order) : [])
@@ -41,7 +41,7 @@ internal static class SavedDefinitions
             var members = settings.GetValueOrDefault("members")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
             if (members.Except(self.Nodes.Select(node => node.Value)).Any() && settings.Remove("members"))
                 settings.Remove("min-in-view");
-            self.Catalog!.Creations.Check(definition);
+            catalog!.Creations.Check(definition);
             return definition;
         }
         catch (ArgumentException e)

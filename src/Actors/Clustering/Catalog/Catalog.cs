@@ -13,28 +13,25 @@ namespace Actors.Clustering;
 /// <remarks>It needs no quorum. <see cref="Creations"/> and <see cref="Deletions"/> change the definitions.</remarks>
 internal sealed class Catalog
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    private readonly ClusterNode _self;
+    private readonly IGroupHost _self;
+    private readonly LocalRoot _local;
     private readonly IDefinitionReader _reader;
     private readonly ILoggingAdapter _log;
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, Definition> _started = [];
     private readonly Dictionary<string, (int Generation, bool IsDeleted)> _followed = [];
 
-    /// <summary>Starts at once. The node must have a root, and the groups and keyspaces of its configuration.</summary>
-    public Catalog(ClusterNode self, IDefinitionReader reader, ILoggingAdapter log)
+    /// <summary>Starts at once. The node must have the groups and keyspaces of its configuration.</summary>
+    public Catalog(
+        IGroupHost self, ClusterMetadata metadata, Greeter greeter, RetiredDeletions retired, IDefinitionReader reader, ILoggingAdapter log)
     {
-        (_self, _reader, _log) = (self, reader, log);
-        Released = new ReleasedCatalog(self, StartReleased, log);
-        Creations = new Creations(self, reader, Released);
-        Deletions = new Deletions(self, this);
-        self.Catalog = this;
-        self.Root!.Greeter.Followed += _ => Follow();
-        self.Root.Greeter.Reception.Create = Creations.CreateAsync;
+        (_self, _local, _reader, _log) = (self, metadata.Local, reader, log);
+        Released = new ReleasedCatalog(self, metadata, StartReleased, log);
+        Creations = new Creations(self, metadata, greeter.Keeper, reader, Released);
+        Deletions = new Deletions(self, metadata, retired, this);
+        greeter.Followed += _ => Follow();
+        greeter.Reception.Create = Creations.CreateAsync;
         Follow();
-        self.RepeatAsLeader(ReservedGroups.Root, "end deletions", Pause, Deletions.EndAsync);
-        self.RepeatAsLeader(ReservedGroups.Root, "take late nodes into created groups", Pause, Creations.TakeInLateAsync);
     }
 
     public IDefinitionReader Reader => _reader;
@@ -70,7 +67,7 @@ internal sealed class Catalog
     {
         lock (_lock)
         {
-            var news = _self.Root!.Local.Copy.Created.Values
+            var news = _local.Copy.Created.Values
                 .Where(each => _followed.GetValueOrDefault(each.Key) != (each.Generation, each.IsDeleted)).ToList();
             news.ForEach(each => _followed[each.Key] = (each.Generation, each.IsDeleted));
             if (news.FindAll(each => each.HasDeleted(generation: 1)) is [_, ..] ended)
@@ -78,7 +75,7 @@ internal sealed class Catalog
             if (news.Exists(each => each.IsKeyspace))
                 _self.AddGroup(_reader.Maps);
             news.FindAll(each => !each.IsDeleted).ForEach(Start);
-            KeepMetadataGroups(_self.Root.Local.Copy);
+            KeepMetadataGroups(_local.Copy);
         }
     }
 
@@ -109,7 +106,7 @@ internal sealed class Catalog
     {
         lock (_lock)
         {
-            if (!_self.Root!.Local.Copy.Created.ContainsKey(entry.Key))
+            if (!_local.Copy.Created.ContainsKey(entry.Key))
                 Start(entry);
         }
     }

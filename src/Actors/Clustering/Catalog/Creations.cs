@@ -6,14 +6,13 @@ using Actors.Replication.Operations;
 namespace Actors.Clustering;
 
 /// <summary>Writes the definitions of new groups and keyspaces.</summary>
-internal sealed class Creations(ClusterNode self, IDefinitionReader reader, ReleasedCatalog released)
+internal sealed class Creations(
+    ILocalGroups self, ClusterMetadata metadata, RootKeeper keeper, IDefinitionReader reader, ReleasedCatalog released)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(5);
 
-    private ClusterRoot Root => self.Root!;
-
-    private RootCopy Copy => Root.Local.Copy;
+    private RootCopy Copy => metadata.Local.Copy;
 
     /// <summary>Creates a group or keyspace. Returns an empty text when it serves, or else what it waits for.</summary>
     /// <exception cref="ArgumentException">The name or a setting is wrong.</exception>
@@ -52,7 +51,7 @@ internal sealed class Creations(ClusterNode self, IDefinitionReader reader, Rele
     public Task TakeInLateAsync(CancellationToken stop) => Task.WhenAll(
         from created in Copy.Created.Values
         where created.State is DefinitionState.Live && Copy.Cluster.IsSettled
-        from node in created.Late.Where(node => Copy.IsLeaving(node) || Root.Greeter.Keeper.SilenceOf(node) < RootKeeper.DownAfter).Take(1)
+        from node in created.Late.Where(node => Copy.IsLeaving(node) || keeper.SilenceOf(node) < RootKeeper.DownAfter).Take(1)
         select TakeInAsync(created, node, stop));
 
     private static void RequireValidName(Definition wanted)
@@ -79,7 +78,7 @@ internal sealed class Creations(ClusterNode self, IDefinitionReader reader, Rele
         var group = reader.GroupOf(wanted with { Founders = nodes });
         if (group is { Placing: Placing.Members, IsLossy: false } && !wanted.Settings.ContainsKey("members"))
         {
-            var up = nodes.FindAll((await Root.UpAsync().ConfigureAwait(false)).Contains);
+            var up = nodes.FindAll((await metadata.UpAsync().ConfigureAwait(false)).Contains);
             if (up.Count >= Math.Max(group.MinInView, Quorum.Majority(nodes.Count)))
                 return wanted with { Founders = up, Late = [.. nodes.Except(up)] };
         }
@@ -91,11 +90,11 @@ internal sealed class Creations(ClusterNode self, IDefinitionReader reader, Rele
     {
         while (true)
         {
-            var copy = await Root.Table.ReadAsync().ConfigureAwait(false);
-            Catalog.RequireSettled(copy, Root.Local);
+            var copy = await metadata.Table.ReadAsync().ConfigureAwait(false);
+            Catalog.RequireSettled(copy, metadata.Local);
             RequireFree(copy, wanted);
             var next = After(copy.Created.GetValueOrDefault(wanted.Key), wanted);
-            if (await Root.Table.TryWriteAsync(copy, [next.ToRow()]).ConfigureAwait(false))
+            if (await metadata.Table.TryWriteAsync(copy, [next.ToRow()]).ConfigureAwait(false))
                 return;
         }
     }
@@ -153,7 +152,7 @@ internal sealed class Creations(ClusterNode self, IDefinitionReader reader, Rele
             await group.Operator.ChangeMembersAsync(node, join: true, StartLimit, stop).ConfigureAwait(false);
         }
 
-        await Root.Table.ChangeAsync(copy =>
+        await metadata.Table.ChangeAsync(copy =>
             copy.Created[created.Key] is var now && copy.Cluster.IsSettled && now.Group == created.Group && now.Late.Contains(node)
                 ? [(now with { Late = [.. now.Late.Except([node])] }).ToRow()]
                 : []).ConfigureAwait(false);

@@ -8,18 +8,16 @@ namespace Actors.Clustering;
 
 /// <summary>Deletes created groups and keyspaces. A deletion is a state in the root, so it outlives the command and every node.</summary>
 /// <remarks>Each group commits it first. So no replica answers a write after the deletion, even if it cannot hear the root.</remarks>
-internal sealed class Deletions(ClusterNode self, Catalog catalog)
+internal sealed class Deletions(ILocalGroups self, ClusterMetadata metadata, RetiredDeletions retired, Catalog catalog)
 {
     private const int NamedGroups = 5;
-
-    private ClusterRoot Root => self.Root!;
 
     /// <summary>Finds out whether the groups can commit a deletion. Changes nothing.</summary>
     public async Task<DeletionPlan> PlanAsync(string name, bool isKeyspace)
     {
         var plan = new DeletionPlan(name, isKeyspace);
         if (await FindAsync(plan).ConfigureAwait(false) is not { } target)
-            return await Root.RetiredDeletions.PlanAsync(plan).ConfigureAwait(false);
+            return await retired.PlanAsync(plan).ConfigureAwait(false);
         var stuck = await StuckOfAsync(target).ConfigureAwait(false);
         return plan with
         {
@@ -35,7 +33,7 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
     {
         var target = await FindAsync(plan).ConfigureAwait(false);
         if (target is null)
-            await Root.RetiredDeletions.DeleteAsync(plan).ConfigureAwait(false);
+            await retired.DeleteAsync(plan).ConfigureAwait(false);
         if (target is null or { IsDeleted: true })
             return;
         if (!plan.IsForced && target.State is DefinitionState.Live && await StuckOfAsync(target).ConfigureAwait(false) is [_, ..] stuck)
@@ -43,7 +41,7 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
         var state = plan.IsForced ? DefinitionState.Forced : DefinitionState.Deleting;
         try
         {
-            await Root.Table.ChangeAsync(copy => Raised(copy, target with { State = state })).ConfigureAwait(false);
+            await metadata.Table.ChangeAsync(copy => Raised(copy, target with { State = state })).ConfigureAwait(false);
             await EndAsync(target, default).ConfigureAwait(false);
         }
         catch (OperationFailedException e)
@@ -53,7 +51,7 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
     }
 
     /// <summary>Continues the deletions that have begun. The leader of the root runs it.</summary>
-    public Task EndAsync(CancellationToken stop) => Task.WhenAll(Root.Local.Copy.Created.Values
+    public Task EndAsync(CancellationToken stop) => Task.WhenAll(metadata.Local.Copy.Created.Values
         .Where(each => each.State is DefinitionState.Deleting or DefinitionState.Forced).Select(each => EndAsync(each, stop)));
 
     // A group without a record has never served.
@@ -75,8 +73,8 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
         }
 
         await catalog.Released.CopyAsync().ConfigureAwait(false);
-        var copy = await Root.Table.ReadAsync().ConfigureAwait(false);
-        Catalog.RequireSettled(copy, Root.Local);
+        var copy = await metadata.Table.ReadAsync().ConfigureAwait(false);
+        Catalog.RequireSettled(copy, metadata.Local);
         if (RetiredDeletions.Find(copy, plan) is not null)
             return null;
         return copy.Created.GetValueOrDefault(named.Key) switch
@@ -90,7 +88,7 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
 
     private async Task<List<GroupId>> StuckOfAsync(Definition target)
     {
-        var answers = await AskAsync(GroupsOf(Root.Local.Copy, target), OperationKind.MayDelete, default).ConfigureAwait(false);
+        var answers = await AskAsync(GroupsOf(metadata.Local.Copy, target), OperationKind.MayDelete, default).ConfigureAwait(false);
         return [.. answers.Where(answer => answer.Revision is null).Select(answer => answer.Group)];
     }
 
@@ -101,9 +99,9 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
     // A group may begin meanwhile, for example by a split. Another round then asks it too.
     private async Task EndAsync(Definition target, CancellationToken stop)
     {
-        for (var before = Root.Local.Copy; before.Created[target.Key] is var now && !now.HasDeleted(target.Generation);)
+        for (var before = metadata.Local.Copy; before.Created[target.Key] is var now && !now.HasDeleted(target.Generation);)
         {
-            Catalog.RequireSettled(before, Root.Local);
+            Catalog.RequireSettled(before, metadata.Local);
             var groups = GroupsOf(before, target);
             var answers = await AskAsync(groups, OperationKind.Delete, stop).ConfigureAwait(false);
             List<GroupId> stuck = [.. answers.Where(answer => answer.Revision is null).Select(answer => answer.Group)];
@@ -121,14 +119,14 @@ internal sealed class Deletions(ClusterNode self, Catalog catalog)
                 State = DefinitionState.Deleted,
                 FirstRevision = answers.Select(answer => answer.Revision ?? 0).Append(target.FirstRevision).Max(),
             };
-            before = await Root.Table.ChangeAsync(copy => GroupsOf(copy, target).Except(groups).Any() ? [] : Raised(copy, record))
+            before = await metadata.Table.ChangeAsync(copy => GroupsOf(copy, target).Except(groups).Any() ? [] : Raised(copy, record))
                 .ConfigureAwait(false);
         }
     }
 
     private IEnumerable<RootRow> Raised(RootCopy copy, Definition next)
     {
-        Catalog.RequireSettled(copy, Root.Local);
+        Catalog.RequireSettled(copy, metadata.Local);
         return copy.Created[next.Key] is var now && now.Generation == next.Generation && now.State < next.State ? [next.ToRow()] : [];
     }
 }

@@ -16,7 +16,7 @@ namespace Actors.Clustering;
 /// <param name="self">This node.</param>
 /// <param name="start">Starts the group of an entry.</param>
 /// <param name="log">Gets the entries that cannot be read.</param>
-internal sealed class ReleasedCatalog(ClusterNode self, Action<Definition> start, ILoggingAdapter log)
+internal sealed class ReleasedCatalog(IGroupHost self, ClusterMetadata metadata, Action<Definition> start, ILoggingAdapter log)
 {
     public static readonly GroupId Group = new(ReservedGroups.Prefix + "groups");
 
@@ -27,7 +27,7 @@ internal sealed class ReleasedCatalog(ClusterNode self, Action<Definition> start
     /// <summary>True while new groups must be written here, so that released nodes learn of them.</summary>
     public bool TakesEntries => Local.Identity is null && self.SettingsOf(Group) is not null;
 
-    private LocalRoot Local => self.Root!.Local;
+    private LocalRoot Local => metadata.Local;
 
     /// <summary>Starts the group as soon as the cluster turns out to have it.</summary>
     /// <param name="settings">Makes its settings.</param>
@@ -52,7 +52,7 @@ internal sealed class ReleasedCatalog(ClusterNode self, Action<Definition> start
     public async Task<bool> AddAsync(Definition group)
     {
         var value = JsonSerializer.SerializeToUtf8Bytes(group.Settings);
-        var written = await new KeyValueClient(self.Connect(Group)).PutAsync(group.Name, value, Precondition.IfMissing)
+        var written = await new KeyValueClient(self.Replication.Find(Group)).PutAsync(group.Name, value, Precondition.IfMissing)
             .ConfigureAwait(false);
         return written.Outcome is Outcome.Ok ? written.Changed : throw new OperationFailedException(written.Outcome, written.Error);
     }
@@ -63,7 +63,7 @@ internal sealed class ReleasedCatalog(ClusterNode self, Action<Definition> start
         foreach (var key in _entries.Keys.Where(Local.Copy.Created.ContainsKey))
             _entries.TryRemove(key, out _);
         if (Missing(Local.Copy).Any())
-            await self.Root!.Table.ChangeAsync(Missing).ConfigureAwait(false);
+            await metadata.Table.ChangeAsync(Missing).ConfigureAwait(false);
 
         IEnumerable<RootRow> Missing(RootCopy copy) => _entries.Values
             .Where(entry => copy.Cluster.IsSettled && !copy.Created.ContainsKey(entry.Key))

@@ -22,11 +22,12 @@ internal sealed partial class Greeter
     /// <summary>A condition is logged when it has lasted this long.</summary>
     private static readonly TimeSpan LogAfter = TimeSpan.FromSeconds(3);
 
-    private readonly ClusterNode _node;
+    private readonly IGroupHost _node;
     private readonly NodeParts _parts;
     private readonly ClusterSettings _settings;
     private readonly LocalRoot _local;
     private readonly RootStore _store;
+    private readonly DiskWatch _disk;
     private readonly Random _random;
     private readonly AddressBook _book;
     private readonly Admission _admission;
@@ -42,10 +43,11 @@ internal sealed partial class Greeter
     private long _number;
     private int _isStirred;
 
-    public Greeter(ClusterNode node, NodeParts parts, LocalRoot local, RootStore store)
+    public Greeter(IGroupHost node, NodeParts parts, LocalRoot local, RootStore store, DiskWatch disk)
     {
         (_node, _parts, _settings, _local, _store) = (node, parts, parts.Cluster!, local, store);
         (_random, _start) = (parts.Random, Now);
+        _disk = disk;
         _book = new AddressBook(local, _settings);
         _admission = new Admission(local, store);
         _claims = new AddressClaims(local, store, _book, Network, () => _number);

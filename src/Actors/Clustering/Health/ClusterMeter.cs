@@ -13,7 +13,9 @@ internal sealed class ClusterMeter
     private static readonly ConcurrentDictionary<ClusterMeter, bool> Living = [];
     private static readonly Meter Meter = new("Actors");
 
-    private readonly ClusterNode _node;
+    private readonly ILocalGroups _node;
+    private readonly LocalRoot _local;
+    private readonly ClusterBackups _backups;
     private readonly Action _examine;
     private volatile ClusterReport? _health;
 
@@ -38,12 +40,14 @@ internal sealed class ClusterMeter
             "actors.restore.awaited", null, "1 until actors.restore-from is done", (status, _) => status.AwaitedRestore is "" ? 0 : 1);
     }
 
-    public ClusterMeter(ClusterNode node)
+    public ClusterMeter(ILocalGroups node, Examination examination, LocalRoot local, ClusterBackups backups)
     {
         _node = node;
+        _local = local;
+        _backups = backups;
         _examine = node.Jobs.OnDemand("examine the cluster", async stop =>
         {
-            _health = await node.Admin.ExamineAsync(null, stop).ConfigureAwait(false) with { Replicas = [] };
+            _health = await examination.RunAsync(null).WaitAsync(stop).ConfigureAwait(false) with { Replicas = [] };
             await Task.Delay(Pause, node.Time, stop).ConfigureAwait(false);
         });
     }
@@ -63,7 +67,7 @@ internal sealed class ClusterMeter
     /// <summary>The last result; null where another node reports.</summary>
     public ClusterReport? Collect()
     {
-        if (_node.Root!.Local is { LeadsRoot: false, Condition: "" } or { Refusal: not null })
+        if (_local is { LeadsRoot: false, Condition: "" } or { Refusal: not null })
             return _health = null;
         _examine();
         return _health;
@@ -74,7 +78,7 @@ internal sealed class ClusterMeter
         Meter.CreateObservableGauge(
             name,
             () => from meter in Living.Keys
-                  select new Measurement<double>(read(meter._node.Admin.BackupStatus, meter._node.Time.GetUtcNow()), meter.Tag),
+                  select new Measurement<double>(read(meter._backups.Status, meter._node.Time.GetUtcNow()), meter.Tag),
             unit, description);
 
     // A series that is left out would keep its last value in OpenTelemetry.

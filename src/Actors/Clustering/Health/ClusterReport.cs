@@ -3,47 +3,6 @@ using Actors.Replication;
 
 namespace Actors.Clustering;
 
-/// <summary>The ways in which a part of the cluster can be stuck.</summary>
-public enum TroubleKind
-{
-    /// <summary>The cluster waits for nodes: at its first start, in an upgrade, or after an accepted loss of the root.</summary>
-    Cluster = 0,
-
-    /// <summary>Too few members of a group answer. It continues when they are back, or after an accepted loss.</summary>
-    NoQuorum = 1,
-
-    /// <summary>A group takes no writes now, and no loss has to be accepted for it.</summary>
-    Waiting = 2,
-
-    /// <summary>A group or keyspace has never begun.</summary>
-    NotBegun = 3,
-
-    /// <summary>No node that answers has a copy of a group.</summary>
-    Lost = 4,
-
-    /// <summary>A group has two histories, and an operator must choose one.</summary>
-    Disputed = 5,
-
-    /// <summary>The hand-over of a range of keys waits for a stuck group.</summary>
-    HandOver = 6,
-
-    /// <summary>A decommission cannot end, usually because it needs a new node.</summary>
-    Decommission = 7,
-
-    /// <summary>The restore of a group or keyspace under another name still runs, or was interrupted.</summary>
-    Restore = 8,
-}
-
-/// <summary>Something that is stuck.</summary>
-/// <param name="Group">The group or keyspace. It is the root for a trouble of the whole cluster, and the source for a hand-over.</param>
-/// <param name="Kind">The kind.</param>
-/// <param name="Line">One line for a person, with the cause and what helps.</param>
-public sealed record Trouble(GroupId Group, TroubleKind Kind, string Line)
-{
-    /// <summary>True when an accepted loss is the last resort.</summary>
-    public bool MayNeedLoss => Kind is TroubleKind.NoQuorum or TroubleKind.Lost or TroubleKind.Disputed;
-}
-
 /// <summary>How safe a group is.</summary>
 /// <param name="Group">The group.</param>
 /// <param name="Survives">How many more members may fail at once while it still takes writes; -1 when it takes none now.</param>

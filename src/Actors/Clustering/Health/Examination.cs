@@ -6,7 +6,7 @@ using Actors.Sharding;
 namespace Actors.Clustering;
 
 /// <summary>Asks the replicas of all groups that this node knows, and finds what is stuck. It needs no quorum.</summary>
-internal sealed class Examination(ClusterNode self)
+internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Decommissions? decommissions)
 {
     /// <summary>0 for the root, 1 for the other groups that say where groups are, and 2 for those that depend on them.</summary>
     public static int RankOf(GroupId group) => group == ReservedGroups.Root ? 0 : ReservedGroups.HasUserData(group) ? 2 : 1;
@@ -22,11 +22,11 @@ internal sealed class Examination(ClusterNode self)
         var byGroup = answers.ToLookup(replica => replica.Group);
 
         var isDirectoryStuck = !byGroup[GroupSettings.Directory].Any(ReplicaStatus.Leads);
-        var retired = only is null ? RetiredGroup.In(self.Root?.Local.Copy) : [];
+        var retired = only is null ? RetiredGroup.In(root?.Local.Copy) : [];
         var diagnoses = groups.Where(group => !retired.Exists(each => each.IsRetired && each.Has(group.Id)))
             .Select(group => self.SettingsOf(group.Id)).OfType<GroupSettings>()
-            .Select(group => new GroupDiagnosis(group, self.Root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
-        var copies = RestoredCopy.UnfinishedIn(self.Root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
+            .Select(group => new GroupDiagnosis(group, root?.Local, [.. byGroup[group.Id.Name]], isDirectoryStuck)).ToList();
+        var copies = RestoredCopy.UnfinishedIn(root?.Local.Copy).FindAll(copy => groups.Exists(group => copy.Has(group.Id)));
         List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>().Select(WithoutLoss)];
         stuck.RemoveAll(trouble => trouble.Kind is TroubleKind.Waiting && IsOfCopy(trouble.Group));
         stuck.AddRange(copies.Select(copy => copy.Trouble));
@@ -51,7 +51,7 @@ internal sealed class Examination(ClusterNode self)
 
         // In a large cluster, only the holders of a group are asked. So the root shows which nodes are up.
         Task<IReadOnlyList<ReplicaStatus>> AskAsync(GroupHandle group) =>
-            group.StatusAsync(ClusterAdmin.StatusLimit, asksAll: only is not null || group.Id == ReservedGroups.Root);
+            group.StatusAsync(ILocalGroups.StatusTimeout, asksAll: only is not null || group.Id == ReservedGroups.Root);
     }
 
     private static IEnumerable<Trouble> OfKeyspace(Keyspace keyspace, List<Trouble> stuck)
@@ -71,13 +71,13 @@ internal sealed class Examination(ClusterNode self)
 
     private IEnumerable<Trouble> OfCluster(List<Trouble> stuck)
     {
-        if (self.Root is not { } root)
+        if (root is null || decommissions is null)
             yield break;
         if (root.Local.Condition is { Length: > 0 } condition && !stuck.Exists(each => each.Group == ReservedGroups.Root))
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Cluster, condition);
-        if (root.Decommissions.Shortage is { } shortage)
+        if (decommissions.Shortage is { } shortage)
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Decommission, $"a decommission waits: {shortage}");
-        foreach (var line in root.Decommissions.RetiredObstacles)
+        foreach (var line in decommissions.RetiredObstacles)
             yield return new Trouble(ReservedGroups.Root, TroubleKind.Decommission, $"a decommission waits: {line}");
         foreach (var group in self.Broadcast?.Groups ?? [])
         {
@@ -88,7 +88,7 @@ internal sealed class Examination(ClusterNode self)
 
     private async Task<IReadOnlyList<NodeStatus>> NodesAsync(List<ReplicaStatus> answers)
     {
-        if (self.Root is not { } root)
+        if (root is null)
         {
             var nodes =
                 from node in self.Nodes

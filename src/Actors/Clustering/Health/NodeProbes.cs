@@ -6,27 +6,26 @@ using Actors.Sharding;
 namespace Actors.Clustering;
 
 /// <summary>The two questions of a roll-out: whether this node serves, and whether it may stop. An empty list means yes.</summary>
-internal sealed class NodeProbes(ClusterNode self)
+internal sealed class NodeProbes(ILocalGroups self, Examination examination, LocalRoot? local, ClusterBackups? backups)
 {
     // A copy that comes later does not count. Otherwise the repair after a lost node would take all others out of service.
     private readonly ConcurrentDictionary<GroupId, bool> _caughtUp = [];
     private volatile bool _hasServed;
 
     /// <summary>Why <c>actors.restore-from</c> keeps the node from serving; usually null.</summary>
-    public string? WhyNotRestored => self.Root is not { Local.MayAwaitRestore: true } root ? null
-        : root.Backups.Status.AwaitedRestore is [_, ..] line ? line
-        : root.Local.WhyWaits;
+    public string? WhyNotRestored => local is not { MayAwaitRestore: true } ? null
+        : backups?.Status.AwaitedRestore is [_, ..] line ? line
+        : local.WhyWaits;
 
     /// <summary>Groups without a leader do not count, because no other node could serve them either.</summary>
     public async Task<IReadOnlyList<string>> WhyNotServingAsync()
     {
-        var local = self.Root?.Local;
         if (local is { Refusal: not null } or { Identity: null, IsReleased: false })
             return [local.WhyWaits];
         if (WhyNotRestored is { } awaited)
             return [awaited];
         var known = self.Replication.All.Count;
-        var report = await new Examination(self).RunAsync(null).ConfigureAwait(false);
+        var report = await examination.RunAsync(null).ConfigureAwait(false);
         if (!_hasServed && self.Replication.All.Count > known)
             return [$"{self.Id} still starts its groups"];
         if (self.Nodes.Count > 1 && report.Replicas.All(replica => replica.Node == self.Id))
@@ -54,7 +53,7 @@ internal sealed class NodeProbes(ClusterNode self)
     /// <remarks>Nor does one that a node's program lacks, because the release that removes a group must get to its end.</remarks>
     public async Task<IReadOnlyList<string>> WhyNeededAsync()
     {
-        var report = await new Examination(self).RunAsync(null).ConfigureAwait(false);
+        var report = await examination.RunAsync(null).ConfigureAwait(false);
         var own = report.Replicas.Where(replica => replica.Node == self.Id && IsMember(replica)).Select(replica => replica.Group);
         return
         [

@@ -7,7 +7,7 @@ using static Actors.Replication.Operations.GroupOperator;
 namespace Actors.Clustering;
 
 /// <summary>Plans and takes the step with which a stuck group continues, when an operator accepts a loss.</summary>
-internal sealed class LossRecovery(ClusterNode self)
+internal sealed class LossRecovery(ILocalGroups self, ClusterMetadata? metadata, Examination examination)
 {
     /// <summary>Elections that the root has not recorded, and losses that it has not heard of, stay far below this.</summary>
     private const long EpochsSkipped = 1L << 32;
@@ -18,7 +18,7 @@ internal sealed class LossRecovery(ClusterNode self)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     public async Task<LossPlan> PlanAsync(GroupId group, NodeId? from) =>
-        Plan(self.Root?.Local.Copy ?? RootCopy.Empty, group, await AskAllAsync(group).ConfigureAwait(false), from);
+        Plan(metadata?.Local.Copy ?? RootCopy.Empty, group, await AskAllAsync(group).ConfigureAwait(false), from);
 
     public async Task<LossRound> PlanRoundAsync(CancellationToken cancellation)
     {
@@ -58,7 +58,7 @@ internal sealed class LossRecovery(ClusterNode self)
             return;
         }
 
-        var root = self.Root ?? throw Outdated();
+        var root = metadata ?? throw Outdated();
         var before = plan.Kind is LossKind.Rebuild ? root.Local.Copy : await root.Table.ReadAsync().ConfigureAwait(false);
         var answers = await AskAllAsync(plan.Group).ConfigureAwait(false);
         if (Plan(before, plan.Group, answers, plan.Kind is LossKind.Choose ? plan.Node : null).Kind != plan.Kind)
@@ -109,7 +109,7 @@ internal sealed class LossRecovery(ClusterNode self)
     private PlaceRecord? RecordOf(RootCopy copy, GroupId name) => copy.Group(self.SettingsOf(name)?.Id ?? name);
 
     private Task<IReadOnlyList<ReplicaStatus>> AskAllAsync(GroupId group) =>
-        self.Replication.Find(group).StatusAsync(ClusterAdmin.StatusLimit, asksAll: true);
+        self.Replication.Find(group).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true);
 
     // A group may recover by itself, above all just after the directory has. So one look is not enough.
     private async Task<(List<GroupId> Stuck, IReadOnlyList<Trouble> Troubles)> StuckAsync(CancellationToken cancellation)
@@ -117,7 +117,7 @@ internal sealed class LossRecovery(ClusterNode self)
         SortedDictionary<GroupId, int> seen = [];
         for (var look = 1; ; look++)
         {
-            var troubles = (await new Examination(self).RunAsync(null).ConfigureAwait(false)).Troubles;
+            var troubles = (await examination.RunAsync(null).ConfigureAwait(false)).Troubles;
             seen = new(troubles.Where(each => each.MayNeedLoss)
                 .ToDictionary(each => each.Group, each => seen.GetValueOrDefault(each.Group) + 1));
             var mayChange = look < Looks && troubles.Any(Waits);

@@ -6,7 +6,7 @@ using static Actors.Replication.Operations.GroupOperator;
 namespace Actors.Clustering;
 
 /// <summary>Begins and ends the decommission of nodes. It is a state in the root, so it outlives the command and every node.</summary>
-internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
+internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Greeter greeter, Func<BroadcastMoves?> broadcast)
 {
     private volatile IReadOnlyList<string> _broadcastWaits = [];
 
@@ -29,7 +29,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
             throw Refused($"{alive} answers, so it is not dead: leave out --dead");
         if (isDead && root.Local.Identity is null)
         {
-            await root.Greeter.RunAsync(() => root.Greeter.DeclareDead(nodes)).ConfigureAwait(false);
+            await greeter.RunAsync(() => greeter.DeclareDead(nodes)).ConfigureAwait(false);
             if (root.Local.Identity is null)
                 return;
         }
@@ -100,7 +100,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
 
         // A member with an old copy may have taken a node in after its decommission. In an old copy, a removed name may be in use again.
         var dead = copy.Nodes.Values.Where(node => node.State is NodeState.Removed ? root.Local.IsCurrent : node.IsDead);
-        var waits = !copy.Cluster.IsSettled ? [] : await self.BroadcastMoves!.RoundAsync(
+        var waits = !copy.Cluster.IsSettled ? [] : await broadcast()!.RoundAsync(
             draining, [.. dead.Select(node => node.Name)], [.. copy.Usable.Select(node => node.Name)]).ConfigureAwait(false);
         waits = draining.Count > 0 ? waits : [];
         foreach (var line in waits.Except(_broadcastWaits))
@@ -119,7 +119,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
     {
         foreach (var node in leaving)
         {
-            if (self.BroadcastMoves?.FixedGroupsWith(node) is [var group, ..])
+            if (broadcast()?.FixedGroupsWith(node) is [var group, ..])
                 return $"{node} is a fixed member of broadcast group '{group}': first change actors.broadcast.{group}.members";
         }
 
@@ -171,7 +171,7 @@ internal sealed class Decommissions(ClusterNode self, ClusterRoot root)
                 return [.. obstacles.Distinct()];
         }
 
-        return self.BroadcastMoves is { } moves ? await BroadcastObstaclesAsync(moves, node.Name).ConfigureAwait(false) : [];
+        return broadcast() is { } moves ? await BroadcastObstaclesAsync(moves, node.Name).ConfigureAwait(false) : [];
 
         async Task<string?> ObstacleAsync(PlaceRecord group)
         {

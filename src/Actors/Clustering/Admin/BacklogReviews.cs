@@ -7,7 +7,7 @@ using Actors.Replication.Operations;
 namespace Actors.Clustering;
 
 /// <summary>An operator's requests about the backlog of a group, or of all shards of a keyspace.</summary>
-internal sealed class BacklogReviews(ClusterNode node, string name, BacklogList list)
+internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string name, BacklogList list)
 {
     public async Task<IReadOnlyList<BacklogItem>> ListAsync(int limit, CancellationToken cancellation)
     {
@@ -24,7 +24,7 @@ internal sealed class BacklogReviews(ClusterNode node, string name, BacklogList 
             }
         }
 
-        var root = node.Root?.Local.Copy ?? RootCopy.Empty;
+        var root = local?.Copy ?? RootCopy.Empty;
         var copy = RestoredCopy.In(root, name) ?? RestoredCopy.In(root, ShardNames.OwnerOf(new GroupId(name)).Keyspace);
         var warning = list is BacklogList.Paused or BacklogList.Parked ? copy?.BacklogWarning : null;
         return [.. items.OrderBy(item => item.Time).Take(limit).Select(item => item with { Warning = warning ?? "" })];

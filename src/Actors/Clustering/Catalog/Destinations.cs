@@ -8,10 +8,10 @@ namespace Actors.Clustering;
 /// <summary>Finds the group that takes a message of a state machine. A wrong answer only delays the message.</summary>
 internal static class Destinations
 {
-    public static Destination Find(ClusterNode node, Envelope envelope)
+    public static Destination Find(ILocalGroups node, RootCopy? root, Envelope envelope)
     {
         var (name, key, _) = envelope;
-        var (root, kind) = (node.Root?.Local.Copy, key is null ? "group" : "keyspace");
+        var kind = key is null ? "group" : "keyspace";
         var created = root?.DefinitionOf(name, isKeyspace: key is not null);
         if (created is { IsDeleted: true })
             return Destination.None($"{kind} '{name}' is deleted");

@@ -5,7 +5,8 @@ using Akka.Event;
 namespace Actors.Clustering;
 
 /// <summary>Looks after a broadcast group that is added when the initial nodes are no longer the nodes of the cluster.</summary>
-internal sealed class BroadcastFounders(BroadcastHandle broadcast, ClusterRoot root, TimeProvider time, ILoggingAdapter log)
+internal sealed class BroadcastFounders(
+    BroadcastHandle broadcast, LocalRoot local, IReadOnlyList<NodeId> initialNodes, TimeProvider time, ILoggingAdapter log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -18,7 +19,7 @@ internal sealed class BroadcastFounders(BroadcastHandle broadcast, ClusterRoot r
         while (true)
         {
             await Task.Delay(Pause, time, stop).ConfigureAwait(false);
-            if (root.Local is not { IsCurrent: true, IsRegistered: true, Copy: { Cluster.IsSettled: true } copy })
+            if (local is not { IsCurrent: true, IsRegistered: true, Copy: { Cluster.IsSettled: true } copy })
                 continue;
             if (group.MayJoin is null)
             {
@@ -37,7 +38,7 @@ internal sealed class BroadcastFounders(BroadcastHandle broadcast, ClusterRoot r
     {
         if (GoneMembers.TroubleOf(group, copy) is { } trouble)
             log.Error("{0}", trouble.Line);
-        else if (broadcast.Group(group.Id) is OutsideGroup outside && group.Members.SequenceEqual(root.Settings.InitialNodes))
+        else if (broadcast.Group(group.Id) is OutsideGroup outside && group.Members.SequenceEqual(initialNodes))
             log.Warning("{0}", outside.Refusal);
     }
 

@@ -7,7 +7,7 @@ namespace Actors.Clustering;
 
 /// <summary>Deletes this node's copies of groups that have moved away.</summary>
 /// <remarks>A copy stays when an operator has taken the node from a group with named members, or when it left before the root.</remarks>
-internal sealed class MovedCopies(ClusterNode self, LocalRoot local, IStore store)
+internal sealed class MovedCopies(IGroupHost self, LocalRoot local, IStore store)
 {
     public Task DeleteAsync()
     {

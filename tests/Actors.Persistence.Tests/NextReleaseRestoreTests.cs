@@ -47,6 +47,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
     public async Task A_renamed_journal_is_refused_until_it_is_mapped_and_a_projection_cannot_be_mapped()
     {
         await BackUpAsync();
+        More = akka => akka.WithProjection<ItemCount>("next", Source.All);
         await StartAsync(settings: "akka.persistence.journal.replicated.group = events", data: "new");
         var admin = Sys.GetClusterAdmin();
         await Eventually.TrueAsync("the advice shows", () => admin.BackupStatus.AwaitedRestore.Contains("restore-map { \"persistence\""));

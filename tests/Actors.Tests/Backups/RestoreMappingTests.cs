@@ -42,5 +42,26 @@ public sealed class RestoreMappingTests : BackupStory
         Assert.Equal(("saved", ""), (Get("orders"), Get("chain")));
     }
 
+    [Fact]
+    public void A_retired_keyspace_takes_no_restore_and_after_a_rollback_begins_empty_only_on_request()
+    {
+        BeginAndBackUp();
+        foreach (var member in Cluster.Members)
+        {
+            member.Settings = member.Settings with { Keyspaces = [] };
+            member.Start();
+        }
+
+        Cluster.Wait(15);
+        ShouldFail(Restore(new() { Selection = Orders }), "keyspace 'orders' is retired: .*");
+        Cluster.Await(BackUp());
+        Begin();
+
+        ShouldFail(Restore(), "backup .* lacks 'orders', which was retired then: .*");
+        Cluster.Await(Restore(new() { Skip = ["orders"] }));
+
+        Assert.Equal(("saved", ""), (Get("stock"), Get("orders")));
+    }
+
     private static RestoreOptions Mapping(string old, string present) => new() { Map = new Dictionary<string, string> { [old] = present } };
 }

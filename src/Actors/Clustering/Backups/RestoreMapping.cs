@@ -6,9 +6,9 @@ using static Actors.Replication.Operations.GroupOperator;
 namespace Actors.Clustering;
 
 /// <summary>Decides which parts of a backup are restored, and under which names. The program may have changed since the backup.</summary>
-/// <param name="exists">True when the cluster has the group or keyspace of a part.</param>
+/// <param name="exists">True when the cluster has a group or keyspace of this name that is not retired.</param>
 internal sealed class RestoreMapping(
-    Manifest manifest, RestoreOptions options, ChunkReader chunks, IDefinitionReader? program, Func<SavedPart, bool> exists)
+    Manifest manifest, RestoreOptions options, ChunkReader chunks, IDefinitionReader? program, Func<string, bool> exists)
 {
     public List<(SavedPart Part, string Name)> Parts { get; } = [];
 
@@ -25,18 +25,22 @@ internal sealed class RestoreMapping(
 
     public async Task DecideAsync()
     {
-        if (options.Skip.Concat(options.Map.Keys).Except(manifest.Parts.Select(part => part.Name)).FirstOrDefault() is { } unknown)
+        var retired = options.Selection.Scope is BackupScope.All ? manifest.Retired ?? [] : [];
+        var named = options.Skip.Except(retired).Concat(options.Map.Keys);
+        if (named.Except(manifest.Parts.Select(part => part.Name)).FirstOrDefault() is { } unknown)
             throw Refused($"backup {manifest.Id} has no group or keyspace '{unknown}' to skip or map: correct or remove that name");
+        foreach (var name in retired.Where(name => exists(name) || IsProjection(name)))
+            RequireSkipped(name);
         foreach (var part in manifest.PartsOf(options.Selection))
         {
             if (await WhyLeftOutAsync(part).ConfigureAwait(false) is { } reason)
             {
                 Warnings.Add($"{BackupSelection.Of(part.Name, part.IsKeyspace)} is not restored, because {reason}");
-                IsWhole &= !exists(part);
+                IsWhole &= !exists(part.Name);
                 continue;
             }
 
-            if (options.Map.ContainsKey(part.Name) && await IsOfProjectionAsync(part).ConfigureAwait(false))
+            if (options.Map.TryGetValue(part.Name, out var present) && IsProjection(present))
                 throw Refused($"'{part.Name}' cannot be mapped, because a renamed projection reads the journal again: remove that name");
             Parts.Add((part, NameOf(part)));
         }
@@ -45,6 +49,20 @@ internal sealed class RestoreMapping(
             throw Refused($"two parts of backup {manifest.Id} would be restored as '{twice}': skip or map one of them");
     }
 
+    // After a rollback, the program has a group again that the backup's release had removed.
+    private void RequireSkipped(string retired)
+    {
+        if (!options.Skip.Contains(retired))
+        {
+            throw Refused($"backup {manifest.Id} lacks '{retired}', which was retired then: name an earlier backup, "
+                + "or let it begin empty with --skip or actors.restore-skip");
+        }
+
+        IsWhole = false;
+    }
+
+    private bool IsProjection(string name) => program?.AddsLater(name) is true;
+
     private string NameOf(SavedPart part) =>
         options.As is null ? options.Map.GetValueOrDefault(part.Name, part.Name) : options.As + part.Name[options.Selection.Name.Length..];
 
@@ -52,12 +70,15 @@ internal sealed class RestoreMapping(
     {
         if (options.Skip.Contains(part.Name))
             return "it is skipped";
-        if (NameOf(part) != part.Name || exists(part))
+        if (NameOf(part) != part.Name || exists(part.Name))
             return null;
         if (ReservedGroups.Contains(new GroupId(part.Name)))
             return "the cluster lacks its broadcast group";
-        var canBeServed = program is null || program.AddsLater(part.Name) || program.NameOf(part.StateMachine) is not null;
-        if (canBeServed || options.Selection.Scope is not BackupScope.All)
+        if (options.Selection.Scope is not BackupScope.All || part.IsCreated || IsProjection(part.Name))
+            return null;
+
+        // A group that the application adds itself may have more data than its projection has written.
+        if ((program?.NameOf(part.StateMachine) ?? program?.NameForCopyOf(part.StateMachine)) is not null)
             return null;
         return await IsOfProjectionAsync(part).ConfigureAwait(false) ? "the program no longer has its projection" : null;
     }

@@ -12,6 +12,9 @@ internal sealed class RestoreRun(
     IProgress<BackupProgress>? progress, CancellationToken stop)
 {
     private readonly List<string> _warnings = [];
+    private readonly Dictionary<string, RetiredGroup> _retired =
+        RetiredGroup.In(metadata.Local.Copy).Where(each => each.IsRetired).DistinctBy(each => each.Name).ToDictionary(each => each.Name);
+
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
 
@@ -78,7 +81,9 @@ internal sealed class RestoreRun(
         if (_manifest.LeftOut.Count > 0)
             _warnings.Add($"the backup lacks {string.Join(", ", _manifest.LeftOut)}");
 
-        bool Exists(SavedPart part) => new RestoreTarget(self, metadata.Local, held, part, part.Name, stop).Exists;
+        bool Exists(string name) => !_retired.ContainsKey(name)
+            && (RestoreTarget.IsInCluster(self, Root, name, isKeyspace: false)
+                || RestoreTarget.IsInCluster(self, Root, name, isKeyspace: true));
     }
 
     // An earlier try may have closed only some groups, and clients may have written to the others.
@@ -105,8 +110,7 @@ internal sealed class RestoreRun(
         var missing = _targets.FindAll(target => !target.Exists);
         var isFirst = earlier.Key == RestoreRecord.First;
         var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, catalog, target, AdviceFor(target)));
-        missing.ForEach(target => target.RequireHomes(Root.Usable.Select(node => node.Zone.Split('/')[0])));
-        await Task.WhenAll(_targets.Except(missing).Select(CheckAsync)).ConfigureAwait(false);
+        await Task.WhenAll(_targets.Select(CheckAsync)).ConfigureAwait(false);
         await ReaderFor("checking").ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
         if (_targets.Exists(target => target.IsCopy))
         {
@@ -130,9 +134,14 @@ internal sealed class RestoreRun(
         {
             try
             {
-                await target.CheckAsync().ConfigureAwait(false);
+                if (_retired.TryGetValue(target.Name, out var retired))
+                    throw Refused(retired.Line);
+                if (missing.Contains(target))
+                    target.RequireHomes(Root.Usable.Select(node => node.Zone.Split('/')[0]));
+                else
+                    await target.CheckAsync().ConfigureAwait(false);
             }
-            catch (OperationFailedException e) when (isFirst && e.Outcome is Outcome.Failed)
+            catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
             {
                 throw Refused(e.Message + AdviceFor(target));
             }

@@ -42,9 +42,7 @@ internal sealed class RestoreTarget(
     /// <summary>The map of the closed keyspace; null for a group.</summary>
     public ShardMap? Map => _set.Map;
 
-    public bool Exists => Root.DefinitionOf(name, part.IsKeyspace) is { IsDeleted: false } || (part.IsKeyspace
-        ? Root.Keyspaces().Contains(name) || self.Replication.Keyspaces.Contains(name)
-        : Root.Group(Id) is not null || self.SettingsOf(Id) is not null);
+    public bool Exists => IsInCluster(self, Root, name, part.IsKeyspace);
 
     private RootCopy Root => local.Copy;
 
@@ -54,6 +52,16 @@ internal sealed class RestoreTarget(
 
     /// <summary>Above all revisions of the backup's cluster, also those after the backup.</summary>
     private long Revision => RevisionJumps.AfterRestore(part.Revision, self.Time.GetUtcNow());
+
+    public static bool IsInCluster(ILocalGroups self, RootCopy root, string name, bool isKeyspace)
+    {
+        if (root.DefinitionOf(name, isKeyspace) is { IsDeleted: false })
+            return true;
+        if (isKeyspace)
+            return self.Replication.Keyspaces.Contains(name) || root.Keyspaces().Contains(name);
+        var id = DataSet.IdOf(root, name, isKeyspace);
+        return root.Group(id) is not null || self.SettingsOf(id) is not null;
+    }
 
     /// <summary>Throws unless the part fits. Changes nothing.</summary>
     public async Task CheckAsync()

@@ -30,6 +30,10 @@ internal sealed record Placement(IReadOnlyList<PlacementSet> Sets, int MaxJoins)
         foreach (var (planner, group) in ByUrgency(planners))
             JoinWithinBudget(planner, () => planner.Repair(group));
         planners.ForEach(planner => planner.RemoveAbsent());
+
+        // A move may copy for hours, and the next repair must not wait for that.
+        if (MaxJoins > 1)
+            joinsLeft--;
         foreach (var planner in planners.Where(planner => planner.IsIdle))
             JoinWithinBudget(planner, planner.MoveWithinSet);
         if (!BalancesNodes)
@@ -70,11 +74,11 @@ internal sealed record Placement(IReadOnlyList<PlacementSet> Sets, int MaxJoins)
         return $"it has {held} copies in {zones} zones, and no move would spread the shards more equally";
     }
 
-    /// <summary>The groups that lack a copy, those with the fewest first.</summary>
+    /// <summary>The groups that lack a copy, those with the fewest first. Those that refuse come last, and take turns.</summary>
     private static IEnumerable<(SetPlanner Planner, PlacedGroup Group)> ByUrgency(List<SetPlanner> planners) =>
         from planner in planners
         from placed in planner.Incomplete
-        orderby placed.HasRefused, placed.Members.Count(planner.Set.Up.Contains)
+        orderby placed.RefusedAt, placed.Members.Count(planner.Set.Up.Contains)
         select (planner, placed);
 
     // One at a time, because a copy on its way counts on two nodes.

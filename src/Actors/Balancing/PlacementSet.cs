@@ -18,8 +18,10 @@ internal sealed record PlacedGroup(GroupId Id, NodeId Primary, IReadOnlyList<Nod
     /// <summary>The nodes whose program does not know the levels of the group.</summary>
     public IReadOnlyList<NodeId> Outdated { get; init; } = [];
 
-    /// <summary>True when the group has refused its last step. Other groups then go first.</summary>
-    public bool HasRefused { get; init; }
+    /// <summary>When the group refused its last change of members; usually null. Other groups then go first.</summary>
+    public long? RefusedAt { get; init; }
+
+    public bool HasRefused => RefusedAt is not null;
 
     /// <summary>True when the group can take a step.</summary>
     public bool IsSettled => !IsChanging && !Primary.IsNone;

@@ -29,7 +29,7 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
 
     private readonly Lock _lock = new();
     private readonly Dictionary<GroupId, (NodeId Node, long At)> _joining = [];     // the nodes that were asked to join
-    private readonly Dictionary<GroupId, string> _refusals = [];                    // of the last step
+    private readonly Dictionary<GroupId, (string Why, long? At)> _refusals = [];    // of the last step
 
     /// <summary>Asks the replicas of groups with the same state machine. Only the first question goes to all nodes.</summary>
     public async Task<IReadOnlyList<GroupSurvey>> SurveyAsync(IReadOnlyList<GroupId> groups)
@@ -63,7 +63,7 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
             EntriesPerSecond = leader.EntriesPerSecond,
             Learners = learners,
             Outdated = [.. outdated.Select(node => node.Node)],
-            HasRefused = _refusals.ContainsKey(id),
+            RefusedAt = _refusals.GetValueOrDefault(id).At,
         };
         return new GroupSurvey(placed, answered, leader.Conditions, leader.StateBytes);
     }
@@ -81,7 +81,7 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
         }
         catch (OperationFailedException e)
         {
-            NoteRefused(step.Group, e.Message);
+            NoteRefused(step, e.Message);
         }
     }
 
@@ -98,13 +98,13 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
         }
     }
 
-    private void NoteRefused(GroupId group, string refusal)
+    private void NoteRefused(PlacementStep step, string refusal)
     {
         lock (_lock)
         {
-            if (_refusals.GetValueOrDefault(group) != refusal)
-                log.Warning("balance: {0} does not change: {1}", group, refusal);
-            _refusals[group] = refusal;
+            if (_refusals.GetValueOrDefault(step.Group).Why != refusal)
+                log.Warning("balance: {0} does not change: {1}", step.Group, refusal);
+            _refusals[step.Group] = (refusal, step.Action is PlacementAction.Lead ? null : time.GetTimestamp());
         }
     }
 }

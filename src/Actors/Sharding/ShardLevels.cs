@@ -42,7 +42,7 @@ internal readonly record struct ShardLevels(int Library, int Machine)
         var (what, own, needed) = Library < source.Library
             ? ("library", Library, source.Library)
             : ("state machine", Machine, source.Machine);
-        return $"{shard} is at level {own} of the {what}, and the data needs level {needed}: run the new version on all its nodes";
+        return $"{shard} is at level {own} of the {what}, and the data needs level {needed}: all its nodes must be up and upgraded";
     }
 
     // A released leader does not know the query.

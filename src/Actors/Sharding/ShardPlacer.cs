@@ -41,7 +41,10 @@ internal sealed class ShardPlacer(
         var changed = steps.Select(step => step.Group).ToHashSet();
         foreach (var survey in surveys.Where(survey => isOn && !survey.Shards.Any(shard => changed.Contains(shard.Group.Id))))
             survey.Balancer.Reshape(survey.Shards);
-        await Task.Delay(surveys.Sum(survey => survey.Shards.Count) * PausePerShard, time, stop).ConfigureAwait(false);
+
+        // A round starts only one budget of joins. So a pause for all shards together would slow repairs down.
+        var largest = surveys.Select(survey => survey.Shards.Count).DefaultIfEmpty().Max();
+        await Task.Delay(largest * PausePerShard, time, stop).ConfigureAwait(false);
     }
 
     /// <summary>What happens to a shard next, or what keeps it where it is.</summary>

@@ -50,7 +50,7 @@ public sealed class SeveralSetsTests
     {
         PlacementSet[] sets =
         [
-            Set(3, Group("refuses", Nodes[0]) with { HasRefused = true }),
+            Set(3, Group("refuses", Nodes[0]) with { RefusedAt = 1 }),
             Set(3, Group("dead-learner", Nodes[0]) with { IsChanging = true, Learners = [new("n9")] }),
             Set(3, Group("two", Nodes[..2])),
             Set(3, Group("one", Nodes[0])),
@@ -58,6 +58,22 @@ public sealed class SeveralSetsTests
         ];
 
         Assert.Equal(["one", "system"], new Placement(sets, MaxJoins: 1).Plan().Select(step => step.Group.Value));
+    }
+
+    [Fact]
+    public void Groups_that_refuse_take_turns()
+    {
+        var set = Set(3, Group("always", Nodes[0]) with { RefusedAt = 2 }, Group("once", Nodes[..2]) with { RefusedAt = 1 });
+
+        Assert.Equal("once", new Placement([set], MaxJoins: 1).Plan().Single().Group.Value);
+    }
+
+    [Fact]
+    public void Moves_for_balance_leave_one_join_for_a_repair()
+    {
+        var uneven = Enumerable.Range(0, 8).Select(i => Set(1, Group($"a{i}", Nodes[0]), Group($"b{i}", Nodes[0])));
+
+        Assert.Equal(3, new Placement([.. uneven], MaxJoins: 4).Plan().Count);
     }
 
     [Fact]

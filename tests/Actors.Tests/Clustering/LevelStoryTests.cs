@@ -61,7 +61,7 @@ public sealed class LevelStoryTests
         var merge = admin.MergeAsync("orders.s2");
         cluster.Wait(80);
         Assert.Equal(
-            $"orders.s2 keeps its range, because orders.s1 is at {why}: run the new version on all its nodes",
+            $"orders.s2 keeps its range, because orders.s1 is at {why}: all its nodes must be up and upgraded",
             Assert.Throws<OperationFailedException>(() => cluster.Await(merge)).Message);
         Assert.Equal("n2", cluster.NodesOf("orders.s2"));
 

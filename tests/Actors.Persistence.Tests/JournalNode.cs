@@ -36,6 +36,8 @@ public abstract class JournalNode : IAsyncLifetime
     /// <summary>What the next start adds to the actor system.</summary>
     protected Action<AkkaConfigurationBuilder> More { get; set; } = _ => { };
 
+    protected Action<ReplicationOptions> Options { get; set; } = _ => { };
+
     protected Action<IServiceCollection> Services { get; set; } = _ => { };
 
     protected static TimeSpan Limit { get; } = TimeSpan.FromSeconds(60);
@@ -82,6 +84,7 @@ public abstract class JournalNode : IAsyncLifetime
             {
                 (options.Cluster, options.Node, options.DataDirectory) = ("test", "n1", Path.Combine(_folder, data));
                 (options.Nodes["n1"], options.RestoreFrom) = (ReplicationOptions.FromCluster, RestoreFrom);
+                Options(options);
             })
             .WithReplicatedPersistence(group)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append)));

@@ -6,6 +6,7 @@ using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Hosting;
 using Akka.Persistence.Query;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static Actors.Persistence.Tests.JournalFixtureTests;
 
 namespace Actors.Persistence.Tests;
@@ -81,6 +82,25 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
         More = _ => { };
         await StartAsync(groups: 2, "akka.persistence.journal.replicated.group = may-24");
         await RequireEventsAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_copy_retires_with_its_state_machine_and_fails_no_backup(bool isKeyspace)
+    {
+        Options = isKeyspace ? all => all.AddKeyspace("stock", () => new ItemCount()) : all => all.AddGroup("stock", () => new ItemCount());
+        await BackUpAsync(before: () => UntilAsync(() => ReplicationHealth.Ready(Sys), health => health.Status is HealthStatus.Healthy));
+        await Sys.GetClusterAdmin().RestoreAsync(Backups, new() { Selection = BackupSelection.Of("stock", isKeyspace), As = "copy" });
+        Options = _ => { };
+
+        await StartAsync();
+
+        var admin = Sys.GetClusterAdmin();
+        await UntilAsync(() => admin.ExamineAsync(), report => report.Retired.Count(each => each.IsRetired) == 2);
+        Assert.Empty((await admin.BackupAsync(Backups, new())).LeftOut);
+        await Sys.GetGroupCatalog().DeleteAsync(new("copy", isKeyspace));
+        Assert.Equal("stock", (await admin.ExamineAsync()).Retired.Single().Name);
     }
 
     private async Task BackUpAsync(int groups = 1, Func<Task>? before = null)

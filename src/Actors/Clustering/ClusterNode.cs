@@ -152,7 +152,7 @@ internal sealed class ClusterNode : IGroupHost
     public Catalog StartCatalog(IDefinitionReader reader, ILoggingAdapter log)
     {
         var pause = TimeSpan.FromSeconds(1);
-        Catalog = new Catalog(this, Root!.Metadata, Root.Greeter, Root.RetiredDeletions, reader, log);
+        Catalog = new Catalog(this, Root!.Metadata, Root.Greeter, Root.RetiredDeletions, Root.Absences, reader, log);
         RepeatAsLeader(ReservedGroups.Root, "end deletions", pause, Catalog.Deletions.EndAsync);
         RepeatAsLeader(ReservedGroups.Root, "take late nodes into created groups", pause, Catalog.Creations.TakeInLateAsync);
         return Catalog;

@@ -1,5 +1,4 @@
 using Actors.Backups;
-using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
 namespace Actors.Tests.BackupTests;

@@ -15,6 +15,7 @@ internal sealed class AbsenceReporter(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<string, bool> _expected = [];
+    private readonly ConcurrentDictionary<(string Name, bool IsKeyspace, int Generation), bool> _unstartable = [];
     private RootCopy? _complete;        // the program has everything in this copy
 
     /// <summary>Call it when the program has added its groups and keyspaces. A node that still starts reports nothing.</summary>
@@ -23,19 +24,25 @@ internal sealed class AbsenceReporter(
     /// <summary>Notes a group that the program has, but starts only later.</summary>
     public void Expect(string group) => _expected[group] = true;
 
+    /// <summary>Notes a created group or keyspace that this program cannot start, usually because it lacks the state machine.</summary>
+    public void NoteUnstartable(Definition created)
+    {
+        _unstartable[(created.Name, created.IsKeyspace, created.Generation)] = true;
+        _complete = null;
+    }
+
     private async Task ReportAsync()
     {
         var copy = local.Copy;
         if (ReferenceEquals(copy, _complete) || !MayReport(copy))
             return;
         var recorded = OwnIn(copy);
-        var lacked = DeclaredSet.In(copy)
-            .Where(set => !Has(set.Name, set.IsKeyspace) && set.WitnessesIn(copy).Contains(local.Card.Name)).ToList();
+        var lacked = DeclaredSet.In(copy).Where(set => Lacks(set) && set.WitnessesIn(copy).Contains(local.Card.Name)).ToList();
         List<RootRow> rows = [.. recorded.Values.Where(each => Has(each.Name, each.IsKeyspace)).Select(each => each.ToTombstone())];
-        foreach (var set in lacked.Where(set => !recorded.ContainsKey((set.Name, set.IsKeyspace))))
+        foreach (var set in lacked.Where(set => recorded.GetValueOrDefault((set.Name, set.IsKeyspace))?.Generation != set.Generation))
         {
             if (!await IsInLegacyCatalogAsync(copy, set).ConfigureAwait(false) && BytesOf(set) is { } bytes)
-                rows.Add(new Absence(set.Name, set.IsKeyspace, local.Card.WithoutDetails(), bytes).ToRow());
+                rows.Add(new Absence(set.Name, set.IsKeyspace, local.Card.WithoutDetails(), bytes, set.Generation).ToRow());
         }
 
         if (rows.Count > 0)
@@ -48,6 +55,9 @@ internal sealed class AbsenceReporter(
 
     private Dictionary<(string, bool), Absence> OwnIn(RootCopy copy) =>
         Absence.In(copy).Where(each => each.Run.Name == local.Card.Name).ToDictionary(each => (each.Name, each.IsKeyspace));
+
+    private bool Lacks(DeclaredSet set) => !Has(set.Name, set.IsKeyspace)
+        && (!set.IsCreated || _unstartable.ContainsKey((set.Name, set.IsKeyspace, set.Generation)));
 
     private bool Has(string name, bool isKeyspace)
     {
@@ -62,7 +72,7 @@ internal sealed class AbsenceReporter(
     // Such a group was created. Its definition reaches the root some time after the upgrade.
     private async Task<bool> IsInLegacyCatalogAsync(RootCopy copy, DeclaredSet set)
     {
-        if (set.IsKeyspace || set.Groups[0].Group.Generation > 1 || copy.Group(ReleasedCatalog.Group) is null)
+        if (set is not { IsKeyspace: false, IsCreated: false, Generation: 1 } || copy.Group(ReleasedCatalog.Group) is null)
             return false;
         return await new ClusterTable(clientOf(ReleasedCatalog.Group)).ReadAsync(set.Name).ConfigureAwait(false) is not null;
     }

@@ -15,6 +15,7 @@ internal sealed class Catalog
 {
     private readonly IGroupHost _self;
     private readonly LocalRoot _local;
+    private readonly AbsenceReporter _absences;
     private readonly IDefinitionReader _reader;
     private readonly ILoggingAdapter _log;
     private readonly Lock _lock = new();
@@ -23,9 +24,11 @@ internal sealed class Catalog
 
     /// <summary>Starts at once. The node must have the groups and keyspaces of its configuration.</summary>
     public Catalog(
-        IGroupHost self, ClusterMetadata metadata, Greeter greeter, RetiredDeletions retired, IDefinitionReader reader, ILoggingAdapter log)
+        IGroupHost self, ClusterMetadata metadata, Greeter greeter, RetiredDeletions retired, AbsenceReporter absences,
+        IDefinitionReader reader, ILoggingAdapter log)
     {
         (_self, _local, _reader, _log) = (self, metadata.Local, reader, log);
+        _absences = absences;
         Released = new ReleasedCatalog(self, metadata, StartReleased, log);
         Creations = new Creations(self, metadata, greeter.Keeper, reader, Released);
         Deletions = new Deletions(self, metadata, retired, this);
@@ -126,6 +129,7 @@ internal sealed class Catalog
         catch (ArgumentException e)
         {
             _log.Error("created {0} cannot be started: {1}", created, e.Message);
+            _absences.NoteUnstartable(created);
         }
     }
 }

@@ -17,9 +17,10 @@ internal sealed class RetiredDeletions(LocalRoot local, RootTable table, Func<Gr
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Null unless the root has a declared group or keyspace with this name.</summary>
-    public static DeclaredSet? Find(RootCopy copy, DeletionPlan plan) =>
-        DeclaredSet.In(copy).FirstOrDefault(set => set.Name == plan.Name && set.IsKeyspace == plan.IsKeyspace);
+    /// <summary>Null unless the root has a declared group or keyspace with this name, or a created one that is retired.</summary>
+    public static DeclaredSet? Find(RootCopy copy, DeletionPlan plan) => DeclaredSet.In(copy)
+        .Where(set => set.Name == plan.Name && set.IsKeyspace == plan.IsKeyspace)
+        .FirstOrDefault(set => !set.IsCreated || RetiredIn(copy, plan) is { IsRetired: true });
 
     /// <summary>Throws unless the group or keyspace is retired. Changes nothing.</summary>
     public async Task<DeletionPlan> PlanAsync(DeletionPlan plan)
@@ -85,7 +86,7 @@ internal sealed class RetiredDeletions(LocalRoot local, RootTable table, Func<Gr
         Catalog.RequireSettled(copy, local);
         var named = Definition.Named(plan.Name, plan.IsKeyspace);
         var set = Find(copy, plan) ?? throw new KeyNotFoundException($"there is no retired {named}");
-        var generation = set.Groups[0].Group.Generation;
+        var generation = set.Generation;
         if (plan.Generation != 0 && plan.Generation != generation)
             throw Refused($"{named} is in generation {generation}, and the deletion is for {plan.Generation}: plan it again");
         var retired = RetiredIn(copy, plan);

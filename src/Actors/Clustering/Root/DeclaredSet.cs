@@ -3,10 +3,14 @@ using Actors.Replication;
 
 namespace Actors.Clustering;
 
-/// <summary>A group or keyspace that a program has declared, as the root knows it. It has no <see cref="Definition"/>.</summary>
+/// <summary>A group or keyspace as the root knows it. A program has declared it, or it has a <see cref="Definition"/>.</summary>
 /// <param name="Groups">The record of the group, or those of the shards.</param>
 internal sealed record DeclaredSet(string Name, bool IsKeyspace, IReadOnlyList<PlaceRecord> Groups)
 {
+    public bool IsCreated { get; private init; }
+
+    public int Generation => Groups[0].Group.Generation;
+
     public static IEnumerable<DeclaredSet> In(RootCopy copy)
     {
         var keyspaces = copy.Keyspaces();
@@ -15,8 +19,9 @@ internal sealed record DeclaredSet(string Name, bool IsKeyspace, IReadOnlyList<P
                let owner = GroupDescriptor.FromName(record.Group).Owner
                let isShard = keyspaces.Contains(owner)
                group record by (Name: isShard ? owner : record.Group.Name.Value, IsKeyspace: isShard) into set
-               where copy.DefinitionOf(set.Key.Name, set.Key.IsKeyspace) is null
-               select new DeclaredSet(set.Key.Name, set.Key.IsKeyspace, [.. set]);
+               let definition = copy.DefinitionOf(set.Key.Name, set.Key.IsKeyspace)
+               where definition is null or { State: DefinitionState.Live }
+               select new DeclaredSet(set.Key.Name, set.Key.IsKeyspace, [.. set]) { IsCreated = definition is not null };
     }
 
     /// <summary>The nodes that must lack it before it is retired: its own, or all when its own are gone.</summary>

@@ -51,7 +51,7 @@ public sealed record RetiredGroup(string Name, bool IsKeyspace, long Bytes, IRea
 
     private static RetiredGroup Of(DeclaredSet set, List<NodeId> witnesses, IEnumerable<Absence> absences)
     {
-        var counted = absences.Where(absence => witnesses.Contains(absence.Run.Name)).ToList();
+        var counted = absences.Where(absence => absence.Generation == set.Generation && witnesses.Contains(absence.Run.Name)).ToList();
         var lacking = counted.ConvertAll(absence => absence.Run.Name);
         return new RetiredGroup(set.Name, set.IsKeyspace, counted.Sum(absence => absence.Bytes), lacking, [.. witnesses.Except(lacking)])
         {

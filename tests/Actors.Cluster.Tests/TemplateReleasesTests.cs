@@ -49,13 +49,13 @@ public sealed partial class PackageTests
             Assert.NotEqual(0, (await shop.RunAsync("projections delete demand --yes")).ExitCode);
             await shop.RollOutAsync(third, 2, 3);
 
-            await shop.UntilAsync("status", status => Regex.IsMatch(status.Output, "demand.* retired"));
+            await shop.UntilAsync("status", status => Regex.IsMatch(status.Error, "demand.* retired"));
             await shop.RunAsync("backup --all").SucceedsAsync();
             await shop.StartAsync(third, 4);
             await shop.RunAsync("projections delete demand --yes").SucceedsAsync();
             await shop.RunAsync("nodes decommission n1").SucceedsAsync();
             await shop.StopAsync(1);
-            Assert.DoesNotContain("retired", (await shop.RunAsync("status").SucceedsAsync()).Output, StringComparison.Ordinal);
+            Assert.DoesNotContain("retired", (await shop.RunAsync("status").SucceedsAsync()).Error, StringComparison.Ordinal);
             await shop.RunAsync("backup --all").SucceedsAsync();
         }
     }

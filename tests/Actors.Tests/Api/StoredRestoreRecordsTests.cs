@@ -23,6 +23,7 @@ public sealed class StoredRestoreRecordsTests
         Require("StoredRestoreRecords",
         [
             Line("restore", new RestoreRecord("restore/a", RestorePhase.Ending, "b", 5) { IsIrreversible = true }.ToRow().Value),
+            Line("mapped restore", new RestoreRecord("restore/a", RestorePhase.Ending, "b", 5) { Fingerprint = 7 }.ToRow().Value),
             Line("copy", new RestoredCopy("c", IsKeyspace: true, 2, "restore/a", "d").ToRow().Value),
             Line("plan", new RestorePlan(5, 6) { Replaces = true }.WithTargets(["orders"]).ToOperation().Encode()),
             Line("facts at level 4", FactsAt(GroupLevel.Backups)),

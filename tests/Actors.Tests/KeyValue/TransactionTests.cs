@@ -196,13 +196,7 @@ public sealed class TransactionTests
         Assert.All(seen.Chunk(4), together => Assert.Equal(together.Length - 1, together.TakeWhile(change => change.More).Count()));
     }
 
-    private static MovingKeyspace Keyspace(PlaceOrder order)
-    {
-        var orders = new MovingKeyspace(order);
-        foreach (var group in orders.Groups.Values)
-            group.RaiseLevel(1);
-        return orders;
-    }
+    private static MovingKeyspace Keyspace(PlaceOrder order) => new(order, isAtNewestLevel: true);
 
     private static KeyValueTransaction Puts(int count, int bytes) => Enumerable.Range(0, count)
         .Aggregate(new KeyValueTransaction(), (all, i) => all.Put($"{i:000}", new string('x', bytes), TimeSpan.FromDays(1)));

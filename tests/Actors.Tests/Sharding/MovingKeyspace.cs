@@ -17,7 +17,7 @@ internal sealed class MovingKeyspace
     {
     }
 
-    public MovingKeyspace(PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
+    public MovingKeyspace(PlaceOrder order, long noteBytes = ChangeNotes.MostBytes, bool isAtNewestLevel = false)
     {
         NodeId[] nodes = [new("n0"), new("n1"), new("n2")];
         var settings = new KeyspaceSettings
@@ -35,10 +35,18 @@ internal sealed class MovingKeyspace
         var (founded, maps) = (ShardMap.Found(settings), new AppliedGroup(new KeyValueMachine()));
         new KeyValueClient(maps).PutAsync("orders"u8.ToArray(), founded.Encode()).GetAwaiter().GetResult();
         Table = new ShardMapTable(maps, "orders");
-        Keyspace = new Keyspace("orders", order, id => Groups.GetOrAdd(id, new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order, noteBytes))), TimeSpan.FromSeconds(5));
+        Keyspace = new Keyspace("orders", order, id => Groups.GetOrAdd(id, NewShard), TimeSpan.FromSeconds(5));
         Keyspace.Refresh = () => Open(Keyspace, Table.ReadAsync().GetAwaiter().GetResult());
         Keyspace.Open(founded);
         Mover = new RangeMover(Table, Keyspace.Group, TimeProvider.System, Log.Add);
+
+        AppliedGroup NewShard(GroupId id)
+        {
+            var shard = new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order, noteBytes));
+            if (isAtNewestLevel)
+                shard.RaiseLevel(1);
+            return shard;
+        }
     }
 
     public Keyspace Keyspace { get; }

@@ -122,6 +122,7 @@ internal sealed record RestoreRecord(string Key, RestorePhase Phase = RestorePha
         w.Text(Backup);
         w.UInt128(Id);
         w.Bool(IsIrreversible);
-        w.Int64(Fingerprint);
+        if (Fingerprint != 0)
+            w.Int64(Fingerprint);
     }));
 }

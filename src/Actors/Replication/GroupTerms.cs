@@ -18,6 +18,7 @@ namespace Actors.Replication;
 /// <item>
 /// 5: a restore follows a <see cref="Operations.RestorePlan"/>; the revisions of a typed state machine jump after a loss; the numbers of
 /// effects follow the jumps of revisions; no entry depends on the name of the state machine.
+/// A typed state machine cuts no derived value down, applies no unrelated message, and cancels a timer with an infinite delay.
 /// </item>
 /// </list>
 /// </remarks>
@@ -36,6 +37,7 @@ internal static class GroupLevel
     public const int Backups = 4;
     public const int Backlogs = 4;
     public const int ProjectionDeletions = 5;
+    public const int WholeValues = 5;
     public const int RestorePlans = 5;
     public const int EffectJumps = 5;
     public const int DeclaredNames = 5;

@@ -13,7 +13,10 @@ internal sealed class MachineCall(IValueCodec codec)
     private IStateReader? _state;
     private ApplyContext? _context;
 
-    public IValueCodec Codec => State.LibraryLevel >= GroupLevel.LosslessJson ? ClientCodec : codec;
+    public IValueCodec Codec => State.LibraryLevel >= GroupLevel.LosslessJson ? QueryCodec : codec;
+
+    public IValueCodec QueryCodec =>
+        State.LibraryLevel < GroupLevel.WholeValues && codec is JsonCodec json ? json.WithoutTypeChecks : ClientCodec;
 
     public IValueCodec ClientCodec => LosslessJson.For(codec);
 

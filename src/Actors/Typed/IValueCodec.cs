@@ -20,7 +20,10 @@ public sealed class JsonCodec(JsonSerializerOptions options) : IValueCodec
     public static JsonCodec Default { get; } = new(new JsonSerializerOptions { IncludeFields = true });
 
     /// <summary>What groups and their clients use. The methods of this class stay as they are, because old log entries need them.</summary>
-    internal IValueCodec Lossless => field ??= new LosslessJson(options);
+    internal IValueCodec Lossless => field ??= new LosslessJson(options, checksTypes: true);
+
+    /// <summary>What groups use below <see cref="Replication.GroupLevel.WholeValues"/>.</summary>
+    internal IValueCodec WithoutTypeChecks => field ??= new LosslessJson(options, checksTypes: false);
 
     /// <inheritdoc/>
     public byte[] Encode<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, options);

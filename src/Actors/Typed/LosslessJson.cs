@@ -4,14 +4,18 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Replication;
+using Actors.Typed.Messaging;
 
 namespace Actors.Typed;
 
 /// <summary>Writes the same bytes as a <see cref="JsonCodec"/>, and either reads all of them back or refuses the value.</summary>
 /// <remarks>System.Text.Json writes a property without a public setter, but skips it when it reads.</remarks>
-internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
+/// <param name="checksTypes">False below <see cref="GroupLevel.WholeValues"/>.</param>
+internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTypes) : IValueCodec
 {
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private readonly JsonSerializerOptions _writing = checksTypes ? DerivedValues.Checking(options) : options;
 
     private readonly JsonSerializerOptions _reading = new(options)
     {
@@ -21,10 +25,10 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
     /// <summary>The codec to use in place of <paramref name="codec"/>, which is null for the default.</summary>
     public static IValueCodec For(IValueCodec? codec) => (codec ??= JsonCodec.Default) is JsonCodec json ? json.Lossless : codec;
 
-    /// <exception cref="CommandRejectedException">A property would have another value when it is read.</exception>
+    /// <exception cref="CommandRejectedException">A property would be missing or have another value when it is read.</exception>
     public byte[] Encode<T>(T value)
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, options);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, _writing);
         if (bytes is not [(byte)'{' or (byte)'[', ..] || WrittenAgain<T>(bytes) is not { } again || bytes.AsSpan().SequenceEqual(again))
             return bytes;
         var later = JsonSerializer.SerializeToElement(value, options);
@@ -47,6 +51,10 @@ internal sealed class LosslessJson(JsonSerializerOptions options) : IValueCodec
             return JsonSerializer.Deserialize<T>(bytes, options)!;
         }
     }
+
+    /// <summary>True when <paramref name="read"/> has taken nothing from the members of its message.</summary>
+    public bool IsUnrelated<T>(ReadOnlySpan<byte> message, T read) =>
+        checksTypes && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read.GetType(), _writing);
 
     /// <summary>Null for a type that cannot be read at all. That is no silent loss, and its reader may use another type.</summary>
     private byte[]? WrittenAgain<T>(byte[] bytes)

@@ -36,7 +36,14 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
     protected void Send<TMessage>(string group, TMessage message) => Post(group, null, message);
 
     /// <summary>Applies a command to this shard key or group after a delay. It replaces the timer with the same name.</summary>
-    protected void Schedule(string name, TimeSpan delay, TCommand command) => Schedule(name, WallTime + delay, command);
+    /// <remarks><see cref="Timeout.InfiniteTimeSpan"/> cancels the timer.</remarks>
+    protected void Schedule(string name, TimeSpan delay, TCommand command)
+    {
+        if (delay == Timeout.InfiniteTimeSpan && Call.State.LibraryLevel >= GroupLevel.WholeValues)
+            Cancel(Checked(name, "timer name"));
+        else
+            Schedule(name, WallTime + delay, command);
+    }
 
     /// <summary>Applies a command to this shard key or group at a time. It replaces the timer with the same name.</summary>
     protected void Schedule(string name, DateTimeOffset time, TCommand command)

@@ -40,7 +40,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         Call.Begin(state, null);
-        reply.Write(query is [(byte)TypedRequest.Query, ..] ? QueryKind.Answer(this, query, ClientCodec) : Answer(query));
+        reply.Write(query is [(byte)TypedRequest.Query, ..] ? QueryKind.Answer(this, query, Call.QueryCodec) : Answer(query));
     }
 
     /// <summary>Applies a command. For reads, implement <see cref="IAnswers{TQuery, TAnswer}"/>.</summary>
@@ -81,9 +81,19 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     };
 
     // An older version cannot read a command of a later level, and all versions must give the same answer.
-    private void ApplyFromBacklog(ReadOnlyMemory<byte> bytes) => Apply(TryRead(bytes.Span, out var command) && LevelOf(command) <= Level
-        ? command
-        : throw new NotNowException($"the state machine does not know the command at level {Level}: check its type, or upgrade all nodes"));
+    private void ApplyFromBacklog(ReadOnlyMemory<byte> bytes, StepKind step)
+    {
+        var isReadable = TryRead(bytes.Span, out var command);
+        if (isReadable && step is StepKind.Deliver && Call.Codec is LosslessJson json)
+            isReadable = !json.IsUnrelated(bytes.Span, command);
+        if (!isReadable || LevelOf(command) > Level)
+        {
+            throw new NotNowException(
+                $"the state machine does not know the command at level {Level}: check its type, or upgrade all nodes");
+        }
+
+        Apply(command);
+    }
 
     private bool TryRead(ReadOnlySpan<byte> bytes, out TCommand command)
     {

@@ -16,7 +16,9 @@ internal sealed class SimulatedNodes : IDisposable
 
     private readonly Dictionary<NodeId, IReplicatedGroup> _clients = [];
 
-    public SimulatedNodes(int seed, Protocol protocol, Func<NodeId, IStateMachine> machine, Action<SimNodeContext, IReplicatedGroup>? started = null)
+    public SimulatedNodes(
+        int seed, Protocol protocol, Func<NodeId, IStateMachine> machine, Action<SimNodeContext, IReplicatedGroup>? started = null,
+        int level = GroupLevel.Newest)
     {
         Simulation = new Simulation(seed, new SimGroupOptions().Apply() with { FailOn = [] });      // a replica may refuse a level
         Simulation.Network.ReplicaName = _ => ReplicationNode.Name;
@@ -26,7 +28,7 @@ internal sealed class SimulatedNodes : IDisposable
             GroupSettings[] groups = protocol is Protocol.Chain ? [group with { Protocol = protocol, Authority = ViewAuthority.Directory }, DirectoryMachine.Group(Names)] : [group];
             Simulation.AddNode(name.Value, context =>
             {
-                _clients[name] = SimGroup.Run(Simulation, context, Names, groups, GroupLevel.Newest).Connect(Id);
+                _clients[name] = SimGroup.Run(Simulation, context, Names, groups, level).Connect(Id);
                 started?.Invoke(context, _clients[name]);
             });
         }

@@ -10,6 +10,7 @@ internal abstract class MessageCodec<TMessage>
 
     public abstract byte[] Encode(TMessage message, IValueCodec codec);
 
+    /// <summary>Null for a message of an unrelated type.</summary>
     public abstract object? Decode(ReadOnlySpan<byte> bytes, IValueCodec codec);
 
     // The order of interfaces differs between runs, and all replicas must choose the same type.
@@ -30,6 +31,10 @@ internal abstract class MessageCodec<TMessage>
     {
         public override byte[] Encode(TMessage message, IValueCodec codec) => codec.Encode((TBase)(object)message!);
 
-        public override object? Decode(ReadOnlySpan<byte> bytes, IValueCodec codec) => codec.Decode<TBase>(bytes);
+        public override object? Decode(ReadOnlySpan<byte> bytes, IValueCodec codec)
+        {
+            var message = codec.Decode<TBase>(bytes);
+            return codec is LosslessJson json && json.IsUnrelated(bytes, message) ? null : message;
+        }
     }
 }

@@ -9,7 +9,8 @@ namespace Actors.Typed.Messaging;
 /// <summary>The backlog of a typed state machine.</summary>
 /// <param name="apply">Applies a message or timer.</param>
 /// <param name="onReturned">Null for a state machine that only receives messages.</param>
-internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>> apply, Action<ReturnedMessage>? onReturned) : IBacklogRows
+internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>, StepKind> apply, Action<ReturnedMessage>? onReturned)
+    : IBacklogRows
 {
     private readonly EffectOutbox _effects = new(call);
 
@@ -43,7 +44,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>> a
             var letter = Letter.Decode(step.Content);
             if (!letter.TryTake(context.State))
                 return letter.RefusalIn(context.State);
-            apply(letter.Command);
+            apply(letter.Command, step.Kind);
         }
         else if (MayHaveMark(step.Key) && WaitingRow.In(context.State, step.Key) is { } row)
         {
@@ -99,7 +100,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>> a
         {
             case (StepKind.Fire, _, BacklogList.Timers) when row.Time <= step.Reached:
                 context.State.Delete(key);
-                apply(row.Command);
+                apply(row.Command, step.Kind);
                 break;
             case (StepKind.Confirm, _, BacklogList.Messages) or (StepKind.Drop, RowKind.Message, _):
                 Outbox.Settle(key, row, context.State);

@@ -72,6 +72,14 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     // The address includes the actor's uid. After a restart of this process, another actor has the same path, and must not get the answers to this one.
     public string AddressOf(IActorRef local) => local.Path.ToSerializationFormatWithAddress(_provider.DefaultAddress);
 
+    int IPeers.MaxMessageBytes(string address)
+    {
+        if (ClientFrames.IsOfReleasedClient(address))
+            return NodeConnection.MaxFrameBytes;
+        var path = _clients.TryGetValue(address, out var known) ? known.Path : SystemPeers.Parse(address);
+        return _provider.DefaultAddress.Equals(path?.Address) ? int.MaxValue : _connections.MaxMessageBytes;
+    }
+
     public bool HasClosed(NodeId node) => _replicas.TryGetValue(node, out var target) && _connections.HasClosed(target.Path.Address);
 
     /// <summary>Notes that Akka.Remote has connected to an address.</summary>

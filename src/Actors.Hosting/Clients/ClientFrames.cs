@@ -9,14 +9,22 @@ namespace Actors.Hosting.Clients;
 /// <summary>The frames between a client node and a node. The first names the client node. Each further one is a message.</summary>
 internal static class ClientFrames
 {
-    /// <summary>The hexadecimal digits of the random number by which the nodes know a client node.</summary>
+    /// <summary>The length of the random id by which the nodes know a client node.</summary>
     public const int IdLength = 32;
 
     /// <summary>A return address is this, the id, and the path of an actor.</summary>
     public const string Scheme = "client:";
 
+    /// <summary>Begins the id of a client node that fetches large answers in parts. Released ids have only hexadecimal digits.</summary>
+    /// <remarks>The mark is in the id, because the tail of a chain learns only the return address of a client.</remarks>
+    public const string FetchesParts = "p";
+
     /// <summary>No frame of Akka.Remote begins like this.</summary>
     private static ReadOnlySpan<byte> Title => "actors client 1\n"u8;
+
+    /// <summary>True for the return address of a client node that takes a large answer only in one frame.</summary>
+    public static bool IsOfReleasedClient(string address) =>
+        address.StartsWith(Scheme, StringComparison.Ordinal) && !address.StartsWith(Scheme + FetchesParts, StringComparison.Ordinal);
 
     public static ByteString First(string id) => ByteString.CopyFrom([.. Title, .. Encoding.ASCII.GetBytes(id)]);
 

@@ -15,7 +15,8 @@ internal sealed class ClientPeers : IPeers, IClosedPeers, INodeNetwork
     /// <summary>After the end of a connection, messages to its address are lost for so long.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly string _id = RandomNumberGenerator.GetHexString(ClientFrames.IdLength, lowercase: true);
+    private readonly string _id =
+        ClientFrames.FetchesParts + RandomNumberGenerator.GetHexString(ClientFrames.IdLength - 1, lowercase: true);
     private readonly ConcurrentDictionary<(NodeAddress Address, string Id), NodeConnection> _connections = [];
     private readonly ConcurrentDictionary<NodeId, (string Address, IActorRef Door)> _nodes = [];
     private readonly IActorRefProvider _provider;

@@ -16,7 +16,8 @@ internal sealed class NodeConnection(NodeAddress address, ByteString first, Send
     private const int LongestSilence = 4;
 
     private const int MaxEarlyBytes = 4 << 20;
-    private const int MaxFrameBytes = 16 << 20;
+
+    public const int MaxFrameBytes = 16 << 20;
 
     private readonly List<ByteString> _early = [first];     // also the lock
     private readonly TaskCompletionSource<string> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);

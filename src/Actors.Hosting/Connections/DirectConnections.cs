@@ -30,14 +30,13 @@ internal sealed class DirectConnections : IExtension
     private readonly ConcurrentDictionary<Address, Route> _routes = [];
     private readonly ConnectionTls? _tls;
     private readonly DirectConnectionSettings _settings;
-    private readonly int _maxMessageBytes;
     private readonly ILoggingAdapter _log;
 
     public DirectConnections(ExtendedActorSystem system)
     {
         _log = Logging.GetLogger(system, this);
         var config = system.Settings.Config.GetConfig(Tcp);
-        _maxMessageBytes = (int)(config.GetByteSize("maximum-frame-size") ?? 128_000);
+        MaxMessageBytes = (int)(config.GetByteSize("maximum-frame-size") ?? 128_000);
         var node = system.Settings.Setup.Get<ReplicationSetup>() is { HasValue: true } setup ? setup.Value.Settings : null;
         _settings = node?.Direct ?? DirectBlock.Read(system.Settings.Config).Validated();
         Senders = new Senders(system, node?.Faults);
@@ -50,6 +49,9 @@ internal sealed class DirectConnections : IExtension
         system.Settings.InjectTopLevelFallback(Serializer);
         Keeper = system.SystemActorOf(ConnectionKeeper.Props(this), ConnectionKeeper.Name);
     }
+
+    /// <summary>The size of the largest frame, here and in Akka.Remote.</summary>
+    public int MaxMessageBytes { get; }
 
     /// <summary>Distinguishes this process from others that use its address before or after it.</summary>
     public UInt128 Process { get; } = BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16));
@@ -86,7 +88,7 @@ internal sealed class DirectConnections : IExtension
 
     /// <exception cref="Exception">The other process cannot be reached, or refuses the connection.</exception>
     public Task<OutgoingConnection> OpenAsync(Route route, PortAnswer to, long path) =>
-        OutgoingConnection.OpenAsync(route.Address.Host, to.Port, _tls, new Greeting(to.Process, route.Id, path), _maxMessageBytes, _log);
+        OutgoingConnection.OpenAsync(route.Address.Host, to.Port, _tls, new Greeting(to.Process, route.Id, path), MaxMessageBytes, _log);
 
     // On the address that Akka.Remote binds. Its public address may belong to another machine.
     private void Listen(Config config)
@@ -95,7 +97,7 @@ internal sealed class DirectConnections : IExtension
         try
         {
             var at = new NodeAddress(host, _settings.Port ?? 0).EndPoint;
-            Listener = new ConnectionListener(at, Process, _tls, Senders, _maxMessageBytes, ConnectionListener.LongestSilence, _log);
+            Listener = new ConnectionListener(at, Process, _tls, Senders, MaxMessageBytes, ConnectionListener.LongestSilence, _log);
         }
         catch (SocketException e) when (_settings.Port is { } port)
         {

@@ -34,6 +34,8 @@ internal sealed class SimAddresses : IPeers, IMemberNetwork
 
     public string AddressOf(IActorRef local) => _machines.AddressOf(local);
 
+    int IPeers.MaxMessageBytes(string address) => _machines.MaxMessageBytes(address);
+
     public string? AddressOf(NodeId node) => _addresses.GetValueOrDefault(node);
 
     public void Place(NodeId node, string? address)

@@ -33,6 +33,8 @@ public sealed class FaultyPeers : IPeers
     /// <inheritdoc/>
     public string AddressOf(IActorRef local) => _inner.AddressOf(local);
 
+    int IPeers.MaxMessageBytes(string address) => _inner.MaxMessageBytes(address);
+
     private FaultyLink Link(string key, Func<IActorRef> target) =>
         _links.GetOrAdd(key, _ => new FaultyLink(_system, target(), _seed ^ (long)Fnv.Hash(key)));
 }

@@ -32,6 +32,9 @@ internal sealed class SimPeers(Simulation simulation, SimNode node) : IPeers, IC
         return link;
     }
 
+    // The default frame of Akka.Remote.
+    int IPeers.MaxMessageBytes(string address) => address.StartsWith($"{node.Id}/", StringComparison.Ordinal) ? int.MaxValue : 128_000;
+
     // The address includes the actor's number. After a restart of this node, another actor has the same name, and must not get the answers to this one.
     public string AddressOf(IActorRef local)
     {

@@ -46,6 +46,8 @@ internal sealed class EchoingPeers(SimNodeContext context) : IPeers
 
     public string AddressOf(IActorRef local) => context.Peers.AddressOf(local);
 
+    int IPeers.MaxMessageBytes(string address) => context.Peers.MaxMessageBytes(address);
+
     private sealed class Link(EchoingPeers peers, IInternalActorRef replica) : MinimalActorRef
     {
         public override ActorPath Path => replica.Path;

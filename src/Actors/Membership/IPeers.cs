@@ -21,4 +21,7 @@ public interface IPeers
 
     /// <summary>The return address of <paramref name="local"/>, for use in a request. It never reaches a later actor with the same name.</summary>
     string AddressOf(IActorRef local);
+
+    /// <summary>The size of the largest message for the actor behind a return address. Within a process there is no limit.</summary>
+    internal int MaxMessageBytes(string address) => int.MaxValue;
 }

@@ -49,7 +49,7 @@ public enum Outcome : byte
     /// <summary>Not applied: the idempotency token was used before with another command.</summary>
     TokenReused = 6,
 
-    /// <summary>Not applied: the command, query or token is over its limit of bytes.</summary>
+    /// <summary>Not applied: the command, query, token or answer is over its limit of bytes.</summary>
     TooLarge = 7,
 
     /// <summary>Not applied: the group is a shard, and does not serve the key of the request now. The client of the keyspace sends the request to the right shard.</summary>

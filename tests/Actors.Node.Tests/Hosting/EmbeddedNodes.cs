@@ -19,6 +19,9 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
     private readonly int[] _ports = Ports.Free(count);
     private readonly Dictionary<int, IHost> _hosts = [];
 
+    /// <summary>More settings for each application.</summary>
+    public string Hocon { get; init; } = "";
+
     public IReplication this[int node] => _hosts[node].Services.GetRequiredService<IReplication>();
 
     public IGroupCatalog Catalog(int node) => _hosts[node].Services.GetRequiredService<IGroupCatalog>();
@@ -38,7 +41,7 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
         {
             var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
             builder.Services.AddReplication().AddAkka("demo", akka => akka
-                .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
+                .AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }\n" + Hocon, HoconAddMode.Prepend)
                 .WithRemoting("127.0.0.1", _ports[node - 1])
                 .WithReplication(options => Configure(options, node)));
             await (_hosts[node] = builder.Build()).StartAsync();

@@ -31,6 +31,18 @@ public class RemotePeersTests : RealTimeTest
     }
 
     [Fact]
+    public void A_released_client_node_and_an_actor_of_this_process_take_larger_messages_than_the_others()
+    {
+        var actor = _here.AddressOf(TestActor);
+        var digits = new string('0', 31);
+
+        Assert.Equal(int.MaxValue, ((IPeers)_here).MaxMessageBytes(actor));
+        Assert.Equal(128_000, ((IPeers)_there).MaxMessageBytes(actor));
+        Assert.Equal(128_000, ((IPeers)_here).MaxMessageBytes($"client:p{digits}/user/client#1"));
+        Assert.Equal(16 << 20, ((IPeers)_here).MaxMessageBytes($"client:a{digits}/user/client#1"));
+    }
+
+    [Fact]
     public async Task A_message_to_a_replica_arrives_after_each_restart_of_the_replica()
     {
         for (var incarnation = 1; incarnation <= 2; incarnation++)

@@ -86,6 +86,8 @@ public sealed class ReplicationCodecTests
         new Redirect(Group, new NodeId("n1"), default, 5, true),
         new Redirect(Group, new NodeId("n1"), new NodeId("n2"), 0, false),
         new Redirect(Group, new NodeId("n1"), new NodeId("n1"), 5, false) { Run = 1_577_836_800_000 },
+        new FetchAnswer(Group, "akka://there/client", new NodeId("n2"), 99, 49_152),
+        new AnswerPart(Group, 99, 49_152, "part"u8.ToArray()),
         new StatusRequest(Group, "akka://there/client", 5),
         new StatusReply(Group, 5, new ReplicaStatus(
             Group, new NodeId("n1"), ReplicaRole.Backup, Epoch, 5, 4, 6, new NodeId("n2"), [new("n1"), new("n2")], [new("n3")], "a fault",

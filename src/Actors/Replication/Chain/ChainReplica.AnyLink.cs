@@ -55,8 +55,10 @@ internal sealed partial class ChainReplica
         var (clean, start) = (new List<Reply>(m.Items.Count), Now);
         foreach (var request in m.Items)
         {
+            if (_answerBudget.IsSpent)
+                break;
             if (_dirty.QueryClean(request.Payload) is { } answer)
-                clean.Add(new Reply(request.Kind, request.Sequence, default, 0, answer));
+                clean.Add(new Reply(request.Kind, request.Sequence, default, 0, _answerBudget.Count(answer)));
             else
                 _dirtyReads.Add(_asked, m.ReplyTo, request);
         }

@@ -28,11 +28,17 @@ internal sealed partial class GroupClient
         var now = Now;
         foreach (var reply in m.Items)
         {
+            var offer = AnswerOffer.In(reply.Result, m.From);
             if (Find(reply) is not { } call)
+            {
+                if (offer is not null)
+                    _downloads.Release(offer.Value);
                 continue;
+            }
+
             if (reply.Kind is not (RequestKind.StaleRead or RequestKind.Read))
                 _heardUpTo = _number;     // in a chain, the tail answers requests that were sent to the head
-            OnReply(call, reply, m.Number, now);
+            OnReply(call, reply, offer, m.Number, now);
         }
 
         AwaitCallers(m.Items.Count);
@@ -66,7 +72,7 @@ internal sealed partial class GroupClient
         _ => _reads.GetValueOrDefault(reply.Sequence),
     };
 
-    private void OnReply(Call call, in Reply reply, long number, TimeSpan now)
+    private void OnReply(Call call, in Reply reply, AnswerOffer? offer, long number, TimeSpan now)
     {
         if (call.Sends == 1)
         {
@@ -90,6 +96,15 @@ internal sealed partial class GroupClient
                 (_session, _nextSequence, _registration) = (reply.Session, 1, null);
             else
                 call.RetryAt = now + _roundTrip.Timeout;
+            return;
+        }
+
+        if (offer is not null && !call.IsOrdered)
+        {
+            Answered(call);
+            Remove(call);
+            var age = TimeSpan.FromMilliseconds(reply.AgeMs);
+            _downloads.Begin(call, offer.Value, new GroupReply(Outcome.Ok, default, result.Index, age, "") { IsLossy = _isLossy }, now);
             return;
         }
 
@@ -200,6 +215,7 @@ internal sealed partial class GroupClient
     private void OnTick()
     {
         OnCallersRan();
+        _downloads.OnTick(Now, _roundTrip.Timeout);
         var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now).ToList();
         if (expired.Exists(HasFoundSilence))
             LookElsewhere();        // when every call expires before it is sent again, this is the only way to leave a dead node
@@ -208,7 +224,7 @@ internal sealed partial class GroupClient
         LeaveClosedTarget();
         if (_whyWaits.Length == 0)
             Resend();
-        if (_commands.Count == 0 && _reads.Count == 0 && _queue.Count == 0 && _statusCalls.Count == 0)
+        if (_commands.Count == 0 && _reads.Count == 0 && _queue.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
         {
             DropRegistration();
             _unanswered.Clear();

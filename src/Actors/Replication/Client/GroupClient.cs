@@ -46,6 +46,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private readonly HashSet<NodeId> _outside = [];                                 // nodes without a replica, until the client looks for another primary
 
     private readonly ReadSpread _spread = new();
+    private readonly AnswerDownloads _downloads;
 
     private NodeId _target;                     // the node that is believed to lead the group
     private NodeId _reader;                     // the node that answers reads at once; none when no node has said so
@@ -79,6 +80,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit);
         _target = home.IsNone ? nodes[0] : home;
         _address = peers.AddressOf(Self);
+        _downloads = new AnswerDownloads(group, _address, peers, read => BeginRead(read.Kind, read.Payload, read.Deadline, read.Complete));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -98,6 +100,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             case Pump: OnPump(); break;
             case CallersRan: OnCallersRan(); break;
             case Replies m: OnReplies(m); break;
+            case AnswerPart m: _downloads.OnPart(m, Now); break;
             case Redirect m: OnRedirect(m); break;
             case ClientTick: OnTick(); break;
             case CollectStatus m: OnCollectStatus(m); break;
@@ -151,7 +154,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        foreach (var call in _queue.Concat(_commands.All).Concat(_reads.Values))
+        foreach (var call in _queue.Concat(_commands.All).Concat(_reads.Values).Concat(_downloads.Calls))
             call.Complete(Undecided(call, "the client was stopped"));
         foreach (var (number, call) in _statusCalls.ToList())
             CompleteStatus(number, call);
@@ -203,7 +206,13 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             ReadMode.Barrier => RequestKind.BarrierRead,
             _ => RequestKind.Read,
         };
-        var call = new Call(kind, default, m.Content, Deadline(m.Timeout), m.Complete) { Sequence = _nextRead++, Near = kind is RequestKind.StaleRead ? ChooseNear() : default };
+        BeginRead(kind, m.Content, Deadline(m.Timeout), m.Complete);
+    }
+
+    private void BeginRead(RequestKind kind, ReadOnlyMemory<byte> query, TimeSpan deadline, Action<GroupReply> complete)
+    {
+        var near = kind is RequestKind.StaleRead ? ChooseNear() : default;
+        var call = new Call(kind, default, query, deadline, complete) { Sequence = _nextRead++, Near = near };
         _reads.Add(call.Sequence, call);
         _toSend.Add(call);
         PumpSoon();

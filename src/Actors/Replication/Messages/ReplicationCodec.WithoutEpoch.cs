@@ -79,6 +79,17 @@ internal static partial class ReplicationCodec
                 w.Int64(m.Run);
                 Fields.WriteNodes(w, m.Readers);
                 break;
+            case FetchAnswer m:
+                w.Text(m.ReplyTo);
+                w.Text(m.Holder.Value);
+                w.UInt128(m.Id);
+                w.Int32(m.Offset);
+                break;
+            case AnswerPart m:
+                w.UInt128(m.Id);
+                w.Int32(m.Offset);
+                w.Block(m.Bytes.Span);
+                break;
             case Redirect m:
                 w.Text(m.From.Value);
                 w.Text(m.Primary.Value);
@@ -169,6 +180,8 @@ internal static partial class ReplicationCodec
         "z" => new ClockReport(group, Fields.ReadNode(ref r), r.Int64(), new(new TimeSpan(r.Int64()), r.Int64()), r.Int64()),
         "R" => ReadRequests(ref r, group),
         "r" => ReadReplies(ref r, group),
+        "H" => new FetchAnswer(group, r.Text(), Fields.ReadNode(ref r), r.UInt128(), r.Int32()),
+        "h" => new AnswerPart(group, r.UInt128(), r.Int32(), r.Block()),
         "d" => new Redirect(group, Fields.ReadNode(ref r), Fields.ReadNode(ref r), r.Int64(), r.Bool()) { Run = ReadRun(ref r) },
         "Q" => new StatusRequest(group, r.Text(), r.Int64()),
         "q" => new StatusReply(group, r.Int64(), StatusCodec.Read(ref r, group)),

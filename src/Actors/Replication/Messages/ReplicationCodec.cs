@@ -39,6 +39,8 @@ internal static partial class ReplicationCodec
         Join => "J",
         Requests => "R",
         Replies => "r",
+        FetchAnswer => "H",
+        AnswerPart => "h",
         Redirect => "d",
         StatusRequest => "Q",
         StatusReply => "q",

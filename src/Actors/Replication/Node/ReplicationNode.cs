@@ -155,6 +155,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case Requests m when m.Group == Operations.FrozenStates.Group: FrozenStates.Tell(m); break;
             case Requests m when Relay(m, m.ReplyTo): break;
             case AskChanges m when _elsewhere.Contains(m.Group) && Relay(m, m.ReplyTo): break;
+            case LargeAnswer or FetchAnswer: AnswerServer.Of(Context, _environment).Tell(message); break;
             case RelayTick: OnRelayTick(); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;

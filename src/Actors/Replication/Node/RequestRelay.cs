@@ -33,7 +33,10 @@ internal sealed class RequestRelay(ReplicationEnvironment environment, GroupId g
     private void OnReplies(Replies m)
     {
         var run = m.From == _target ? m.Run : 0;
-        Answer(m with { From = environment.Node, Run = run, ReadsHere = false });
+        if (m.Items is [var reply] && AnswerOffer.In(reply.Result, m.From) is { } offer)
+            m = m with { Items = [reply with { Result = (offer with { Via = environment.Node }).ToResult(reply.Result.Index) }] };
+        _askedAt = null;
+        LargeAnswer.Send(m with { From = environment.Node, Run = run, ReadsHere = false }, client, environment.Peers, Context.Parent);
         if (_target == _named || _target == environment.Node)
             return;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Actors.Membership;
 using Akka.Actor;
 
@@ -9,6 +10,7 @@ internal abstract partial class Replica
 {
     protected readonly PendingWrites _pending = new();
     protected readonly RepeatedReads _repeatedReads = new();
+    protected readonly AnswerBudget _answerBudget = new();
 
     // ---- Requests ----
 
@@ -230,7 +232,7 @@ internal abstract partial class Replica
     protected Reply ReadNow(Request request)
     {
         var start = Now;
-        var result = _applier.Query(request.Payload);
+        var result = _answerBudget.IsSpent ? AnswerBudget.Skipped : _answerBudget.Count(_applier.Query(request.Payload));
         _repeatedReads.Queried(start, Now);
         return new(request.Kind, request.Sequence, default, 0, result);
     }
@@ -238,14 +240,25 @@ internal abstract partial class Replica
     /// <summary>Answers a client. <paramref name="number"/> is that of <see cref="Replies"/>. A reply to a read may be a page long, so the replies are split into messages that fit one frame.</summary>
     protected void SendReplies(string client, long number, List<Reply> items)
     {
+        _answerBudget.EndBatch(items);
         for (var from = 0; from < items.Count;)
         {
             var (to, bytes) = (from, 0);
-            while (to < items.Count && (to == from || bytes + items[to].Result.Payload.Length + 64 <= GroupSettings.MaxBatchBytes))
-                bytes += items[to++].Result.Payload.Length + 64;
-            Reply(client, new Replies(_settings.Id, _environment.Node, number, from == 0 && to == items.Count ? items : items.GetRange(from, to - from)) { Run = _environment.Run, ReadsHere = ReadsHere, Readers = Readers, IsLossy = _settings.IsLossy });
+            while (to < items.Count && (to == from || bytes + SizeOf(items[to].Result) <= GroupSettings.MaxBatchBytes))
+                bytes += SizeOf(items[to++].Result);
+            var batch = from == 0 && to == items.Count ? items : items.GetRange(from, to - from);
+            var message = new Replies(_settings.Id, _environment.Node, number, batch)
+            {
+                Run = _environment.Run,
+                ReadsHere = ReadsHere,
+                Readers = Readers,
+                IsLossy = _settings.IsLossy,
+            };
+            LargeAnswer.Send(message, client, _environment.Peers, Context.Parent);
             from = to;
         }
+
+        static int SizeOf(Applied result) => result.Payload.Length + Encoding.UTF8.GetByteCount(result.Error.AsSpan()) + 64;
     }
 
     protected void SendReplies(IReadOnlyDictionary<string, List<Reply>> byClient)

@@ -37,7 +37,7 @@ internal sealed class Applier
     private readonly StateSpace _space;
     private readonly Sessions _sessions = new();
     private readonly Tokens _tokens;
-    private readonly ByteWriter _reply = new();
+    private ByteWriter _reply = new();
     private long _revisionsAhead;
     private bool _isDeleted;
     private long _wallTime;
@@ -273,6 +273,11 @@ internal sealed class Applier
         catch (Exception e) when (Applied.IsDeterministic(e))
         {
             return Applied.Failure(e, Revision);
+        }
+        finally
+        {
+            if (_reply.Length > 2 * GroupSettings.MaxBatchBytes)
+                _reply = new ByteWriter();      // otherwise each replica would keep a buffer for its largest answer
         }
     }
 

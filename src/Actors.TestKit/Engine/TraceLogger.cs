@@ -42,7 +42,8 @@ internal sealed class TraceLogger : MinimalActorRef
             return;
         var source = SimNode.AddressOf(log.LogSource) ?? log.LogSource;
         _world.Trace.Note(_world.LocalNow, "!", source, log.Cause is null ? $"{log.LogLevel()} {log.Message}" : $"{log.LogLevel()} {log.Message} ({log.Cause.GetType().Name})");
-        if (log.Cause is null)
+        var isRefusal = log.LogClass == typeof(Replication.ExceptionLog);       // a call has failed, and no actor
+        if (log.Cause is null || isRefusal)
             return;
         Failures.Add(new ActorFailure(new TimeSpan(_world.LocalNow), source, log.Cause));
         for (var cause = log.Cause; cause is not null; cause = cause.InnerException)

@@ -148,4 +148,9 @@ public sealed class CommandRejectedException : Exception
     public CommandRejectedException(string message) : base(message)
     {
     }
+
+    /// <summary>A refusal whose cause goes to the log.</summary>
+    internal CommandRejectedException(string message, Exception? cause) : base(message, cause)
+    {
+    }
 }

@@ -48,6 +48,9 @@ public sealed record ReplicationEnvironment
 
     internal ReplicaCondition DiskCondition => DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
 
+    /// <summary>Logs what the state machines throw. <see cref="ReplicationNode"/> sets it.</summary>
+    internal ExceptionLog? Exceptions { get; init; }
+
     /// <summary>The references to the other nodes.</summary>
     public required IPeers Peers { get; init; }
 

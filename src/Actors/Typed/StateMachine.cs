@@ -64,15 +64,17 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
 
     byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
 
-    private CommandRejectedException Unknown() =>
-        new($"{MachineCall.UnknownCommand} at level {Level}: check the client's types and codec, or upgrade all nodes");
+    private CommandRejectedException Unknown(Exception? cause = null) =>
+        new($"{MachineCall.UnknownCommand} at level {Level}: check the client's types and codec, or upgrade all nodes", cause);
 
-    private void ApplyProjected(ReadOnlySpan<byte> bytes) =>
-        Apply(TryRead(bytes, out var command) && LevelOf(command) <= Level ? command : throw Unknown());
+    private TCommand Read(ReadOnlySpan<byte> bytes) =>
+        TryRead(bytes, out var command, out var cause) && LevelOf(command) <= Level ? command : throw Unknown(cause);
+
+    private void ApplyProjected(ReadOnlySpan<byte> bytes) => Apply(Read(bytes));
 
     private byte[] Answer(ReadOnlySpan<byte> request) => request switch
     {
-        [(byte)TypedRequest.Command, .. var bytes] when TryRead(bytes, out var command) && LevelOf(command) <= Level => Call.Codec.Encode(Apply(command)),
+        [(byte)TypedRequest.Command, .. var bytes] => Call.Codec.Encode(Apply(Read(bytes))),
         [(byte)TypedRequest.PeekEffect] => new EffectOutbox(Call).Peek(),
         [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
         [(byte)TypedRequest.Project, .. var bytes] when Call.State.LibraryLevel >= GroupLevel.Projections
@@ -83,20 +85,21 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     // An older version cannot read a command of a later level, and all versions must give the same answer.
     private void ApplyFromBacklog(ReadOnlyMemory<byte> bytes, StepKind step)
     {
-        var isReadable = TryRead(bytes.Span, out var command);
+        var isReadable = TryRead(bytes.Span, out var command, out var cause);
         if (isReadable && step is StepKind.Deliver && Call.Codec is LosslessJson json)
             isReadable = !json.IsUnrelated(bytes.Span, command);
         if (!isReadable || LevelOf(command) > Level)
         {
             throw new NotNowException(
-                $"the state machine does not know the command at level {Level}: check its type, or upgrade all nodes");
+                $"the state machine does not know the command at level {Level}: check its type, or upgrade all nodes", cause);
         }
 
         Apply(command);
     }
 
-    private bool TryRead(ReadOnlySpan<byte> bytes, out TCommand command)
+    private bool TryRead(ReadOnlySpan<byte> bytes, out TCommand command, out Exception? cause)
     {
+        cause = null;
         try
         {
             command = Call.Codec.Decode<TCommand>(bytes);
@@ -105,6 +108,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             command = default!;
+            cause = e;
             return false;
         }
     }

@@ -48,7 +48,11 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     /// <summary>See <see cref="Props"/>.</summary>
     public ReplicationNode(ReplicationEnvironment environment, IReadOnlyList<GroupSettings> groups, ClientSettings client)
     {
-        _environment = environment with { Store = new VolatileStore(environment.Store) };
+        _environment = environment with
+        {
+            Store = new VolatileStore(environment.Store),
+            Exceptions = new ExceptionLog(environment.Clock, Logging.GetLogger(Context.System, typeof(ExceptionLog))),
+        };
         _client = client;
         _elsewhere = new GroupsElsewhere(_environment, MachineLevelOf);
         _replicaRun = _run = _started = (Math.Max(environment.Start, environment.Clock.UtcNow.UtcTicks) - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerMillisecond;      // higher than that of any earlier process

@@ -5,7 +5,8 @@ using Actors.Wire;
 namespace Actors.Replication.Operations;
 
 /// <summary>Applies the operations on the backlog. Each step succeeds or fails by itself, and has a revision of its own.</summary>
-internal sealed class BacklogOperations(StateSpace space, ApplyContext context, PendingEvents events, RestoreOperations restores)
+internal sealed class BacklogOperations(
+    StateSpace space, ApplyContext context, PendingEvents events, RestoreOperations restores, CallMonitor calls, Func<long> entryIndex)
 {
     private const int ReviewedRows = 1_000;
     private const int LongestText = 400;
@@ -86,6 +87,14 @@ internal sealed class BacklogOperations(StateSpace space, ApplyContext context, 
         return new BacklogPage(changed, refusal, [], items);
     }
 
+    private static CallKind KindOf(BacklogStep step) => step.Kind switch
+    {
+        StepKind.Deliver => CallKind.Message,
+        StepKind.Return => CallKind.Return,
+        StepKind.Fire => CallKind.Timer,
+        _ => CallKind.BacklogStep,
+    };
+
     private StepResult Take(BacklogStep step)
     {
         if (space.Backlog?.Rows is not { } rows)
@@ -94,11 +103,14 @@ internal sealed class BacklogOperations(StateSpace space, ApplyContext context, 
         StepResult result;
         try
         {
+            calls.Begin(KindOf(step), entryIndex());
             result = rows.Take(step, context) is { } refusal ? new(Outcome.Failed, refusal) : new(Outcome.Ok);
+            calls.End();
             events.Announce();
         }
         catch (Exception e) when (Applied.IsDeterministic(e))
         {
+            calls.End(e);
             space.Undo();
             space.Begin();
             var failure = Applied.Failure(e, context.Index);

@@ -29,6 +29,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
     protected readonly Applier _applier;
+    private readonly CallMonitor _calls;
     protected readonly Watchers _watchers;
     private readonly Questions _questions;
     private readonly DeferredRequests _deferred;
@@ -61,8 +62,12 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _logTime = new LogTime(environment.Clock);
         var machine = settings.StateMachine();
         _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
+        _calls = new CallMonitor();
+        _calls.Machine = MachineNames.TypeOf(machine).Name;
+        _calls.Threw += OnMachineThrew;
         _applier = new Applier(
-            machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown)
+            machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown,
+            _calls)
         {
             Group = settings.Id,
             FirstRevision = settings.FirstRevision,
@@ -300,6 +305,13 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             FlushState();
         else
             FlushLater();
+    }
+
+    // An entry throws on every replica alike, so one log is enough.
+    private void OnMachineThrew(CallInfo call, Exception exception)
+    {
+        if (IsLeader || !call.AppliesEntry)
+            _environment.Exceptions?.Write(_settings.Id, _calls.Machine, call, exception);
     }
 
     /// <summary>Entries up to <paramref name="index"/> are committed and about to be applied.</summary>

@@ -34,6 +34,7 @@ internal sealed class Applier
     private static readonly byte[] DeletedKey = [StateSpace.CoreSpace, 5];
 
     private readonly IStateMachine _machine;
+    private readonly CallMonitor _calls;
     private readonly StateSpace _space;
     private readonly Sessions _sessions = new();
     private readonly Tokens _tokens;
@@ -48,8 +49,9 @@ internal sealed class Applier
     private readonly BackupOperations _backups;
     private readonly BacklogOperations _backlog;
 
-    public Applier(IStateMachine machine, StateSpace space, int eventsKept, int levelKnown = GroupLevel.Newest)
+    public Applier(IStateMachine machine, StateSpace space, int eventsKept, int levelKnown = GroupLevel.Newest, CallMonitor? calls = null)
     {
+        _calls = calls ?? new CallMonitor();
         _levelKnown = levelKnown;
         _machine = machine;
         _space = space;
@@ -61,7 +63,7 @@ internal sealed class Applier
         Identity = new StateIdentity(machine, space);
         _restores = new RestoreOperations(machine, space, _context, Events, Identity);
         _backups = new BackupOperations(machine, space, _context, _restores);
-        _backlog = new BacklogOperations(space, _context, _published, _restores);
+        _backlog = new BacklogOperations(space, _context, _published, _restores, _calls, () => Position.Index);
     }
 
     /// <summary>The id of the group, with its generation. Two groups may have equal logs.</summary>
@@ -244,12 +246,18 @@ internal sealed class Applier
     /// <summary>The keys of the state machine that an entry may change. Null when they are not known.</summary>
     public IReadOnlyList<byte[]>? KeysOf(in LogEntry entry)
     {
+        if (entry.Kind is not EntryKind.Command)
+            return entry.Kind is EntryKind.Register ? [] : null;
         try
         {
-            return entry.Kind switch { EntryKind.Command => _machine.KeysOf(entry.Payload.Span), EntryKind.Register => [], _ => null };
+            _calls.Begin(CallKind.Keys, entry.Index);
+            var keys = _machine.KeysOf(entry.Payload.Span);
+            _calls.End();
+            return keys;
         }
         catch (Exception e) when (Applied.IsDeterministic(e))
         {
+            _calls.End(e);
             return null;
         }
     }
@@ -267,11 +275,14 @@ internal sealed class Applier
         try
         {
             Queries++;
+            _calls.Begin(CallKind.Query, Position.Index);
             _machine.Query(query.Span, through ?? _space, _reply);
+            _calls.End();
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }
         catch (Exception e) when (Applied.IsDeterministic(e))
         {
+            _calls.End(e);
             return Applied.Failure(e, Revision);
         }
         finally
@@ -432,7 +443,7 @@ internal sealed class Applier
             if (entry.Kind is EntryKind.Operation)
                 Operate(Operation.Decode(entry.Payload));
             else
-                _machine.Apply(entry.Payload.Span, _context, _reply);
+                CallApply(entry);
             if (_reply.Length > MaxReplyBytes)
                 throw new CommandRejectedException($"the state machine's reply of {_reply.Length} bytes is over the limit of {MaxReplyBytes}");
             _space.Commit();
@@ -441,9 +452,17 @@ internal sealed class Applier
         }
         catch (Exception e) when (Applied.IsDeterministic(e))
         {
+            _calls.End(e);
             _space.Undo();
             return Applied.Failure(e, Revision);
         }
+    }
+
+    private void CallApply(in LogEntry entry)
+    {
+        _calls.Begin(CallKind.Command, entry.Index);
+        _machine.Apply(entry.Payload.Span, _context, _reply);
+        _calls.End();
     }
 
     private void Operate(in Operation operation)

@@ -1,0 +1,52 @@
+using Actors.Membership;
+using Actors.Replication.Backlog;
+using Actors.Timing;
+using Actors.Wire;
+using Akka.Event;
+
+namespace Actors.Replication;
+
+/// <summary>Logs the exceptions of a node's state machines, with a limit on the rate. Thread-safe.</summary>
+/// <remarks>
+/// Each pair of state machine and type of exception has its own limit. So one frequent bug does not hide the others, and many shards log
+/// no more than one.
+/// </remarks>
+internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
+{
+    public const int MaxPerMinute = 10;
+
+    private readonly Dictionary<(string Machine, Type Exception), Window> _windows = [];
+
+    public void Write(GroupId group, string machine, CallInfo call, Exception exception)
+    {
+        if (BugIn(exception) is not { } bug || !TryAdmit(machine, bug.GetType(), out var suppressed))
+            return;
+        var note = suppressed > 0 ? $" ({suppressed} more of this type were not logged)" : "";
+        log.Error(bug, "[{0}] the state machine {1} threw {2} in {3}{4}", group, machine, bug.GetType().Name, call, note);
+    }
+
+    // A refusal is an ordinary answer, and so is the answer to a client's malformed bytes.
+    private static Exception? BugIn(Exception exception) =>
+        exception is CommandRejectedException or NotNowException or ElsewhereException or MalformedException
+            ? exception.InnerException
+            : exception;
+
+    private bool TryAdmit(string machine, Type type, out long suppressed)
+    {
+        lock (_windows)
+        {
+            suppressed = 0;
+            var now = clock.Elapsed;
+            if (!_windows.TryGetValue((machine, type), out var window) || now >= window.End)
+            {
+                suppressed = Math.Max(0, window.Count - MaxPerMinute);
+                window = new Window(now + TimeSpan.FromMinutes(1), 0);
+            }
+
+            _windows[(machine, type)] = window with { Count = window.Count + 1 };
+            return window.Count < MaxPerMinute;
+        }
+    }
+
+    private readonly record struct Window(TimeSpan End, long Count);
+}

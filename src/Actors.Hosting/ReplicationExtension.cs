@@ -79,7 +79,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             system.RegisterOnTermination(target.Dispose);
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "replication-hand-over", () => HandOver(system));
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopJobs);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-stop", () => Stop(system));
         system.RegisterOnTermination(Node.Jobs.Stop);       // a system may end without its phases
     }
 
@@ -201,9 +201,13 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         return Done.Instance;
     }
 
-    private async Task<Done> StopJobs()
+    private async Task<Done> Stop(ActorSystem system)
     {
         await Node.Jobs.StopAsync().ConfigureAwait(false);
+        var stored = Node.Replicas.Ask<ReadyToStop>(StoreAndStop.Instance, ReplicationNode.StopLimit);
+        await Task.WhenAny(stored, system.WhenTerminated).ConfigureAwait(false);
+        if (stored.Exception is not null)
+            system.Log.Warning("a replica has not stored its state in time: the next start may apply its last entries again");
         return Done.Instance;
     }
 

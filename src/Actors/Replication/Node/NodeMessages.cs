@@ -46,3 +46,12 @@ public sealed class ReadyToStop : INoSerializationVerificationNeeded
     /// <summary>The one instance.</summary>
     public static readonly ReadyToStop Instance = new();
 }
+
+/// <summary>
+/// Local → node → replica: store the applied state, and apply nothing more. The node answers with <see cref="ReadyToStop"/> when its
+/// durable replicas have ended.
+/// </summary>
+internal sealed class StoreAndStop : INoSerializationVerificationNeeded
+{
+    public static readonly StoreAndStop Instance = new();
+}

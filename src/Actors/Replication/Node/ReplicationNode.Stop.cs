@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Actors.Replication;
 
-// Before the node stops, its replicas leave their views and hand over the groups that they lead.
+// Before the node stops, its replicas leave their views and hand over the groups that they lead. At last they store their states.
 public sealed partial class ReplicationNode
 {
     /// <summary>The longest time for which a stop waits for the replicas.</summary>
@@ -10,6 +10,8 @@ public sealed partial class ReplicationNode
 
     private Dictionary<IActorRef, bool>? _isReady;      // for each replica that was told of the stop; null until the node stops
     private IActorRef _stopper = ActorRefs.Nobody;
+    private HashSet<IActorRef>? _storing;               // the replicas that have not ended yet; null before StoreAndStop
+    private IActorRef _awaitsStates = ActorRefs.Nobody;
 
     private void OnPrepareToStop()
     {
@@ -48,6 +50,30 @@ public sealed partial class ReplicationNode
         Timers.Cancel(StopTimeout.Instance);
         _stopper.Tell(ReadyToStop.Instance);
         _stopper = ActorRefs.Nobody;
+    }
+
+    private void OnStoreAndStop()
+    {
+        _awaitsStates = Sender;
+        _storing = [];
+        foreach (var (group, settings) in _groups)
+        {
+            var replica = Context.Child(ReplicaName(group));
+            if (settings.IsLossy || replica.IsNobody() || _roles.GetValueOrDefault(group) is ReplicaRole.OutOfService)
+                continue;
+            _storing.Add(replica);
+            replica.Tell(StoreAndStop.Instance);
+        }
+
+        AnswerWhenStored();
+    }
+
+    private void AnswerWhenStored()
+    {
+        if (_storing is not { Count: 0 })
+            return;
+        _awaitsStates.Tell(ReadyToStop.Instance);
+        _awaitsStates = ActorRefs.Nobody;
     }
 
     private sealed class StopTimeout : INoSerializationVerificationNeeded

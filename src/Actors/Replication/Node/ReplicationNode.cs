@@ -204,6 +204,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case PeerHint: ForwardToReplicas(message); break;
             case PrepareToStop: OnPrepareToStop(); break;
             case ReadyToStop: OnReplicaReady(); break;
+            case StoreAndStop: OnStoreAndStop(); break;
             case StopTimeout: OnStopTimeout(); break;
             default: Unhandled(message); break;
         }
@@ -240,6 +241,12 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private void StartReplica(GroupId group)
     {
+        if (_storing is not null)
+        {
+            _replicas.Remove(group);        // the node stops
+            return;
+        }
+
         try
         {
             if (!IsDeleted(group) && !Bar(group))
@@ -331,6 +338,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         OnReplicaTerminated(group, child);
         if (_kept.Remove(group, out var kept))
             kept.ForEach(message => OnReceive(message is ReplicationMessage ? message : new ForReplica(group, message)));
+        _storing?.Remove(child);
+        AnswerWhenStored();
     }
 
     private void OnReplicaTerminated(GroupId group, IActorRef replica)

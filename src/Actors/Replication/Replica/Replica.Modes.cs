@@ -28,6 +28,7 @@ internal abstract partial class Replica
             case Requests m when IsClosed: Hold(m); break;
             case ReplicationMessage m when m.ModeSince != ModeSince && m.NamesItsMode: OnOtherMode(m); break;
             case AcceptLoss m when IsClosed: m.Complete($"group '{_settings.Id}' is changing its protocol, and the directory must decide on that first: start the directory, or accept its loss"); break;
+            case StoreAndStop: _owesLastFlush = true; break;
             case AskClock m: _groupClock.Answer(m); break;
             case ClockReport m: OnClockReport(m); break;
             case ClocksLate: EndWaitForClocks(); break;

@@ -1,12 +1,15 @@
 using Actors.Membership;
+using Actors.Storage;
 using Akka.Actor;
 
 namespace Actors.Replication;
 
 /// <summary>Before its node stops in order, a replica leaves the view if enough members remain. Then it tells the node.</summary>
+/// <remarks>It serves while the application stops. At last it stores its state, because the next program may have other logic.</remarks>
 internal abstract partial class Replica
 {
     private TimeSpan? _stoppingSince;       // null again when the node was told
+    private bool _owesLastFlush;
 
     /// <summary>A stop leaves at least three members, because a smaller view survives no further failure.</summary>
     protected int FewestAfterStop => Math.Max(3, _settings.MinInView);
@@ -34,8 +37,21 @@ internal abstract partial class Replica
     // The heartbeat of each role lets time pass for PursueStop.
     private void BeginStop() => (_isStopping, _stoppingSince) = (true, Now);
 
+    private void EndWithLastFlush()
+    {
+        var isFlushing = _applier.StoredIndex < _applier.FlushedIndex;
+        if (isFlushing || _isChangingOver)
+            return;
+        StopReceiver();
+        Save();
+        FlushState();
+        ChangeOver(new WriteSet(), () => { });
+    }
+
     private void ContinueStop()
     {
+        if (_owesLastFlush)
+            EndWithLastFlush();
         if (_stoppingSince is null || _isChangingOver || !PursueStop())
             return;
         _stoppingSince = null;

@@ -45,12 +45,12 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "Group {{ $labels.group }} has no primary and no head" }
       - alert: ActorsGroupStuck
-        expr: max by (job, kind) (actors_cluster_stuck{kind=~"no-quorum|waiting|lost|disputed"}) > 0
+        expr: max by (job, kind) (actors_cluster_stuck{kind=~"no-quorum|waiting|lost|disputed|state-machine"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "{{ $value }} groups take no writes ({{ $labels.kind }}); 'actors status' says what helps" }
       - alert: ActorsClusterWaits
-        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed"}) > 0
+        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed|state-machine"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "The cluster does not get further ({{ $labels.kind }}); 'actors status' says what helps" }

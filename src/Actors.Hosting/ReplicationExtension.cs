@@ -64,6 +64,11 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
                 Describe(files, _labels);
             return Task.CompletedTask;
         });
+        Node.Jobs.Repeat("look for calls that hang", WatchdogTick.Interval, _ =>
+        {
+            Node.Replicas.Tell(WatchdogTick.Instance, ActorRefs.NoSender);
+            return Task.CompletedTask;
+        });
         foreach (var keyspace in Settings.Keyspaces)
             Node.AddKeyspace(keyspace);
         var participants = Node.StartBroadcast(Settings.BroadcastGroups);

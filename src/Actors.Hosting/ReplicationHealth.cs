@@ -87,7 +87,10 @@ internal static class ReplicationHealth
             return HealthCheckResult.Unhealthy(OutOfMemory.Line);
         var replication = ReplicationExtension.Of(system).Replication;
         var statuses = await replication.StatusAsync(Limit).ConfigureAwait(false);
-        return statuses.Any(status => status.Node == replication.Node) || replication.Groups.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"no replica of {replication.Node} answered within {Limit.TotalMilliseconds} ms");
+        var answers = statuses.Any(status => status.Node == replication.Node && !status.HasAny(ReplicaCondition.CallHangs));
+        return answers || replication.Groups.Count == 0
+            ? HealthCheckResult.Healthy()
+            : HealthCheckResult.Unhealthy($"no replica of {replication.Node} answered within {Limit.TotalMilliseconds} ms");
     }
 
     private static string? Trouble(ReplicaStatus status)

@@ -30,4 +30,13 @@ internal enum ReplicaCondition
 
     /// <summary>With any of these, the group takes no writes.</summary>
     Blocking = Restoring | AwaitsRestore | RangeInDoubt | ChangeWaits | WritesWait,
+
+    /// <summary>A call of the state machine does not return.</summary>
+    CallHangs = 256,
+
+    /// <summary>The state machine ends each run of the replica at the same entry.</summary>
+    EntryFails = 512,
+
+    /// <summary>With any of these, the replica still has its data, and needs corrected code.</summary>
+    MachineFault = CallHangs | EntryFails,
 }

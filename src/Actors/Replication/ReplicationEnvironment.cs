@@ -95,6 +95,9 @@ public sealed record ReplicationEnvironment
     /// <summary>Called when a replica of this node has another role.</summary>
     internal Action<GroupId, ReplicaRole>? RoleFound { get; init; }
 
+    /// <summary>For one replica: where it shows the calls of its state machine to the node.</summary>
+    internal CallMonitor? Calls { get; init; }
+
     /// <summary>For one replica: the directory; null when the cluster has none.</summary>
     internal IViewAuthority? Directory { get; init; }
 

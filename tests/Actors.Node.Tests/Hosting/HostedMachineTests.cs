@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
 
@@ -20,6 +21,27 @@ public sealed class HostedMachineTests
 
         Assert.Equal(2, await SubmitAsync(nodes, "new"));
         Assert.Equal(["old", "new"], applied);
+    }
+
+    [Fact]
+    public async Task A_call_that_hangs_is_named_until_it_returns()
+    {
+        using var mayReturn = new ManualResetEventSlim();
+        using var limit = new CancellationTokenSource(Limit);
+        await using var nodes = await NodeWith(_ => mayReturn.Wait(Limit)).StartAsync();
+
+        var reply = SubmitAsync(nodes, "hang");
+        while (await TroubleAsync() is not { Kind: TroubleKind.StateMachine })
+            await Task.Delay(100, limit.Token);
+        var trouble = await TroubleAsync();
+        mayReturn.Set();
+
+        Assert.Matches(@"on n1, the state machine BuggyMachine hangs in the command at index \d+: deploy corrected code$", trouble!.Line);
+        Assert.Equal(1, await reply);
+        Assert.Equal("", Assert.Single(await nodes[1].StatusAsync(BuggyMachine.Group, Limit)).Fault);
+
+        async Task<Trouble?> TroubleAsync() =>
+            (await nodes.Service<IClusterAdmin>(1).ExamineAsync(BuggyMachine.Group)).Troubles.SingleOrDefault();
     }
 
     private static EmbeddedNodes NodeWith(Action<string> onApply) => new(1, options => options.AddGroup(

@@ -14,10 +14,10 @@ internal sealed class BuggyMachine(Action<string>? onApply = null) : MessagingSt
     public static readonly GroupId Group = new("desk");
 
     /// <summary>A cluster with this machine in a group and in a keyspace.</summary>
-    public static SimCluster Begin(Protocol protocol = Protocol.PrimaryBackup, Action<string>? onApply = null, int nodes = 3)
+    public static SimCluster Begin(Protocol protocol = Protocol.PrimaryBackup, Action<string>? onApply = null)
     {
-        var settings = SimSettings.Of(nodes).WithKeyspace(Keyspace, 1)
-            .WithMembers(Group.Value, SimSettings.Names(nodes), group => group with { Protocol = protocol, StateMachine = Create });
+        var settings = SimSettings.Of(3).WithKeyspace(Keyspace, 1)
+            .WithMembers(Group.Value, SimSettings.Names(3), group => group with { Protocol = protocol, StateMachine = Create });
         var cluster = new SimCluster(1, settings with { Keyspaces = [settings.Keyspaces[0] with { StateMachine = Create }] }).Begin();
         cluster.Simulation.RunFor(TimeSpan.FromSeconds(5));
         return cluster;

@@ -32,7 +32,8 @@ internal sealed class LossRecovery(ILocalGroups self, ClusterMetadata? metadata,
                 return new LossRound(plans, refusals);
         }
 
-        var waiting = troubles.Where(each => (Waits(each) || each.MayNeedLoss) && !stuck.Contains(each.Group));
+        var waiting = troubles.Where(each => Waits(each) || each.MayNeedLoss || each.Kind is TroubleKind.StateMachine)
+            .Where(each => !stuck.Contains(each.Group));
         return new LossRound([], [.. refusals, .. waiting.Select(each => each.Line)]);
 
         async Task<(LossPlan? Plan, string? Refusal)> TryAsync(GroupId group)
@@ -129,6 +130,8 @@ internal sealed class LossRecovery(ILocalGroups self, ClusterMetadata? metadata,
 
     private LossPlan Plan(RootCopy copy, GroupId group, IReadOnlyList<ReplicaStatus> answers, NodeId? from)
     {
+        if (GroupDiagnosis.OfStateMachine(group, answers) is { } trouble)
+            throw Refused(trouble.Line);
         var record = RecordOf(copy, group);
         if (record?.Origin is GroupOrigin.Disputed)
             return ChooseHistory(group, answers, from);

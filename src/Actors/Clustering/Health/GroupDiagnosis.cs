@@ -22,6 +22,8 @@ internal sealed class GroupDiagnosis
         (_root, _record) = (root, root?.Copy.Group(settings.Id));
         _missing = [.. Members.Except(answers.Where(Votes).Select(replica => replica.Node)).Order()];
         Trouble = OfHistory() ?? (IsDirected ? OfDirected(isDirectoryStuck) : OfQuorum()) ?? OfService();
+        if (Trouble is not null)
+            Trouble = OfStateMachine(Name, answers) ?? Trouble;
     }
 
     /// <summary>Null while the group takes writes.</summary>
@@ -50,6 +52,15 @@ internal sealed class GroupDiagnosis
         : Math.Max(Quorum.Majority(Members.Count), _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, Members.Count) : 1);
 
     private string Command => $"actors accept-loss --group {Name}";
+
+    /// <summary>Null unless the state machine stops a replica. That replica has its data, so an accepted loss would only harm.</summary>
+    public static Trouble? OfStateMachine(GroupId group, IEnumerable<ReplicaStatus> answers)
+    {
+        var faults = answers.Where(replica => replica.HasAny(ReplicaCondition.MachineFault))
+            .GroupBy(replica => replica.Fault, replica => replica.Node)
+            .Select(nodes => $"on {Names(nodes)}, {nodes.Key}").ToList();
+        return faults.Count == 0 ? null : new(group, TroubleKind.StateMachine, $"group {group} is stuck: {string.Join("; ", faults)}");
+    }
 
     // A learner may have the name of a member that has lost its folder.
     private static bool Votes(ReplicaStatus replica) => replica.LastIndex > 0

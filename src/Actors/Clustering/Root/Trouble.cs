@@ -31,6 +31,9 @@ public enum TroubleKind
 
     /// <summary>The restore of a group or keyspace under another name still runs, or was interrupted.</summary>
     Restore = 8,
+
+    /// <summary>The state machine of a group hangs, or keeps failing at one entry. The group continues with corrected code.</summary>
+    StateMachine = 9,
 }
 
 /// <summary>Something that is stuck.</summary>

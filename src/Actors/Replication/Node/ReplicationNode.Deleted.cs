@@ -58,6 +58,7 @@ public sealed partial class ReplicationNode
         _roles.Remove(group);
         _replicas.Remove(group);
         _pauses.Remove(group);
+        _watchdogs.Remove(group);
         _incarnations.Remove(group);
         _hopeless.Remove(group);
         _barred.Remove(group);

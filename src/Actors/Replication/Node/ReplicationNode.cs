@@ -162,6 +162,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case LargeAnswer or FetchAnswer: AnswerServer.Of(Context, _environment).Tell(message); break;
             case RelayTick: OnRelayTick(); break;
             case StatusRequest m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;        // also while a replica asks whether this node belongs to the group
+            case StatusRequest m when MachineFaultOf(m.Group) is { } fault: ReportFault(m, fault); break;
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
@@ -189,6 +190,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case BeatTick: OnBeatTick(); break;
             case ReadsByLease m: OnReadsByLease(m); break;
             case RenewTick: OnRenewTick(); break;
+            case WatchdogTick: OnWatchdogTick(); break;
             case DoubtTick: OnDoubtTick(); break;
             case LeaseRenewed m when m.Epoch == ReadEpochs.InDoubt && _elsewhere.MayAsk(m.Group, Now): AskAgain(m.Group); break;     // this node may know the group's last view
             case LeaseRenewed m: ReplicaOf(m.Group).Tell(m); break;
@@ -263,7 +265,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         var settings = _groups[group];
         var environment = _environment with { Run = ++_replicaRun, Incarnation = settings.IsLossy ? IncarnationOf(group) : _environment.Incarnation };
         environment = environment with { Directory = HasDirectory ? Authority() : null, Changed = changed, IsFirstRunOfMode = _kept.ContainsKey(group) };
-        environment = environment with { MemoryShare = ShareMemory() };
+        _watchdogs.TryAdd(group, new MachineWatchdog());
+        environment = environment with { MemoryShare = ShareMemory(), Calls = _watchdogs[group].Calls };
         var props = settings.Authority is ViewAuthority.Self ? PrimaryBackupReplica.Props(environment, settings, _writer)
             : settings.Protocol is Protocol.Chain ? ChainReplica.Props(environment, settings, _writer)
             : DirectedPrimaryBackupReplica.Props(environment, settings, _writer);
@@ -312,7 +315,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         NoteRole(m.Group, m.Role);
         NoteWhetherHere(m.Group, m.Role);
         ShareMemory();
-        if (m.Role is ReplicaRole.Primary or ReplicaRole.Backup or ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail)
+        var serves = m.Role is ReplicaRole.Primary or ReplicaRole.Backup or ReplicaRole.Head or ReplicaRole.Middle or ReplicaRole.Tail;
+        if (serves && MachineFaultOf(m.Group) is null)
             _pauses.Remove(m.Group);        // the replica works again
         StopWhenReady();
     }
@@ -351,6 +355,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             return;
         }
 
+        _watchdogs.GetValueOrDefault(group)?.EndRun(_groups[group].IsLossy ? null : failure);       // a lossy replica forgets its log
         if (failure is null && _elsewhere.Contains(group) && !_kept.ContainsKey(group))
         {
             if (_groups[group].IsLossy)
@@ -381,6 +386,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         _replicas.Remove(group);        // until the next run, the client serves watches
         if (failure is SupersededException)
             _logger.Warning("[{0}] {1}; it forgets its data and joins again in {2} ms", group, failure.Message, pause.TotalMilliseconds);
+        else if (MachineFaultOf(group) is { } fault)
+            _logger.Error(failure, "[{0}] {1}; a new run starts in {2} ms", group, fault.Line, pause.TotalMilliseconds);
         else
             _logger.Error(failure, "[{0}] replica failed; a new run starts in {1} ms", group, pause.TotalMilliseconds);
         Timers.StartSingleTimer(group, new EndOfPause(group), pause);

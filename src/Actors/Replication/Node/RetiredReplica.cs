@@ -14,6 +14,17 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
     public static Props Props(ReplicationEnvironment environment, GroupId group, string fault)
         => Akka.Actor.Props.Create(() => new RetiredReplica(environment, group, fault));
 
+    /// <summary>The status of a replica that is out of service.</summary>
+    public static ReplicaStatus StatusOf(ReplicationEnvironment environment, GroupId group, string fault, ReplicaCondition cause = default)
+    {
+        var line = environment.DiskFault is [_, ..] ofDisk ? $"{fault}; {ofDisk}" : fault;
+        return new(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], line, environment.Labels)
+        {
+            Conditions = environment.DiskCondition | cause,
+            HighestLevel = environment.LevelKnown,
+        };
+    }
+
     protected override void PreStart() => _meter.Role(ReplicaRole.OutOfService, default);
 
     protected override void PostStop() => _meter.End();
@@ -23,11 +34,7 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
         switch (message)
         {
             case StatusRequest m:
-                var status = new ReplicaStatus(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], fault, environment.Labels);
-                status = status with { Conditions = environment.DiskCondition, HighestLevel = environment.LevelKnown };
-                if (environment.DiskFault is [_, ..] ofDisk)
-                    status = status with { Fault = $"{fault}; {ofDisk}" };
-                environment.Peers.Client(m.ReplyTo).Tell(new StatusReply(group, m.Number, status));
+                environment.Peers.Client(m.ReplyTo).Tell(new StatusReply(group, m.Number, StatusOf(environment, group, fault)));
                 break;
             case Subscribe m:
                 m.Writer.TryComplete();

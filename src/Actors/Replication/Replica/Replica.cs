@@ -62,7 +62,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _logTime = new LogTime(environment.Clock);
         var machine = settings.StateMachine();
         _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
-        _calls = new CallMonitor();
+        _calls = environment.Calls ?? new CallMonitor();
         _calls.Machine = MachineNames.TypeOf(machine).Name;
         _calls.Threw += OnMachineThrew;
         _applier = new Applier(
@@ -200,6 +200,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         if (_log.Last.Index > 0)
             _logTime.ContinueFrom(_log.LastTimestamp);
         _commit = _applier.Position.Index;
+        _calls.AppliedIndex = _commit;
         InvariantViolation.Require(commit <= _log.Last.Index, $"entries up to {commit} were committed here, the log ends at {_log.Last}");
         CommitUpTo(commit);
         if (OwesCut)
@@ -296,6 +297,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
                 NoteLevel(_applier.Level);
         }
 
+        _calls.AppliedIndex = _applier.Position.Index;
         _log.Release(Math.Min(index, HeldByFollowers));
         _watchers.Push();
         AnswerQuestions();

@@ -280,7 +280,7 @@ internal sealed class Applier
             _calls.End();
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }
-        catch (Exception e) when (Applied.IsDeterministic(e))
+        catch (Exception e) when (Applied.IsDeterministic(e) || e is OutOfMemoryException)      // no other replica must agree on a query
         {
             _calls.End(e);
             return Applied.Failure(e, Revision);

@@ -1,10 +1,10 @@
 namespace Actors.Replication;
 
 /// <summary>Knows which call of the state machine a replica is in. A call costs no lock, clock or allocation.</summary>
+/// <remarks>The replica writes, and the <see cref="MachineWatchdog"/> reads on another thread.</remarks>
 internal sealed class CallMonitor
 {
-    private CallInfo _call;
-    private long _running;      // the number of the call; 0 between calls
+    private long _running;
     private long _begun;
 
     /// <summary>Raised for each exception that has become the result of its call.</summary>
@@ -13,9 +13,18 @@ internal sealed class CallMonitor
     /// <summary>The name of the state machine's class.</summary>
     public string Machine { get; set; } = "";
 
+    /// <summary>The replica has applied the entries up to this index.</summary>
+    public long AppliedIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>The number of the running call; 0 between calls. A call whose exception has ended the replica stays.</summary>
+    public long Running => Volatile.Read(ref _running);
+
+    /// <summary>The last call. Another thread can rely on it only while <see cref="Running"/> stays the same.</summary>
+    public CallInfo Call { get; private set; }
+
     public void Begin(CallKind kind, long index)
     {
-        _call = new CallInfo(kind, index);
+        Call = new CallInfo(kind, index);
         Volatile.Write(ref _running, ++_begun);
     }
 
@@ -27,6 +36,6 @@ internal sealed class CallMonitor
         if (_running == 0)
             return;
         End();
-        Threw?.Invoke(_call, exception);
+        Threw?.Invoke(Call, exception);
     }
 }

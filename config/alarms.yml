@@ -8,6 +8,11 @@ groups:
         expr: increase(actors_lost_entries_total[5m]) > 0 or (actors_lost_entries_total > 0 unless actors_lost_entries_total offset 5m)
         labels: { severity: critical }
         annotations: { summary: "Lossy group {{ $labels.group }} lost at least {{ $value }} entries in a failover, as its new primary {{ $labels.node }} knows" }
+      - alert: ActorsReplicasDiffer
+        expr: actors_replica_divergence > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The replicas of {{ $labels.group }} differ at index {{ printf "%.0f" $value }}; see 'actors status'
       - alert: ActorsBroadcastMissed  # not for the group of a delivery network: an edge gets missed changes from the control group
         expr: increase(actors_broadcast_missed_total{group!="edges"}[5m]) > 0 or (actors_broadcast_missed_total{group!="edges"} > 0 unless actors_broadcast_missed_total offset 5m)
         labels: { severity: critical }
@@ -50,7 +55,7 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "{{ $value }} groups take no writes ({{ $labels.kind }}); 'actors status' says what helps" }
       - alert: ActorsClusterWaits
-        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed|state-machine"}) > 0
+        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed|state-machine|diverged"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "The cluster does not get further ({{ $labels.kind }}); 'actors status' says what helps" }

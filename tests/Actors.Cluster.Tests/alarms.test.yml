@@ -24,6 +24,21 @@ tests:
       - { expr: *firing, eval_time: 14m, exp_samples: *events }
       - { expr: *firing, eval_time: 16m }
 
+  - name: Replicas that differ raise one alarm, with the group and the index
+    interval: 15s
+    input_series:
+      - { series: 'actors_replica_divergence{group="stock",node="n1"}', values: '0x3 12345678x80' }
+      - { series: 'actors_cluster_stuck{kind="diverged",node="n1"}', values: '0x3 1x80' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 45s }
+      - { expr: *firing, eval_time: 15m, exp_samples: [{ labels: '{alertname="ActorsReplicasDiffer"}', value: 1 }] }
+    alert_rule_test:
+      - alertname: ActorsReplicasDiffer
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { severity: critical, group: stock, node: n1 }
+            exp_annotations: { summary: "The replicas of stock differ at index 12345678; see 'actors status'" }
+
   - name: An event before the first scrape of a node is seen as well, and a restart of the node is none
     interval: 15s
     input_series:

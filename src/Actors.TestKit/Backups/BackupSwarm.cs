@@ -54,6 +54,7 @@ internal sealed class BackupSwarm : WholeNodeSwarm
         if (options.Nodes is not null || options.Down > 0)
             throw new ArgumentException("Nodes and Down are for groups; a backup has many of them");
         using var cluster = new SimCluster(seed, new SimSettings(), simulation);
+        cluster.Simulation.World.FailsOnDivergence = true;
         var swarm = new BackupSwarm(cluster);
         var mix = new FaultMix { Nodes = cluster.Settings.InitialNodes, Duration = 1.5 * Duration, MaxDamaged = 0 };
         plan ??= options.Change(mix.Draw(cluster.Simulation.RandomFor("plan")));

@@ -75,6 +75,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         if (options.Nodes is not null || options.Down > 0)
             throw new ArgumentException("Nodes and Down are for groups; a bank has many of them");
         using var cluster = new SimCluster(seed, new SimSettings(), simulation);
+        cluster.Simulation.World.FailsOnDivergence = true;
         var swarm = new BankSwarm(cluster);
         plan ??= options.Change(swarm.DrawPlan(cluster.Simulation.RandomFor("plan")));
         return swarm.Run(plan, () => swarm.Tell(plan));

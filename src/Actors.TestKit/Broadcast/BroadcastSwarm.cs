@@ -34,6 +34,7 @@ public static class BroadcastSwarm
         options.Check();
         var wiring = new SimBroadcastOptions { HasWrongClocks = true };
         using var run = new Simulation(seed, wiring.Apply(simulation));
+        run.World.FailsOnDivergence = true;
         return Run(run, wiring, options, plan);
     }
 

@@ -59,6 +59,7 @@ internal sealed class ClusterSwarm
         if (options.Nodes is not null || options.Down > 0)
             throw new ArgumentException("Nodes and Down are for groups; the nodes of a cluster come and go");
         using var cluster = new SimCluster(seed, new SimSettings(), simulation);
+        cluster.Simulation.World.FailsOnDivergence = true;
         var swarm = new ClusterSwarm(cluster, hasClients);
         plan ??= options.Change(DrawPlan(cluster.Simulation.RandomFor("plan")));
         try

@@ -1,3 +1,4 @@
+using Actors.Replication;
 using Akka.Actor;
 using Akka.Event;
 
@@ -33,11 +34,14 @@ internal sealed class TraceLogger : MinimalActorRef
     {
         var logger = new TraceLogger(((ExtendedActorSystem)system).Provider, world, failOn);
         system.EventStream.Subscribe(logger, typeof(LogEvent));
+        system.EventStream.Subscribe(logger, typeof(Divergence));
         return logger;
     }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
+        if (message is Divergence divergence && _world.FailsOnDivergence)
+            _world.Fail("Equal Running Hashes", divergence.Line);
         if (message is not LogEvent log || !_world.IsOwnThread)
             return;
         var source = SimNode.AddressOf(log.LogSource) ?? log.LogSource;

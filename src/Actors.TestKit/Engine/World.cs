@@ -38,6 +38,9 @@ internal sealed class World
     /// <summary>Called with each message between two actors on the same node, before the receiver handles it.</summary>
     public Action<Life, object>? OnTold { get; set; }
 
+    /// <summary>Ends the run when replicas report a difference. With deterministic state machines, that is a false alarm.</summary>
+    public bool FailsOnDivergence { get; set; }
+
     /// <summary>Called with each message for another node, in the step that sends it.</summary>
     public Action<object>? OnSent { get; set; }
 

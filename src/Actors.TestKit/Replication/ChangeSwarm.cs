@@ -28,6 +28,7 @@ internal static class ChangeSwarm
     {
         var wiring = new SimGroupOptions { ChangesMode = true };
         using var simulation = new Simulation(seed, wiring.Apply(trace));
+        simulation.World.FailsOnDivergence = true;
         var random = simulation.RandomFor("swarm");
         var group = new SimGroup(simulation, DrawSettings(random), wiring, (group, context) => context.After(Duration / 4, () => group.Watch(context)), random.Chance(0.2) ? 1 : 0, random.Chance(0.7) ? 1 : 3);
         var load = new KeyValueLoad(simulation, simulation.RandomFor("load")) { Group = group, Crowd = 0, Onlooker = 0, Think = TimeSpan.FromMilliseconds(120), LongestValue = 0 };

@@ -20,6 +20,7 @@ internal static class CraqSwarm
             return GroupSwarm.Run(seed, options with { Protocol = Protocol.Chain, ReadsAnywhere = true }, plan, trace);
         var wiring = new SimGroupOptions { SettingsAt = UnequalLeases.Of(seed) };
         using var simulation = new Simulation(seed, wiring.Apply(trace));
+        simulation.World.FailsOnDivergence = true;
         var group = new SimGroup(simulation, DrawSettings(simulation.RandomFor("swarm")), wiring, null, 0, 1, null);
         var load = new KeyValueLoad(simulation, simulation.RandomFor("load"))
         {

@@ -26,6 +26,7 @@ internal sealed class DiskSwarm(Simulation simulation, SimGroupOptions wiring, S
     {
         var wiring = new SimGroupOptions();
         using var simulation = new Simulation(seed, wiring.Apply(trace));
+        simulation.World.FailsOnDivergence = true;
         var group = new SimGroup(simulation, DrawSettings(simulation.RandomFor("swarm")), wiring);
         var load = new KeyValueLoad(simulation, simulation.RandomFor("load"))
         {

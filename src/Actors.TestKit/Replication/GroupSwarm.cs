@@ -42,6 +42,7 @@ public static class GroupSwarm
         options.Check();
         var wiring = new SimGroupOptions { SettingsAt = UnequalLeases.Of(seed) };
         using var run = new Simulation(seed, wiring.Apply(simulation));
+        run.World.FailsOnDivergence = true;
         return Run(run, wiring, options, plan);
     }
 

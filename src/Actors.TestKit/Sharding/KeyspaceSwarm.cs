@@ -103,6 +103,7 @@ internal sealed class KeyspaceSwarm
         if (options.Nodes is not null || options.Down > 0)
             throw new ArgumentException("Nodes and Down are for groups; a keyspace has many groups");
         using var run = new Simulation(seed, new SimGroupOptions().Apply(simulation));
+        run.World.FailsOnDivergence = true;
         return new KeyspaceSwarm(run).Run(options, plan);
     }
 

@@ -44,6 +44,7 @@ internal sealed class TransactionSwarm : WholeNodeSwarm
         if (options.Nodes is not null || options.Down > 0)
             throw new ArgumentException("Nodes and Down are for single groups; transactions run in a whole cluster");
         using var cluster = new SimCluster(seed, new SimSettings(), simulation);
+        cluster.Simulation.World.FailsOnDivergence = true;
         var swarm = new TransactionSwarm(cluster);
         var mix = new FaultMix { Nodes = cluster.Settings.InitialNodes, Duration = Duration, MaxEvents = 6, Kinds = Kinds };
         plan ??= options.Change(mix.Draw(cluster.Simulation.RandomFor("plan")));

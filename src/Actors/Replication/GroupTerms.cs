@@ -38,6 +38,7 @@ internal static class GroupLevel
     public const int Backlogs = 4;
     public const int ProjectionDeletions = 5;
     public const int WholeValues = 5;
+    public const int RunningHashes = 5;
     public const int RestorePlans = 5;
     public const int EffectJumps = 5;
     public const int DeclaredNames = 5;

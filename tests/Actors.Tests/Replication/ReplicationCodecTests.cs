@@ -172,6 +172,23 @@ public sealed class ReplicationCodecTests
         });
 
     [Fact]
+    public void The_running_hash_comes_after_all_that_older_programs_read() =>
+        Gen.Select(Gen.Long, Gen.Int[0, 2], Gen.Int[0, 2], Gen.Int[1, 3]).Sample((hash, seconds, mode, level) =>
+        {
+            var old = new Appended(Group, Epoch, Self, 8, 5)
+            {
+                ModeSince = new Epoch(mode),
+                LevelKnown = new(5, level),
+                Promise = TimeSpan.FromSeconds(seconds),
+            };
+            var sent = old with { Applied = new AppliedHash(4, ~hash, hash) };
+            var bytes = ReplicationCodec.Encode(sent);
+
+            Assert.Equal(sent, ReplicationCodec.Decode("a", bytes));
+            Assert.Equal(old, ReplicationCodec.Decode("a", bytes.AsMemory(0, bytes.Length - (3 * sizeof(long)))));
+        });
+
+    [Fact]
     public void A_message_of_version_0_1_0_lacks_later_fields()
     {
         var bytes = ReplicationCodec.Encode(new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = new(2, 1) });

@@ -30,11 +30,13 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
         List<Trouble> stuck = [.. diagnoses.Select(group => group.Trouble).OfType<Trouble>().Select(WithoutLoss)];
         stuck.RemoveAll(trouble => trouble.Kind is TroubleKind.Waiting && IsOfCopy(trouble.Group));
         stuck.AddRange(copies.Select(copy => copy.Trouble));
+        if (only is null)
+            stuck = [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))];
         return new ClusterReport(
             await NodesAsync(answers).ConfigureAwait(false),
             answers,
             [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>().Where(health => !IsOfCopy(health.Group))],
-            only is null ? [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))] : stuck)
+            [.. stuck, .. Divergences(groups.SelectMany(group => byGroup[group.Id.Name]))])
         {
             Retired = retired,
         };
@@ -53,6 +55,15 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
         Task<IReadOnlyList<ReplicaStatus>> AskAsync(GroupHandle group) =>
             group.StatusAsync(ILocalGroups.StatusTimeout, asksAll: only is not null || group.Id == ReservedGroups.Root);
     }
+
+    private static IEnumerable<Trouble> Divergences(IEnumerable<ReplicaStatus> replicas) =>
+        from replica in replicas
+        where replica.Divergence.Length > 0
+        group replica.Divergence by replica.Group into lines
+        select new Trouble(
+            lines.Key,
+            TroubleKind.Diverged,
+            $"group {lines.Key} has diverged: {string.Join("; ", lines)}; run 'actors verify --group {lines.Key}'");
 
     private static IEnumerable<Trouble> OfKeyspace(Keyspace keyspace, List<Trouble> stuck)
     {

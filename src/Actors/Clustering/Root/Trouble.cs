@@ -34,6 +34,9 @@ public enum TroubleKind
 
     /// <summary>The state machine of a group hangs, or keeps failing at one entry. The group continues with corrected code.</summary>
     StateMachine = 9,
+
+    /// <summary>The replicas of a group got different results for the same entries. The group still serves.</summary>
+    Diverged = 10,
 }
 
 /// <summary>Something that is stuck.</summary>

@@ -79,6 +79,9 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
     /// <summary>In a chain, how long the sender and all later members wait for the lease of a removed link.</summary>
     /// <remarks>Zero from an older program.</remarks>
     internal TimeSpan Promise { get; init; }
+
+    /// <summary>For the receiver's <see cref="DivergenceDetector"/>.</summary>
+    internal AppliedHash Applied { get; init; }
 }
 
 /// <summary>Backup → primary: the entry at <see cref="Append.Previous"/> is missing here or is a different one. The logs may agree at or before <paramref name="Last"/>.</summary>

@@ -76,10 +76,12 @@ internal static partial class ReplicationCodec
             WriteWithEpoch(w, between);
         else
             WriteWithoutEpoch(w, message);
-        if (message.ModeSince > Epoch.Zero)
+        if (message.ModeSince > Epoch.Zero || HasHash(message))
             w.Int64(message.ModeSince.Value);
         if (HasPromise(message))
             w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
+        if (HasHash(message))
+            WriteHash(w, ((Appended)message).Applied);
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -90,10 +92,26 @@ internal static partial class ReplicationCodec
         var message = HasEpoch(manifest) ? ReadWithEpoch(manifest, group, ref r) : ReadWithoutEpoch(manifest, group, ref r);
         if (r.Remaining >= sizeof(long) && message.NamesItsMode)
             message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
-        return r.Remaining >= sizeof(int) && message is Appended appended ? appended with { Promise = TimeSpan.FromMicroseconds((uint)r.Int32()) } : message;
+        if (r.Remaining < sizeof(int) || message is not Appended appended)
+            return message;
+        return appended with { Promise = TimeSpan.FromMicroseconds((uint)r.Int32()), Applied = ReadHash(ref r) };
     }
 
-    private static bool HasPromise(ReplicationMessage message) => message is Appended { Losses: not null, Promise.Ticks: > 0 };
+    // An optional field is also written when a later one follows it.
+    private static bool HasPromise(ReplicationMessage message) =>
+        message is Appended { Losses: not null, Promise.Ticks: > 0 } || HasHash(message);
+
+    private static bool HasHash(ReplicationMessage message) => message is Appended { Losses: not null, Applied.Index: > 0 };
+
+    private static void WriteHash(ByteWriter w, AppliedHash hash)
+    {
+        w.Int64(hash.Index);
+        w.Int64(hash.Log);
+        w.Int64(hash.Value);
+    }
+
+    private static AppliedHash ReadHash(ref ByteReader r) =>
+        r.Remaining >= 3 * sizeof(long) ? new AppliedHash(r.Int64(), r.Int64(), r.Int64()) : default;
 
     private static LogPosition CheckedPosition(ref ByteReader r)
     {

@@ -7,6 +7,7 @@ namespace Actors.Replication;
 internal static class StatusLabels
 {
     private const string Conditions = "actors.conditions";
+    private const string Divergence = "actors.divergence";
     private const string Level = "actors.level";
     private const string HighestLevel = "actors.highest-level";
     private const string HighestMachineLevel = "actors.highest-machine-level";
@@ -17,6 +18,8 @@ internal static class StatusLabels
         var labels = new List<KeyValuePair<string, string>>();
         foreach (var label in status.Labels)        // their number may change meanwhile
             labels.Add(label);
+        if (status.Divergence.Length > 0)
+            labels.Add(new(Divergence, status.Divergence));
         Add(Conditions, (int)status.Conditions);
         Add(Level, status.Level);
         Add(HighestLevel, status.HighestLevel);
@@ -38,6 +41,7 @@ internal static class StatusLabels
         return status with
         {
             Conditions = (ReplicaCondition?)Take(Conditions) ?? OfFault(status.Fault) | OfCondition(status.Condition),
+            Divergence = labels.Remove(Divergence, out var divergence) ? divergence : "",
             Level = Take(Level),
             HighestLevel = Take(HighestLevel) ?? status.HighestLevel,
             HighestMachineLevel = Take(HighestMachineLevel) ?? highestOfOutsider,

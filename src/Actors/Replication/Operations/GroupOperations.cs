@@ -107,8 +107,20 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var haveLooked = replicas.All(r => r.Role is ReplicaRole.OutOfService or ReplicaRole.Joining || r.Check?.Index >= index);
             var elapsed = Time.GetElapsedTime(start);
             if ((haveLooked && (isComplete || elapsed > AbsenceLimit)) || elapsed > timeout)
-                return new GroupCheck(index, replicas);
+                return await EndAlarmIfEqualAsync(new GroupCheck(index, replicas), cancellation).ConfigureAwait(false);
         }
+    }
+
+    // Running hashes stay different after the keys have been overwritten alike.
+    private async Task<GroupCheck> EndAlarmIfEqualAsync(GroupCheck check, CancellationToken cancellation)
+    {
+        var done = check.Replicas.Where(replica => replica.Check?.Index == check.Index).ToList();
+        var nodes = check.Replicas.SelectMany(replica => replica.Nodes.Concat(replica.Members).Concat(replica.Learners));
+        var isComplete = !nodes.Except(done.Select(replica => replica.Node)).Any();
+        var hasAlarm = done.Exists(replica => replica.Divergence.Length > 0);
+        if (hasAlarm && isComplete && check.Agree)
+            await OperateAsync(Operation.ResetHash(done[0].Check!.LogHash), cancellation).ConfigureAwait(false);
+        return check;
     }
 
     /// <summary>Appends the steps of a purge, and returns the index of the last one. Each replica then erases its own files.</summary>

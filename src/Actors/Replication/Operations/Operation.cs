@@ -60,6 +60,9 @@ internal enum OperationKind : byte
 
     /// <summary>The shard refuses the steps that its own keyspace has sent up to this revision, and continues above it.</summary>
     FenceBacklog = 17,
+
+    /// <summary>A check has found all replicas equal; see <see cref="RunningHash.Reset"/>.</summary>
+    ResetHash = 18,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -105,6 +108,9 @@ internal readonly record struct Operation
     /// <summary>For the beginning of a restore: the state machine of the backup file. Empty for the restore of a cluster.</summary>
     public string StateMachine => Encoding.UTF8.GetString(Content.Span);
 
+    /// <summary>The <see cref="ReplicaCheck.LogHash"/> of the check that the operation follows.</summary>
+    public UInt128 CheckId => Backup;
+
     public long Generation => _number;
 
     public bool LooksForKeys => _number == 1;
@@ -122,6 +128,7 @@ internal readonly record struct Operation
         OperationKind.Describe or OperationKind.Hold or OperationKind.Release or OperationKind.Advance => GroupLevel.Backups,
         OperationKind.BacklogSteps or OperationKind.BacklogReview => GroupLevel.Backlogs,
         OperationKind.PlanRestore or OperationKind.FenceBacklog => GroupLevel.RestorePlans,
+        OperationKind.ResetHash => GroupLevel.RunningHashes,
         _ => throw new InvariantViolation($"the operation {Kind} has no level"),
     };
 
@@ -163,6 +170,8 @@ internal readonly record struct Operation
     public static Operation Review(BacklogReview review) => new(OperationKind.BacklogReview, content: review.Encode());
 
     public static Operation FenceBacklog(long revision) => new(OperationKind.FenceBacklog, number: revision);
+
+    public static Operation ResetHash(UInt128 check) => new(OperationKind.ResetHash, check);
 
     /// <summary>The kind of an encoded operation; null when it is empty.</summary>
     public static OperationKind? KindOf(ReadOnlySpan<byte> payload) => payload.IsEmpty ? null : (OperationKind)payload[0];

@@ -128,6 +128,8 @@ internal sealed class ReplicaChecker : UntypedActor
             if (!_state.MoveNext())
                 return true;
             var (key, value) = _state.Current;
+            if (key.AsSpan().SequenceEqual(RunningHash.Key))
+                continue;       // it describes the past, and states that have differed may be equal again
             StateRange.Append(_stateHash, key, value);
             _keys++;
             _bytes += key.Length + value.Length;

@@ -78,7 +78,8 @@ internal abstract partial class Replica
     protected void Acknowledge()
     {
         if (_upstream.Answering > 0 && PromiseIsDurable)
-            Send(Source, new Appended(_settings.Id, Epoch, Id, _upstream.Answering, Math.Min(_upstream.Matched, _log.Durable)) { Commit = _commit, LevelKnown = LevelKnown, Promise = PromiseToSource });
+            Send(Source, new Appended(_settings.Id, Epoch, Id, _upstream.Answering, Math.Min(_upstream.Matched, _log.Durable))
+            { Commit = _commit, LevelKnown = LevelKnown, Promise = PromiseToSource, Applied = _applier.AppliedHash });
     }
 
     /// <summary>See <see cref="Appended.Promise"/>.</summary>

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Akka.Event;
 
 namespace Actors.Replication;
 
@@ -7,6 +8,7 @@ internal abstract partial class Replica
 {
     protected readonly ReplicaMeter _meter;
     protected readonly WriteTraces _traces;
+    private readonly DivergenceDetector _divergences;
 
     /// <summary>Measures how far each follower is behind.</summary>
     protected void MeasureLag(IReadOnlyCollection<Progress> others)
@@ -16,5 +18,20 @@ internal abstract partial class Replica
         foreach (var other in others)
             lags[i++] = (other.Id.Node, _log.Last.Index - other.Match);
         _meter.Lag(lags);
+    }
+
+    private void CompareHashes()
+    {
+        _divergences.OnApplied(_applier.AppliedHash);
+        if (_divergences.Present.Count > 0 && View is { } view)
+            _divergences.KeepOnly(view.Nodes);
+    }
+
+    private void OnDivergence(Divergence divergence)
+    {
+        _logger.Error(
+            "[{0}] the replicas on {1}: {2} is not deterministic, or has changed without a new level; run 'actors verify --group {3}'",
+            _settings.Id, divergence.Line, _applier.Identity.Name.Machine, _settings.Id.Name);
+        Context.System.EventStream.Publish(divergence);
     }
 }

@@ -77,7 +77,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
         _pauses = new OwnPauses(settings.HeartbeatInterval);
-        _meter = new ReplicaMeter(settings.Id, environment.Node);
+        _divergences = new DivergenceDetector(environment.Node, OnDivergence);
+        _meter = new ReplicaMeter(settings.Id, environment.Node) { Divergences = _divergences };
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
         _deferred = new DeferredRequests(settings);
         _backupHold = new BackupHold(Self, Timers);
@@ -298,6 +299,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         }
 
         _calls.AppliedIndex = _applier.Position.Index;
+        CompareHashes();
         _log.Release(Math.Min(index, HeldByFollowers));
         _watchers.Push();
         AnswerQuestions();
@@ -401,6 +403,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         HighestLevel = _environment.LevelKnown,
         HighestMachineLevel = _wanted.MachineLevel,
         Check = _check,
+        Divergence = string.Join("; ", _divergences.Present.Select(each => each.Line)),
         LastEpoch = _log.Last.Epoch,
         Losses = _losses,
         IsLossy = _settings.IsLossy,
@@ -470,6 +473,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         if (_role != role && role is not ReplicaRole.Outside)
             _logger.Info("[{0}] {1} is {2} in epoch {3} at {4}", _settings.Id, _environment.Node, role.ToString().ToLowerInvariant(), Epoch, _log.Last);
         (_role, _table) = (role, table);
+        _divergences.KeepOnly([]);      // the followers may be others now
         _meter.Role(role, Epoch);
         ReportStanding();
         Context.Parent.Tell(new RoleChanged(_settings.Id, role));

@@ -39,6 +39,7 @@ internal sealed class Applier
     private readonly Sessions _sessions = new();
     private readonly Tokens _tokens;
     private ByteWriter _reply = new();
+    private readonly RunningHash _runningHash;
     private long _revisionsAhead;
     private bool _isDeleted;
     private long _wallTime;
@@ -57,6 +58,7 @@ internal sealed class Applier
         _space = space;
         space.Backlog = (machine as IHasBacklog)?.Rows is { } rows ? new BacklogIndex(space, rows) : null;
         _tokens = new Tokens(space);
+        _runningHash = new RunningHash(space);
         Events = new EventRing(eventsKept);
         _context = new Context(this);
         _published = new PendingEvents(Events);
@@ -77,6 +79,8 @@ internal sealed class Applier
 
     /// <summary>The hash of the last applied entry.</summary>
     public UInt128 Hash { get; private set; }
+
+    public AppliedHash AppliedHash => _runningHash.IsKept ? new(Position.Index, (long)Hash, _runningHash.Value) : default;
 
     /// <summary>The log time of the last applied entry.</summary>
     public long Timestamp { get; private set; }
@@ -117,7 +121,7 @@ internal sealed class Applier
     public string StateMachine => Identity.Name.ToString();
 
     /// <inheritdoc cref="RestoreOperations.ReplayBarrier"/>
-    public long ReplayBarrier => _restores.ReplayBarrier;
+    public long ReplayBarrier => Math.Max(_restores.ReplayBarrier, _runningHash.ResetIndex);
 
     /// <inheritdoc cref="RestoreOperations.UnderWay"/>
     public Restore? Restoring => _restores.UnderWay;
@@ -188,6 +192,7 @@ internal sealed class Applier
         _restores.LoadBarrier(Position.Index);
         _backups.Load();
         _backlog.Load();
+        _runningHash.Load();
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         StoredIndex = FlushedIndex = Position.Index;
@@ -392,6 +397,7 @@ internal sealed class Applier
             : entry.Token.Length == 0 ? Run(entry)
             : RunOncePerToken(entry);
         _sessions.Store(entry.Session, entry.Sequence, ReplyToKeep(entry, applied));
+        _runningHash.Add(entry.Index, ReplyToKeep(entry, applied));
         return applied;
     }
 
@@ -471,7 +477,9 @@ internal sealed class Applier
             throw new MalformedException("the operation is unknown at this level");     // older programs store the same refusal
         switch (operation.Kind)
         {
-            case OperationKind.Point or OperationKind.Check: _restores.RequireNoneUnderWay(); break;
+            case OperationKind.Point: _restores.RequireNoneUnderWay(); break;
+            case OperationKind.Check: _restores.RequireNoneUnderWay(); _runningHash.NoteCheck(Hash); break;
+            case OperationKind.ResetHash: _runningHash.Reset(operation.CheckId, Position.Index); break;
             case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;
             case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, Position.Index)); break;
             case OperationKind.RestoreChunk: _reply.Int64(_restores.Add(operation)); break;
@@ -518,6 +526,7 @@ internal sealed class Applier
 
     private void SaveCore()
     {
+        _runningHash.Save();
         Backlog?.Save();
         _sessions.SaveTo(_space);
         if (Terms is not null)

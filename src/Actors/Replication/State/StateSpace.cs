@@ -26,6 +26,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private Dictionary<byte[], byte[]?> _changes = new(BytesComparer.Instance);
     private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
     private bool _inCommand;
+    private long _hashOfWrites;
 
     /// <summary>The changed keys that no flush has taken yet.</summary>
     public int Changes => _changes.Count;
@@ -170,9 +171,19 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Keeps the changes of the command.</summary>
     public void Commit()
     {
+        if (LibraryLevel >= GroupLevel.RunningHashes)
+            HashWrites();
         _undo.Clear();
         _inCommand = false;
         Backlog?.Commit();
+    }
+
+    /// <summary>A hash of the state machine's writes that commands have kept since the last call.</summary>
+    public long TakeHashOfWrites()
+    {
+        var hash = _hashOfWrites;
+        _hashOfWrites = 0;
+        return hash;
     }
 
     /// <summary>Undoes the changes of the command.</summary>
@@ -213,6 +224,18 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     /// <summary>Notes that the batch is in the store.</summary>
     public void Flushed() => IsFlushing = false;
+
+    // A sum over the final values, so that the order of the writes counts only where it changes the state.
+    private void HashWrites()
+    {
+        foreach (var (key, _, _) in _undo)
+        {
+            if (key[0] != MachineSpace)
+                continue;
+            _changes.TryGetValue(key, out var value);
+            _hashOfWrites += RunningHash.OfWrite(key, value);
+        }
+    }
 
     private void SetRow(byte[] key, byte[]? value)
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -10,7 +11,17 @@ namespace Actors.Hosting.Http;
 internal sealed record CheckEntry(string Node, string Role, long Index, string LogHash, string StateHash, long Entries, long Keys, long Bytes, string Fault);
 
 /// <summary>The results of all replicas at one index.</summary>
-internal sealed record CheckDocument(long Index, bool Agree, IReadOnlyList<CheckEntry> Replicas);
+internal sealed record CheckDocument(long Index, bool Agree, IReadOnlyList<CheckEntry> Replicas)
+{
+    /// <summary>The first keys that differ.</summary>
+    public IReadOnlyList<DifferenceEntry> Differences { get; init; } = [];
+
+    /// <summary>Why no key is named although the replicas differ; otherwise empty.</summary>
+    public string Remark { get; init; } = "";
+}
+
+/// <summary>A key with a hash of its value on each node. The hash is empty where the key is missing.</summary>
+internal sealed record DifferenceEntry(string Key, IReadOnlyDictionary<string, string> Hashes);
 
 /// <summary>The answer to <c>POST /v1/purge</c>.</summary>
 internal sealed record PurgeDocument(IReadOnlyList<string> Groups, IReadOnlyList<string> Nodes, IReadOnlyList<string> Remains);
@@ -49,7 +60,11 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
             .. check.Replicas.Select(Describe),
             .. missing.Select(node => new CheckEntry(node.Value, "unreachable", 0, "", "", 0, 0, 0, "")),
         ];
-        await context.AnswerAsync(new CheckDocument(check.Index, check.Agree, [.. entries.OrderBy(e => e.Node, StringComparer.Ordinal)]));
+        await context.AnswerAsync(new CheckDocument(check.Index, check.Agree, [.. entries.OrderBy(e => e.Node, StringComparer.Ordinal)])
+        {
+            Differences = [.. check.Differences.Select(EntryOf)],
+            Remark = check.Remark,
+        });
     }
 
     public async Task PurgeAsync(HttpContext context)
@@ -63,6 +78,10 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
     private static CheckEntry Describe(ReplicaStatus r) => r.Check is { } check
         ? new CheckEntry(r.Node.Value, Roles.NameOf(r.Role), check.Index, Hex(check.LogHash), Hex(check.StateHash), check.Entries, check.Keys, check.Bytes, r.Fault)
         : new CheckEntry(r.Node.Value, Roles.NameOf(r.Role), 0, "", "", 0, 0, 0, r.Fault);
+
+    private static DifferenceEntry EntryOf(KeyDifference difference) => new(
+        difference.Key,
+        difference.Hashes.ToDictionary(each => each.Key.Value, each => each.Value?.ToString("x16", CultureInfo.InvariantCulture) ?? ""));
 
     private static string Hex(UInt128 hash) => hash.ToString("x32", CultureInfo.InvariantCulture);
 

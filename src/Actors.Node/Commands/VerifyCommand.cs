@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text.Json.Nodes;
 using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
@@ -14,24 +16,79 @@ internal static class VerifyCommand
     public static Command Create(Terminal terminal)
     {
         var json = new Option<bool>("--json") { Description = "Prints the JSON document of the node" };
+        var all = new Option<bool>("--all") { Description = "Verifies all groups and shards, one after the other" };
         var description = "Makes every replica check its log and state at one index, and compares the results. The exit code is 1 when they differ";
-        return ClientCommand.Create(terminal, "verify", description, [json], async context =>
+        return ClientCommand.Create(terminal, "verify", description, [json, all], context =>
         {
-            var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/verify");
-            var check = answer.As<CheckDocument>();
-            if (context.Parsed.GetValue(json))
-            {
-                await terminal.Text.WriteLineAsync(answer.Text);
-            }
-            else
-            {
-                terminal.Print(TextTable.Lines([Header, .. check.Replicas.Select(Row)]));
-            }
+            var isForAll = context.Parsed.GetValue(all);
+            var hasName = context.Keyspace is not null || context.Parsed.GetResult("--group") is OptionResult { Implicit: false };
+            if (isForAll && hasName)
+                throw new CommandException(ExitCode.Usage, "give only one of --all, --group and --keyspace");
+            var isJson = context.Parsed.GetValue(json);
+            return isForAll || context.Keyspace is not null ? VerifyManyAsync(context, isJson) : VerifyOneAsync(context, isJson);
+        }, hasKeyspace: true, timeoutSeconds: LimitSeconds);
+    }
 
+    private static async Task<int> VerifyOneAsync(ClientContext context, bool isJson)
+    {
+        var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{context.Group}/verify");
+        var check = answer.As<CheckDocument>();
+        context.Terminal.Print(isJson ? [answer.Text] : Details(check));
+        var (exitCode, verdict) = Verdict(check);
+        await context.Terminal.Error.WriteLineAsync(verdict);
+        return exitCode;
+    }
+
+    private static async Task<int> VerifyManyAsync(ClientContext context, bool isJson)
+    {
+        var status = (await context.ReadAsync("/v1/status")).As<StatusDocument>();
+        var groups = status.Groups.Where(group => context.Keyspace is null || group.Keyspace == context.Keyspace).ToList();
+        if (groups.Count == 0 && context.Keyspace is not null)
+            throw new CommandException(ExitCode.Usage, $"no shard of keyspace '{context.Keyspace}' is known: see 'actors status'");
+        var documents = isJson ? new JsonObject() : null;
+        List<int> codes = [];
+        foreach (var group in groups)
+            codes.Add(await VerifyAmongManyAsync(context, group.Name, documents));
+        if (documents is not null)
+            await context.Terminal.Text.WriteLineAsync(documents.ToJsonString());
+        await context.Terminal.Error.WriteLineAsync($"{codes.Count(code => code == ExitCode.Ok)} of {codes.Count} groups agree");
+        return codes.Contains(ExitCode.Negative) ? ExitCode.Negative : codes.DefaultIfEmpty(ExitCode.Ok).Max();
+    }
+
+    // A group that is down must not hide a difference in a later one.
+    private static async Task<int> VerifyAmongManyAsync(ClientContext context, string group, JsonObject? documents)
+    {
+        try
+        {
+            var answer = await context.Client.RequireAsync(HttpMethod.Post, $"/v1/groups/{Uri.EscapeDataString(group)}/verify");
+            var check = answer.As<CheckDocument>();
             var (exitCode, verdict) = Verdict(check);
-            await terminal.Error.WriteLineAsync(verdict);
+            if (documents is not null)
+                documents[group] = JsonNode.Parse(answer.Text);
+            else
+                context.Terminal.Print([$"{group}: {verdict}", .. check.Agree ? [] : Details(check)]);
             return exitCode;
-        }, timeoutSeconds: LimitSeconds);
+        }
+        catch (CommandException e)
+        {
+            await context.Terminal.Error.WriteLineAsync($"{group}: {e.Message}");
+            return e.ExitCode;
+        }
+    }
+
+    private static IEnumerable<string> Details(CheckDocument check)
+    {
+        foreach (var line in TextTable.Lines([Header, .. check.Replicas.Select(Row)]))
+            yield return line;
+        foreach (var (key, hashes) in check.Differences)
+        {
+            var sides = hashes.Keys.Order(StringComparer.Ordinal).GroupBy(node => hashes[node])
+                .Select(nodes => $"{(nodes.Key.Length > 0 ? nodes.Key : "missing")} on {string.Join(", ", nodes)}");
+            yield return $"key '{key}' differs: {string.Join("; ", sides)}";
+        }
+
+        if (check.Remark.Length > 0)
+            yield return check.Remark;
     }
 
     private static string[] Row(CheckEntry entry) =>

@@ -87,7 +87,7 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         Root(cancellation).Backups.RestoreAsync(source ?? throw new ArgumentNullException(nameof(source)), options, progress, cancellation);
 
     public Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default) =>
-        Groups.CheckAsync(group, VerifyLimit, cancellation);
+        WithKeysAsync(group, Groups.CheckAsync(group, VerifyLimit, cancellation), cancellation);
 
     public Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default) => Groups.PurgeAsync(CopyLimit, cancellation);
 
@@ -256,5 +256,16 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
                 throw new OperationFailedException(Outcome.Unknown, late);
             await Task.Delay(Pause, self.Time, cancellation).ConfigureAwait(false);
         }
+    }
+
+    private async Task<GroupCheck> WithKeysAsync(GroupId group, Task<GroupCheck> checking, CancellationToken cancellation)
+    {
+        var check = await checking.ConfigureAwait(false);
+        if (check.Agree)
+            return check;
+        if (self.Root is not { } root || self.SettingsOf(group) is not { } settings)
+            return check with { Remark = "the keys were not compared: this node has no copy of the cluster's metadata" };
+        var comparison = new StateComparison(self, root.Backups.NewClients(), settings.Id, check, cancellation);
+        return await comparison.RunAsync().ConfigureAwait(false);
     }
 }

@@ -132,6 +132,46 @@ public sealed class DivergenceStoryTests : BackupStory
         Assert.Contains("Equal Running Hashes", failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("stock", "stock")]
+    [InlineData("chain", "chain")]
+    [InlineData("orders", "orders.s1")]
+    public void A_check_names_the_keys_that_differ_or_are_missing(string name, string group)
+    {
+        BeginMixed();
+        for (var i = 0; i < 8; i++)
+            Put(name, $"large{i}", new string('x', 30_000));
+        Put(name, "zürich", "other value");
+        Put(name, "key", "extra key");
+
+        var found = Verify(group).Differences.OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
+
+        Assert.Equal([@"extra\x00", "zürich"], found.Select(each => each.Key));
+        Assert.Equal(["n3"], found[0].Hashes.Where(each => each.Value is not null).Select(each => each.Key.Value));
+        Assert.Equal(found[1].Hashes[new("n1")], found[1].Hashes[new("n2")]);
+        Assert.NotEqual(found[1].Hashes[new("n1")], found[1].Hashes[new("n3")]);
+    }
+
+    [Fact]
+    public void A_check_names_only_the_first_ten_keys()
+    {
+        BeginMixed();
+        var keys = Enumerable.Range(10, 12).Select(i => $"key{i}").ToList();
+        keys.ForEach(key => Put("stock", key, "other value"));
+
+        Assert.Equal(keys[..10], Verify("stock").Differences.Select(each => each.Key));
+    }
+
+    [Fact]
+    public void A_check_during_an_upgrade_says_why_it_names_no_key()
+    {
+        Begin(AtLevel(GroupLevel.Backups, Release(isChanged: false)));
+        Restart(Cluster["n3"], Release(isChanged: true));
+        Cluster.Write("other value");
+
+        Assert.Equal("the keys were not compared: group 'stock' needs all its nodes up with this version", Verify("stock").Remark);
+    }
+
     private static SimSettings Release(bool isChanged)
     {
         var settings = SimSettings.Of(3)

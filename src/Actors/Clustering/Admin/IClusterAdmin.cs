@@ -82,6 +82,7 @@ public interface IClusterAdmin
             CancellationToken cancellation = default);
 
     /// <summary>Lets every replica check its log and hash its state, all at one index. Waits at most ten minutes.</summary>
+    /// <remarks>If the replicas differ, it then reads their states up to the first <see cref="GroupCheck.Differences"/>.</remarks>
     Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default);
 
     /// <summary>Removes all deleted and overwritten data from the files of all members. Waits at most an hour.</summary>

@@ -29,6 +29,8 @@ internal sealed class ClusterBackups(IGroupHost self, ClusterMetadata metadata, 
         ? StatusOf(record) with { LastGoodId = record.LastGoodId, LastGoodTime = record.LastGoodTime }
         : StatusOf(record);
 
+    public BackupClients NewClients() => new(metadata.Local, parts);
+
     private RootCopy Copy => metadata.Local.Copy;
 
     private BackupOwner? Owner => metadata.Local.Identity is { } identity

@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace Actors.Replication.Operations;
 
-/// <summary>Replica → node: the state of a group at the release of a backup.</summary>
+/// <summary>Replica → node: the state of a group at the release of a backup, or for a comparison.</summary>
 internal sealed record Frozen(UInt128 Cut, GroupId Group, FrozenState State) : INoSerializationVerificationNeeded;
 
 /// <summary>What the coordinator of a backup wants of <see cref="FrozenStates"/>.</summary>

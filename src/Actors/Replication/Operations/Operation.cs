@@ -63,6 +63,9 @@ internal enum OperationKind : byte
 
     /// <summary>A check has found all replicas equal; see <see cref="RunningHash.Reset"/>.</summary>
     ResetHash = 18,
+
+    /// <summary>A check has found a difference. Each replica hands its state to <see cref="FrozenStates"/>.</summary>
+    Compare = 19,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -128,7 +131,7 @@ internal readonly record struct Operation
         OperationKind.Describe or OperationKind.Hold or OperationKind.Release or OperationKind.Advance => GroupLevel.Backups,
         OperationKind.BacklogSteps or OperationKind.BacklogReview => GroupLevel.Backlogs,
         OperationKind.PlanRestore or OperationKind.FenceBacklog => GroupLevel.RestorePlans,
-        OperationKind.ResetHash => GroupLevel.RunningHashes,
+        OperationKind.ResetHash or OperationKind.Compare => GroupLevel.RunningHashes,
         _ => throw new InvariantViolation($"the operation {Kind} has no level"),
     };
 
@@ -172,6 +175,8 @@ internal readonly record struct Operation
     public static Operation FenceBacklog(long revision) => new(OperationKind.FenceBacklog, number: revision);
 
     public static Operation ResetHash(UInt128 check) => new(OperationKind.ResetHash, check);
+
+    public static Operation Compare(UInt128 check) => new(OperationKind.Compare, check);
 
     /// <summary>The kind of an encoded operation; null when it is empty.</summary>
     public static OperationKind? KindOf(ReadOnlySpan<byte> payload) => payload.IsEmpty ? null : (OperationKind)payload[0];

@@ -1,3 +1,5 @@
+using Actors.Membership;
+
 namespace Actors.Replication.Operations;
 
 /// <summary>The result of a replica's check of its log and state at one index. Replicas that agree have the same hashes there.</summary>
@@ -16,7 +18,18 @@ public sealed record GroupCheck(long Index, IReadOnlyList<ReplicaStatus> Replica
 {
     /// <summary>True when all replicas that have made the check at <see cref="Index"/> got the same result.</summary>
     public bool Agree => Replicas.Select(r => r.Check).Where(c => c?.Index == Index).Select(c => (c!.LogHash, c.StateHash)).Distinct().Count() <= 1;
+
+    /// <summary>The first ten keys of the state machine that differ. Only <c>IClusterAdmin.VerifyAsync</c> looks for them.</summary>
+    public IReadOnlyList<KeyDifference> Differences { get; init; } = [];
+
+    /// <summary>Says why it has found no key although the replicas differ; otherwise empty.</summary>
+    public string Remark { get; init; } = "";
 }
+
+/// <summary>A key whose value is not the same on all replicas.</summary>
+/// <param name="Key">The key as a text for people. Bytes that cannot be printed are written as <c>\xNN</c>.</param>
+/// <param name="Hashes">A hash of the value on each node; null where the key is missing.</param>
+public sealed record KeyDifference(string Key, IReadOnlyDictionary<NodeId, ulong?> Hashes);
 
 /// <summary>An operation on a group was refused or failed, or its result is not known.</summary>
 public sealed class OperationFailedException : Exception

@@ -129,6 +129,9 @@ internal sealed class Applier
     /// <inheritdoc cref="BackupOperations.Released"/>
     public (UInt128 Cut, long Index) Released => _backups.Released;
 
+    /// <summary>The last <see cref="OperationKind.Compare"/> of this run.</summary>
+    public (UInt128 Check, long Index) Compared { get; private set; }
+
     /// <summary>Says why the group must not serve yet; usually null. See <see cref="IRoot.WhyClosed"/>.</summary>
     public Func<string?> WhyClosed { get; init; } = () => null;
 
@@ -479,6 +482,7 @@ internal sealed class Applier
         {
             case OperationKind.Point: _restores.RequireNoneUnderWay(); break;
             case OperationKind.Check: _restores.RequireNoneUnderWay(); _runningHash.NoteCheck(Hash); break;
+            case OperationKind.Compare: Compared = (operation.CheckId, Position.Index); break;
             case OperationKind.ResetHash: _runningHash.Reset(operation.CheckId, Position.Index); break;
             case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;
             case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, Position.Index)); break;

@@ -57,6 +57,7 @@ public sealed class NetworkSwarm
     private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions trace)
     {
         using var simulation = new TestKit.Simulation(seed, new SimGroupOptions().Apply(trace));
+        simulation.World.FailsOnDivergence = true;
         return new NetworkSwarm(simulation).Run(options, plan);
     }
 

@@ -67,6 +67,7 @@ internal sealed class ProjectionSwarm
     private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions trace)
     {
         using var simulation = new Simulation(seed, new SimGroupOptions().Apply(trace));
+        simulation.World.FailsOnDivergence = true;
         var swarm = new ProjectionSwarm(simulation);
         var kinds = Enum.GetValues<FaultKind>()
             .Where(kind => kind is < FaultKind.HandOver and not (FaultKind.Wipe or FaultKind.BitRot or FaultKind.DiskFull));

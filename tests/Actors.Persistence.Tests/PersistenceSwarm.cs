@@ -39,6 +39,7 @@ internal sealed class PersistenceSwarm
     public static IReadOnlyDictionary<string, long> Run(long seed)
     {
         using var simulation = new Simulation(seed, new SimGroupOptions().Apply());
+        simulation.World.FailsOnDivergence = true;
         new PersistenceSwarm(simulation).Run();
         return simulation.SometimesCounts;
     }

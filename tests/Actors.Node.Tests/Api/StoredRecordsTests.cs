@@ -57,6 +57,24 @@ public sealed class StoredRecordsTests
             [Line(created.Key, created.ToRow().Value), Line("key of its first entry", new GroupKeys(created.Group).Genesis)]);
     }
 
+    /// <summary>Another hash function would raise false alarms during an upgrade.</summary>
+    [Fact]
+    public void The_running_hash_is_the_approved_one()
+    {
+        using var store = new InMemoryStore();
+        var space = new StateSpace(store, Keys.State(0)) { LibraryLevel = GroupLevel.RunningHashes };
+        var hash = new RunningHash(space);
+        space.Begin();
+        space.Put([1], [2]);
+        space.Delete([3]);
+        space.Commit();
+        hash.Add(4, new Applied(Outcome.Ok, "reply"u8.ToArray(), 4, ""));
+        hash.NoteCheck(5);
+        hash.Save();
+
+        Require("StoredRunningHash", [Line("key", RunningHash.Key), Line("record", space.GetFull(RunningHash.Key)!)]);
+    }
+
     /// <summary>The control group stores JSON, so a new name of a property is a new layout.</summary>
     [Fact]
     public async Task The_commands_and_the_state_of_the_control_group_are_the_approved_ones()

@@ -23,9 +23,9 @@ public sealed class DivergenceStoryTests : BackupStory
     public void A_different_result_is_reported_within_a_second_and_stops_nothing(string value)
     {
         BeginMixed();
-        var index = Put("stock", "key", value);
-        Put("chain", "key", value);
-        Put("orders", "key", value);
+        var index = Submit("stock", "key", value);
+        Submit("chain", "key", value);
+        Submit("orders", "key", value);
         Cluster.Wait(1);
 
         ShouldReport(Groups);
@@ -92,7 +92,9 @@ public sealed class DivergenceStoryTests : BackupStory
     public void After_a_purge_a_node_with_an_empty_folder_gets_the_state_of_the_others_and_the_report_ends()
     {
         BeginDiverged();
-        Cluster.Await(Cluster["n1"].Admin.PurgeAsync());
+        foreach (var group in Groups)
+            Cluster.Await(Cluster["n1"].Node.ClientOf(new GroupId(group)).Operations.BeginPurgeAsync(default));
+        Cluster.Wait(10);
 
         Cluster["n3"].StartEmpty();
         Cluster.Wait(15);
@@ -140,9 +142,9 @@ public sealed class DivergenceStoryTests : BackupStory
     {
         BeginMixed();
         for (var i = 0; i < 8; i++)
-            Put(name, $"large{i}", new string('x', 30_000));
-        Put(name, "zürich", "other value");
-        Put(name, "key", "extra key");
+            Submit(name, $"large{i}", new string('x', 30_000));
+        Submit(name, "zürich", "other value");
+        Submit(name, "key", "extra key");
 
         var found = Verify(group).Differences.OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
 
@@ -157,7 +159,7 @@ public sealed class DivergenceStoryTests : BackupStory
     {
         BeginMixed();
         var keys = Enumerable.Range(10, 12).Select(i => $"key{i}").ToList();
-        keys.ForEach(key => Put("stock", key, "other value"));
+        keys.ForEach(key => Submit("stock", key, "other value"));
 
         Assert.Equal(keys[..10], Verify("stock").Differences.Select(each => each.Key));
     }
@@ -207,7 +209,7 @@ public sealed class DivergenceStoryTests : BackupStory
     }
 
     /// <summary>Returns the index of the write.</summary>
-    private long Put(string name, string key, string value)
+    private long Submit(string name, string key, string value)
     {
         var node = Cluster["n1"].Node;
         var group = name == "orders" ? node.Balancers[0].Keyspace.Keys : node.Replication.Group(new GroupId(name));

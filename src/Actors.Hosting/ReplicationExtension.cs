@@ -84,7 +84,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             system.RegisterOnTermination(target.Dispose);
         var shutdown = CoordinatedShutdown.Get(system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "replication-hand-over", () => HandOver(system));
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-stop", () => Stop(system));
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopJobs);
+        if (!StoreStatePhase.TryAddTask(system, () => StoreState(system)))
+            system.Log.Warning("a stop will not store the state: let the phase actor-system-terminate depend on replication-store-state");
         system.RegisterOnTermination(Node.Jobs.Stop);       // a system may end without its phases
     }
 
@@ -206,9 +208,14 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         return Done.Instance;
     }
 
-    private async Task<Done> Stop(ActorSystem system)
+    private async Task<Done> StopJobs()
     {
         await Node.Jobs.StopAsync().ConfigureAwait(false);
+        return Done.Instance;
+    }
+
+    private async Task<Done> StoreState(ActorSystem system)
+    {
         var stored = Node.Replicas.Ask<ReadyToStop>(StoreAndStop.Instance, ReplicationNode.StopLimit);
         await Task.WhenAny(stored, system.WhenTerminated).ConfigureAwait(false);
         if (stored.Exception is not null)

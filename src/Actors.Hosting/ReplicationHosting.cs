@@ -105,6 +105,7 @@ public static class ReplicationHosting
 
         return builder
             .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
+            .AddHocon(StoreStatePhase.Hocon, HoconAddMode.Append)
             .AddSetup(setup)
             .WithActors((system, registry) => registry.Register<IReplication>(ReplicationExtension.Of(system).Node.Replicas))
             .AddStartup((system, _) => ReplicationExtension.Of(system).EndStart())      // after every WithActors

@@ -35,10 +35,18 @@ internal static class DerivedValues
     // The refusal is stored, so all replicas must name the same member. A generated resolver may not know the derived type.
     private static string? LostMember(Type type, JsonTypeInfo declared)
     {
+        if (!AddsFields(type, declared.Type))
+            return null;        // its further members are only computed
         var options = declared.Options;
         var derived = options.TypeInfoResolver!.GetTypeInfo(type, options) ?? Reflection.GetTypeInfo(type, options);
         var written = derived.Properties.Where(property => property.Get is not null).Select(NameOf);
         return written.Except(declared.Properties.Select(NameOf)).Min(StringComparer.Ordinal);
+    }
+
+    private static bool AddsFields(Type? type, Type declared)
+    {
+        const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+        return type is not null && type != declared && (type.GetFields(Own).Length > 0 || AddsFields(type.BaseType, declared));
     }
 
     private static string NameOf(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;

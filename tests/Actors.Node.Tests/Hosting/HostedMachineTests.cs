@@ -1,6 +1,7 @@
 using Actors.Clustering;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
+using Akka.Actor;
 
 namespace Actors.Tests.HostingTests;
 
@@ -15,12 +16,20 @@ public sealed class HostedMachineTests
         List<string> applied = [];
         await using var nodes = await NodeWith(applied.Add).StartAsync();
         await SubmitAsync(nodes, "old");
+        var group = new TypedGroup<string, long>(nodes[1].Group(BuggyMachine.Group));
+        var shutdown = CoordinatedShutdown.Get(nodes.Service<ActorSystem>(1));
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "write", async () =>
+        {
+            await Task.Delay(300);      // the other tasks of this phase have ended
+            await group.SubmitAsync("last");
+            return Akka.Done.Instance;
+        });
 
         await nodes.StopAsync(1);
         await nodes.StartAsync();
 
-        Assert.Equal(2, await SubmitAsync(nodes, "new"));
-        Assert.Equal(["old", "new"], applied);
+        Assert.Equal(3, await SubmitAsync(nodes, "new"));
+        Assert.Equal(["old", "last", "new"], applied);
     }
 
     [Fact]

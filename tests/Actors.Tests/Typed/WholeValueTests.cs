@@ -123,7 +123,6 @@ public sealed class WholeValueTests
 
     private sealed record Cat(string Name) : Animal(Name)
     {
-        [JsonIgnore]
         public int Letters => Name.Length;
     }
 

@@ -53,14 +53,11 @@ internal sealed class AnswerServer(ReplicationEnvironment environment) : Untyped
         // Copies of a read share an equal answer. An id never names other bytes, not even after a restart.
         var read = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(client), reply.Sequence);
         var id = XxHash128.HashToUInt128(answer.Span, (long)read);
-        if (!_answers.ContainsKey(id))
-        {
-            if (_keptBytes + answer.Length > MaxKeptBytes)
-                return Refusal(Outcome.Overloaded, $"finds no room while {environment.Node} sends other large answers: try again later");
-            _answers.Add(id, answer);
+        var isFull = _keptBytes + answer.Length > MaxKeptBytes;
+        if (isFull && !_answers.ContainsKey(id))
+            return Refusal(Outcome.Overloaded, $"finds no room while {environment.Node} sends other large answers: try again later");
+        if (_answers.TryAdd(id, answer))
             _keptBytes += answer.Length;
-        }
-
         KeepLonger(id);
         return new AnswerOffer(environment.Node, environment.Node, id, answer.Length).ToResult(reply.Result.Index);
 

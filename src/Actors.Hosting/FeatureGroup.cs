@@ -7,7 +7,8 @@ namespace Actors.Hosting;
 
 /// <summary>A group that a feature adds after <c>WithReplication</c>. The services find it by its state machine or name.</summary>
 /// <param name="Create">Makes an instance of <paramref name="Machine"/>.</param>
-internal sealed record FeatureGroup(string Name, Type Machine, Func<ActorSystem, object> Create, Func<ActorSystem, IReplicatedGroup> Connect)
+internal sealed record FeatureGroup(
+    string Name, Type Machine, Func<ActorSystem, object> Create, Func<ActorSystem, IReplicatedGroup> Connect)
 {
     public static List<FeatureGroup> AllOf(ActorSystem system) => system.Settings.Setup.Get<Added>().GetOrElse(new Added()).Groups;
 

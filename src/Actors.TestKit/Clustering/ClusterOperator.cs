@@ -163,7 +163,7 @@ internal sealed class ClusterOperator(
             Simulation.Reached(Stranded);
     }
 
-    /// <summary>Tries to delete what a release has removed. Returns what is left, or null.</summary>
+    /// <summary>Tries to delete the groups that a release has removed. Returns null when none is left.</summary>
     public string? DeleteRetired()
     {
         if (!releases.HasLeftovers)

@@ -15,7 +15,7 @@ internal sealed record PlacedGroup(GroupId Id, NodeId Primary, IReadOnlyList<Nod
     /// <summary>The nodes that fetch its data, or were just asked to.</summary>
     public IReadOnlyList<NodeId> Learners { get; init; } = [];
 
-    /// <summary>The nodes whose program does not know the levels of the group.</summary>
+    /// <summary>The nodes that run a program too old for the levels of the group.</summary>
     public IReadOnlyList<NodeId> Outdated { get; init; } = [];
 
     /// <summary>When the group refused its last change of members; usually null. Other groups then go first.</summary>

@@ -7,7 +7,7 @@ using Akka.Event;
 namespace Actors.Balancing;
 
 /// <summary>The report of a group's replicas.</summary>
-/// <param name="Answered">The nodes that have answered, without those whose disk is stuck.</param>
+/// <param name="Answered">The nodes that have answered. A node with a stuck disk does not count.</param>
 /// <param name="Conditions">Those of the leader.</param>
 /// <param name="Bytes">The size of the leader's state.</param>
 internal sealed record GroupSurvey(

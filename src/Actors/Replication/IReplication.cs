@@ -72,7 +72,7 @@ public sealed record ReplicaStatus(
     /// <summary>A condition that an operator should know about, in one line, such as a restore that is not complete. Empty when there is none.</summary>
     public string Condition { get; init; } = "";
 
-    /// <summary>Names the followers whose results differ from this replica's, with the indexes. Usually empty.</summary>
+    /// <summary>Names the followers that differ from this replica, with the indexes. Usually empty.</summary>
     /// <remarks>It is no <see cref="Condition"/>, because health checks must not act on it.</remarks>
     internal string Divergence { get; init; } = "";
 

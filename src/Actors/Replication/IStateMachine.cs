@@ -149,7 +149,7 @@ public sealed class CommandRejectedException : Exception
     {
     }
 
-    /// <summary>A refusal whose cause goes to the log.</summary>
+    /// <summary>A refusal that carries its cause for the log.</summary>
     internal CommandRejectedException(string message, Exception? cause) : base(message, cause)
     {
     }

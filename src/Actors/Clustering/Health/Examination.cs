@@ -41,7 +41,7 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
             Retired = retired,
         };
 
-        // The nodes whose program lacks the group still have its data.
+        // A node keeps the group's data, even if its program lacks the group.
         Trouble WithoutLoss(Trouble trouble) => trouble.MayNeedLoss && retired.Find(each => each.Has(trouble.Group)) is { } removed
             ? new Trouble(
                 trouble.Group,

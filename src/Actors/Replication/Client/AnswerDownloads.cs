@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace Actors.Replication.Client;
 
 /// <summary>Fetches the large answers of one client in parts, the oldest answer first.</summary>
-/// <param name="askAgain">Repeats a read whose answer can no longer be fetched.</param>
+/// <param name="askAgain">Repeats a read when the client can no longer fetch its answer.</param>
 internal sealed class AnswerDownloads(GroupId group, string address, IPeers peers, Action<Call> askAgain)
 {
     /// <summary>The parts that may be on their way. More would hold up the heartbeats and entries on the same connection.</summary>

@@ -99,7 +99,7 @@ internal readonly record struct Operation
 
     public ReadOnlyMemory<byte> Content { get; }
 
-    /// <summary>For each kind whose factory takes a revision, except the end of a restore.</summary>
+    /// <summary>The revision that the factory was given. The end of a restore does not use it.</summary>
     public long Revision => _number;
 
     /// <summary>For a chunk its number from 0. At the end of a restore, the number of chunks.</summary>

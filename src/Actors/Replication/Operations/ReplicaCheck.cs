@@ -26,7 +26,7 @@ public sealed record GroupCheck(long Index, IReadOnlyList<ReplicaStatus> Replica
     public string Remark { get; init; } = "";
 }
 
-/// <summary>A key whose value is not the same on all replicas.</summary>
+/// <summary>A key that has different values on the replicas.</summary>
 /// <param name="Key">The key as a text for people. Bytes that cannot be printed are written as <c>\xNN</c>.</param>
 /// <param name="Hashes">A hash of the value on each node; null where the key is missing.</param>
 public sealed record KeyDifference(string Key, IReadOnlyDictionary<NodeId, ulong?> Hashes);

@@ -137,7 +137,7 @@ internal sealed class RestoreOperations(
         if (_last is { Next: >= 0 } && _last.Backup == begin.Backup)
             return _last.Next;
 
-        // The keys are replaced, or they came from another backup, whose restore cannot be completed any more.
+        // The keys are replaced, or they came from the abandoned restore of another backup.
         var isClear = !mayClear || ClearSome(continues: _last is { Next: Restore.Clearing });
         _last = new Restore(begin.Backup, isClear ? 0 : Restore.Clearing, begin.Revision);
         return _last.Next;

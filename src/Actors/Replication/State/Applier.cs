@@ -399,8 +399,9 @@ internal sealed class Applier
             : _isDeleted ? new Applied(Outcome.Failed, default, Revision, Deleted.Text)
             : entry.Token.Length == 0 ? Run(entry)
             : RunOncePerToken(entry);
-        _sessions.Store(entry.Session, entry.Sequence, ReplyToKeep(entry, applied));
-        _runningHash.Add(entry.Index, ReplyToKeep(entry, applied));
+        var kept = ReplyToKeep(entry, applied);
+        _sessions.Store(entry.Session, entry.Sequence, kept);
+        _runningHash.Add(entry.Index, kept);
         return applied;
     }
 

@@ -19,6 +19,7 @@ namespace Actors.Replication;
 /// 5: a restore follows a <see cref="Operations.RestorePlan"/>; the revisions of a typed state machine jump after a loss; the numbers of
 /// effects follow the jumps of revisions; no entry depends on the name of the state machine.
 /// A typed state machine cuts no derived value down, applies no unrelated message, and cancels a timer with an infinite delay.
+/// It can run once.
 /// </item>
 /// </list>
 /// </remarks>
@@ -42,6 +43,7 @@ internal static class GroupLevel
     public const int RestorePlans = 5;
     public const int EffectJumps = 5;
     public const int DeclaredNames = 5;
+    public const int RunOnce = 5;
 
     public const int Newest = RestorePlans;
 
@@ -53,11 +55,13 @@ internal static class GroupLevel
 /// <summary>The highest levels that some replicas all know.</summary>
 /// <param name="Group">See <see cref="GroupLevel"/>.</param>
 /// <param name="Machine">See <see cref="IStateMachine.HighestLevel"/>.</param>
-internal readonly record struct KnownLevels(int Group, int Machine)
+/// <param name="RunsOnce">True when all their classes have opted in.</param>
+internal readonly record struct KnownLevels(int Group, int Machine, bool RunsOnce = false)
 {
     public static readonly KnownLevels First = new(GroupLevel.First, GroupLevel.First);
 
-    public static KnownLevels Common(KnownLevels a, KnownLevels b) => new(Math.Min(a.Group, b.Group), Math.Min(a.Machine, b.Machine));
+    public static KnownLevels Common(KnownLevels a, KnownLevels b) =>
+        new(Math.Min(a.Group, b.Group), Math.Min(a.Machine, b.Machine), a.RunsOnce && b.RunsOnce);
 }
 
 /// <summary>The level and limits for the entries that follow. They are the payload of a terms entry, and a record of the state. The first level has no terms, and uses the limits of the last view entry.</summary>
@@ -72,6 +76,9 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
     /// <summary>The epoch of the last loss that the directory has recorded, for an <see cref="ILossAware"/> machine; 0 for none.</summary>
     public long LostAt { get; init; }
 
+    /// <summary>The index of the entry after which the application runs once; 0 while it runs on every replica.</summary>
+    public long OnceFrom { get; init; }
+
     public static GroupTerms Of(GroupSettings settings) => new(GroupLevel.Newest, GroupLimits.Of(settings), settings.MaxTokenBytes);
 
     public byte[] Encode()
@@ -80,10 +87,12 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
         writer.Byte((byte)Level);
         Limits.Write(writer);
         writer.Int64(MaxTokenBytes);
-        if (MachineLevel > GroupLevel.First || LostAt > 0)
+        if (MachineLevel > GroupLevel.First || LostAt > 0 || OnceFrom > 0)
             writer.Byte((byte)MachineLevel);      // programs without this field must store the same bytes
-        if (LostAt > 0)
+        if (LostAt > 0 || OnceFrom > 0)
             writer.Int64(LostAt);
+        if (OnceFrom > 0)
+            writer.Int64(OnceFrom);
         return writer.ToArray();
     }
 
@@ -97,6 +106,7 @@ internal sealed record GroupTerms(int Level, GroupLimits Limits, long MaxTokenBy
         {
             MachineLevel = reader.Remaining > 0 ? reader.Byte() : GroupLevel.First,
             LostAt = reader.Remaining > 0 ? reader.Int64() : 0,
+            OnceFrom = reader.Remaining > 0 ? reader.Int64() : 0,
         };
     }
 }

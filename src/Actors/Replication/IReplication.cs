@@ -107,6 +107,8 @@ public sealed record ReplicaStatus(
 
     internal ReplicaCondition Conditions { get; init; }
 
+    internal Execution Execution { get; init; }
+
     /// <summary>The group's <see cref="GroupLevel"/>. Null without a working replica, and from an older version.</summary>
     internal int? Level { get; init; }
 

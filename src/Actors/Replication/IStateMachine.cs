@@ -105,6 +105,9 @@ public interface IStateSpace : IStateReader
 
     /// <summary>As <see cref="Put"/>, for a key that does not exist. The store never sees it if it is deleted soon.</summary>
     internal void Add(byte[] key, byte[] value) => Put(key, value);
+
+    /// <summary>Removes the keys that <see cref="IStateReader.Scan"/> finds.</summary>
+    internal void DeleteRange(byte[] from, byte[] to) => Scan(from, to).Select(pair => pair.Key).ToList().ForEach(Delete);
 }
 
 /// <summary>The data that a command may use while it is applied. It is the same on every replica.</summary>
@@ -124,6 +127,9 @@ public abstract class ApplyContext
 
     /// <summary>The entry's <see cref="Backlog.GroupTime.Stamp"/>; 0 when it has none. Unlike log time, it may go back.</summary>
     internal virtual long WallTime => 0;
+
+    /// <summary>Null while every replica runs the application.</summary>
+    internal virtual CallRecord? Record => null;
 
     /// <summary>The number of messages in the group's backlog.</summary>
     internal virtual long WaitingMessages => 0;

@@ -33,7 +33,7 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
     /// <summary>Called for each command. Returns the notes of its changes; null when no other group needs them.</summary>
     public ChangeNotes? NotesOf(ApplyContext context)
     {
-        if (OwnerIn(context.State).Move is not { IsIncoming: false } move)
+        if (OwnerIn(context.State).Move is not { IsIncoming: false } move || SpaceOf(context.State).IsOverlay)
             return null;
         _timestamp = context.Timestamp.ToUnixTimeMilliseconds();
         return _notes ??= new ChangeNotes(move.Range, context.Index - 1, noteBytes);

@@ -15,7 +15,7 @@ namespace Actors.Sharding;
 /// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
 internal sealed partial class ShardMachine(
     IStateMachine inner, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
-    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData
+    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
@@ -28,6 +28,10 @@ internal sealed partial class ShardMachine(
     public byte HighestLevel => inner.HighestLevel;
 
     public IStateMachine Inner => inner;
+
+    public bool RunsOnce => inner is IMayRunOnce { RunsOnce: true };
+
+    public bool MayCallApplication(ReadOnlySpan<byte> command) => command is [ShardRequest.InSpace, ..];
 
     public string RangeIn(IStateReader state) =>
         $"{_range.OwnerIn(state).Own?.ToString() ?? "no places"}, shard key of {order.Parts} parts"
@@ -191,6 +195,8 @@ internal sealed partial class ShardMachine(
         public override DateTimeOffset Timestamp => outer.Timestamp;
 
         internal override long WallTime => outer.WallTime;
+
+        internal override CallRecord? Record => outer.Record;
 
         internal override long WaitingMessages => outer.WaitingMessages;
 

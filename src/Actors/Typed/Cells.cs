@@ -29,6 +29,37 @@ internal sealed class MachineCall(IValueCodec codec)
 
     public void Begin(IStateReader state, ApplyContext? context, bool isOfClient = true) =>
         (_state, _context, IsOfClient) = (state, context, isOfClient);
+
+    /// <summary>True in the look-ahead of a group that runs once.</summary>
+    public bool IsRecorded => _context is CallRecorder;
+
+    /// <summary>Calls the application. Where the leader has done that already, it installs the recorded result instead.</summary>
+    public ReadOnlySpan<byte> Run(ReadOnlySpan<byte> input, Func<ReadOnlySpan<byte>, byte[]> application)
+    {
+        if (_context is not { Record: { } record } context)
+            return application(input);
+        if (record.Recorder is not { } recorder)
+            return record.Install(context);
+        Begin(recorder, recorder, IsOfClient);
+        try
+        {
+            return recorder.Run(context, input, application);
+        }
+        finally
+        {
+            Begin(context.State, context, IsOfClient);
+        }
+    }
+
+    /// <summary>As the other overload, for a call without a reply.</summary>
+    public void Run(ReadOnlySpan<byte> input, Action<ReadOnlySpan<byte>> application) => Run(input, bytes =>
+    {
+        application(bytes);
+        return [];
+    });
+
+    /// <inheritdoc cref="CallRecorder.Abort"/>
+    public Exception Abort(Exception exception) => (_context as CallRecorder)?.Abort(exception) ?? exception;
 }
 
 /// <summary>The first byte of the keys of a collection. The numbers are stored, so they stay.</summary>
@@ -109,8 +140,7 @@ internal sealed class Cells
 
     public void Clear()
     {
-        foreach (var key in All().Select(item => item.Key).ToList())
-            _call.Context.State.Delete(Full(key));
+        _call.Context.State.DeleteRange(Full([]), [.. _prefix, Item + 1]);
         Count = 0;
     }
 

@@ -26,7 +26,7 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
 
     private ApplyContext Stamped => Context.WallTime > 0
         ? Context
-        : throw new NotNowException("messages and timers begin when all nodes of the group have been up with this version");
+        : throw Call.Abort(new NotNowException("messages and timers begin when all nodes of the group have been up with this version"));
 
     /// <summary>Sends a command to a shard key of a keyspace. Messages to the same shard key keep their order.</summary>
     protected void Send<TMessage>(string keyspace, string shardKey, TMessage message) =>
@@ -78,7 +78,11 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
         if (!Name.IsValid(target) || ReservedGroups.Contains(new GroupId(target)))
             throw new CommandRejectedException($"a message needs the name of one of your groups or keyspaces, not '{target}'");
         if (Call.IsOfClient && Context.WaitingMessages >= OutboxLimit)
-            throw new NotNowException($"{OutboxLimit} messages wait for their targets ({nameof(OutboxLimit)}): try again later");
+        {
+            var why = $"{OutboxLimit} messages wait for their targets ({nameof(OutboxLimit)}): try again later";
+            throw Call.Abort(new NotNowException(why));
+        }
+
         Outbox.Add(target, shardKey, Encode(message), Stamped);
     }
 

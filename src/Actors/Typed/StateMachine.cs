@@ -6,12 +6,23 @@ using Actors.Typed.Messaging;
 namespace Actors.Typed;
 
 /// <summary>A state machine with typed commands. Its state is in named collections. <see cref="TypedGroup{TCommand, TReply}"/> is its client.</summary>
-/// <remarks>The rules of <see cref="IStateMachine"/> apply. A collection has no data of its own, so a field may keep it. A value that was read is a copy: store it again after a change.</remarks>
+/// <remarks>
+/// Without <see cref="RunsOnce"/>, the rules of <see cref="IStateMachine"/> apply. A collection has no data of its own, so a field may
+/// keep it. A value that was read is a copy: store it again after a change.
+/// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
-public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) : IStateMachine, ITakesCommands<TCommand>, IHasBacklog
+public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
+    : IStateMachine, ITakesCommands<TCommand>, IHasBacklog, IMayRunOnce
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;
+
+    /// <summary>True when only the leader runs the commands, and all replicas install their changes. A group cannot switch back.</summary>
+    /// <remarks>
+    /// The code may then use clocks and random numbers, and its logic may change with each release. It must keep no state in fields,
+    /// because queries go to another instance. A command runs again if its leader fails before the commit.
+    /// </remarks>
+    protected virtual bool RunsOnce => false;
 
     /// <inheritdoc cref="IStateReader.Level"/>
     protected int Level => Call.State.Level;
@@ -27,6 +38,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     private protected virtual Action<ReturnedMessage>? ReturnHandler => null;
 
     IBacklogRows IHasBacklog.Rows => new TypedRows(Call, ApplyFromBacklog, ReturnHandler);
+
+    bool IMayRunOnce.RunsOnce => RunsOnce;
+
+    private Func<ReadOnlySpan<byte>, byte[]> ApplyEncoded => field ??= bytes => Call.Codec.Encode(Apply(Read(bytes)));
 
     /// <inheritdoc/>
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
@@ -64,17 +79,20 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
 
     byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
 
-    private CommandRejectedException Unknown(Exception? cause = null) =>
-        new($"{MachineCall.UnknownCommand} at level {Level}: check the client's types and codec, or upgrade all nodes", cause);
+    private Exception Unknown(Exception? cause = null)
+    {
+        var line = $"{MachineCall.UnknownCommand} at level {Level}: check the client's types and codec, or upgrade all nodes";
+        return Call.IsRecorded ? new NotNowException(line, cause) { AwaitsUpgrade = true } : new CommandRejectedException(line, cause);
+    }
 
     private TCommand Read(ReadOnlySpan<byte> bytes) =>
         TryRead(bytes, out var command, out var cause) && LevelOf(command) <= Level ? command : throw Unknown(cause);
 
-    private void ApplyProjected(ReadOnlySpan<byte> bytes) => Apply(Read(bytes));
+    private void ApplyProjected(ReadOnlySpan<byte> bytes) => Call.Run(bytes, void (command) => Apply(Read(command)));
 
-    private byte[] Answer(ReadOnlySpan<byte> request) => request switch
+    private ReadOnlySpan<byte> Answer(ReadOnlySpan<byte> request) => request switch
     {
-        [(byte)TypedRequest.Command, .. var bytes] => Call.Codec.Encode(Apply(Read(bytes))),
+        [(byte)TypedRequest.Command, .. var bytes] => Call.Run(bytes, ApplyEncoded),
         [(byte)TypedRequest.PeekEffect] => new EffectOutbox(Call).Peek(),
         [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
         [(byte)TypedRequest.Project, .. var bytes] when Call.State.LibraryLevel >= GroupLevel.Projections
@@ -83,11 +101,11 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null) 
     };
 
     // An older version cannot read a command of a later level, and all versions must give the same answer.
-    private void ApplyFromBacklog(ReadOnlyMemory<byte> bytes, StepKind step)
+    private void ApplyFromBacklog(ReadOnlySpan<byte> bytes, StepKind step)
     {
-        var isReadable = TryRead(bytes.Span, out var command, out var cause);
+        var isReadable = TryRead(bytes, out var command, out var cause);
         if (isReadable && step is StepKind.Deliver && Call.Codec is LosslessJson json)
-            isReadable = !json.IsUnrelated(bytes.Span, command);
+            isReadable = !json.IsUnrelated(bytes, command);
         if (!isReadable || LevelOf(command) > Level)
         {
             throw new NotNowException(

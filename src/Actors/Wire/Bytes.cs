@@ -14,6 +14,8 @@ internal sealed class ByteWriter : IBufferWriter<byte>
 
     public int Length => _length;
 
+    public int Capacity => _buffer.Length;
+
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, _length);
 
     public ReadOnlyMemory<byte> Memory => _buffer.AsMemory(0, _length);

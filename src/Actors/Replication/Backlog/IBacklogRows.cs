@@ -69,4 +69,8 @@ internal readonly record struct Destination(GroupId Group, byte[] Space, string?
 }
 
 /// <summary>The command or step changes nothing, and may succeed later. A client gets <see cref="Outcome.Overloaded"/>.</summary>
-internal sealed class NotNowException(string message, Exception? cause = null) : Exception(message, cause);
+internal sealed class NotNowException(string message, Exception? cause = null) : Exception(message, cause)
+{
+    /// <inheritdoc cref="Applied.AwaitsUpgrade"/>
+    public bool AwaitsUpgrade { get; init; }
+}

@@ -115,6 +115,8 @@ internal sealed partial class GroupClient
         var ofOneCopy = result.Outcome is Outcome.Expired || (number != 0 && result.Outcome is Outcome.Overloaded or Outcome.TooLarge or Outcome.Unavailable);
         if (call.IsOrdered && result.Index == 0 && ofOneCopy)
             OnRefusal(call, result, number == 0 ? call.Number : number);
+        else if (result.AwaitsUpgrade)
+            Postpone(call, result);
         else
             Finish(call, new GroupReply(result.Outcome, result.RetryAfter > TimeSpan.Zero ? default : result.Payload, result.Index, TimeSpan.FromMilliseconds(reply.AgeMs), result.Error) { RetryAfter = result.RetryAfter });
     }
@@ -132,6 +134,10 @@ internal sealed partial class GroupClient
         else if (refusal.Outcome is Outcome.Expired)
         {
             Finish(call, Nothing(Outcome.Unknown, "the session expired before the answer came"));
+        }
+        else if (call.Open == 0 && refusal.AwaitsUpgrade)
+        {
+            Postpone(call, refusal);
         }
         else if (call.Open == 0)
         {
@@ -215,6 +221,7 @@ internal sealed partial class GroupClient
     private void OnTick()
     {
         OnCallersRan();
+        ResumePostponed();
         _downloads.OnTick(Now, _roundTrip.Timeout);
         var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now).ToList();
         if (expired.Exists(HasFoundSilence))
@@ -224,7 +231,8 @@ internal sealed partial class GroupClient
         LeaveClosedTarget();
         if (_whyWaits.Length == 0)
             Resend();
-        if (_commands.Count == 0 && _reads.Count == 0 && _queue.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
+        var hasCommands = _commands.Count + _queue.Count + _postponed.Count > 0;
+        if (!hasCommands && _reads.Count == 0 && _statusCalls.Count == 0 && _downloads.IsEmpty)
         {
             DropRegistration();
             _unanswered.Clear();

@@ -154,7 +154,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
-        foreach (var call in _queue.Concat(_commands.All).Concat(_reads.Values).Concat(_downloads.Calls))
+        foreach (var call in _queue.Concat(_postponed).Concat(_commands.All).Concat(_reads.Values).Concat(_downloads.Calls))
             call.Complete(Undecided(call, "the client was stopped"));
         foreach (var (number, call) in _statusCalls.ToList())
             CompleteStatus(number, call);

@@ -44,6 +44,9 @@ internal readonly record struct EntryDraft(
 {
     /// <summary>See <see cref="LogEntry.WallTime"/>.</summary>
     public long WallTime { get; init; }
+
+    /// <summary>See <see cref="LogEntry.Record"/>.</summary>
+    public ReadOnlyMemory<byte> Record { get; init; }
 }
 
 /// <summary>One entry of the replicated log. It is a view over its frame, and the frame is the same in memory, on the wire and in the store.</summary>
@@ -58,9 +61,9 @@ internal readonly record struct EntryDraft(
 /// 48  i64   session index
 /// 56  i64   sequence
 /// 64  i64   lowest
-/// 72  u8    kind, plus 128 when the frame ends with a wall time
+/// 72  u8    kind, plus 64 with a record, plus 128 with a wall time
 /// 73  u8    token length
-/// 74        token, then the payload, then perhaps the wall time as i64
+/// 74        token, then the payload, then perhaps the record and its length as i32, then perhaps the wall time as i64
 /// </code>
 /// The hash covers the whole log up to the entry: if two logs have the same hash at an index, they are the same up to it. It guards against damage
 /// and mistakes, not against an adversary.
@@ -70,7 +73,11 @@ internal readonly struct LogEntry
     public const int HeaderBytes = 74;
     public const int MaxTokenBytes = 128;
 
+    /// <summary>Only an entry with a <see cref="Record"/> can be larger than a message.</summary>
+    public const int MaxBytes = CallRecorder.MaxChangeBytes + (1 << 20);
+
     private const int HashBytes = 16;
+    private const byte HasRecord = 64;
     private const byte HasWallTime = 128;
     private readonly ReadOnlyMemory<byte> _frame;
 
@@ -96,11 +103,14 @@ internal readonly struct LogEntry
 
     public long Lowest => Int64(64);
 
-    public EntryKind Kind => (EntryKind)(_frame.Span[72] & ~HasWallTime);
+    public EntryKind Kind => (EntryKind)(_frame.Span[72] & ~(HasRecord | HasWallTime));
 
     public ReadOnlyMemory<byte> Token => _frame.Slice(HeaderBytes, TokenLength);
 
-    public ReadOnlyMemory<byte> Payload => _frame[(HeaderBytes + TokenLength)..^WallTimeBytes];
+    public ReadOnlyMemory<byte> Payload => _frame[(HeaderBytes + TokenLength)..(RecordEnd - RecordLength)];
+
+    /// <summary>The bytes of a <see cref="CallRecord"/>; empty unless the group runs once.</summary>
+    public ReadOnlyMemory<byte> Record => IsRecorded ? _frame[(RecordEnd - RecordLength)..RecordEnd] : default;
 
     /// <summary>See <see cref="ApplyContext.WallTime"/>.</summary>
     public long WallTime => WallTimeBytes == 0 ? 0 : Int64(Bytes - sizeof(long));
@@ -109,11 +119,18 @@ internal readonly struct LogEntry
 
     private int TokenLength => _frame.Span[73];
 
+    private bool IsRecorded => (_frame.Span[72] & HasRecord) != 0;
+
+    private int RecordEnd => Bytes - WallTimeBytes - (IsRecorded ? sizeof(int) : 0);
+
+    private int RecordLength => IsRecorded ? BinaryPrimitives.ReadInt32LittleEndian(_frame.Span[RecordEnd..]) : 0;
+
     private int WallTimeBytes => _frame.Span[72] >= HasWallTime ? sizeof(long) : 0;
 
     /// <summary>The bytes of an entry with this content.</summary>
     public static int SizeOf(in EntryDraft draft) =>
-        HeaderBytes + draft.Token.Length + draft.Payload.Length + (draft.WallTime > 0 ? sizeof(long) : 0);
+        HeaderBytes + draft.Token.Length + draft.Payload.Length + (draft.WallTime > 0 ? sizeof(long) : 0)
+        + (draft.Record.IsEmpty ? 0 : draft.Record.Length + sizeof(int));
 
     /// <summary>Builds the entry that follows an entry with <paramref name="previousHash"/>.</summary>
     public static LogEntry Create(LogPosition position, UInt128 previousHash, long timestamp, in EntryDraft draft) =>
@@ -137,6 +154,14 @@ internal readonly struct LogEntry
             BinaryPrimitives.WriteInt64LittleEndian(span[^sizeof(long)..], draft.WallTime);
         }
 
+        if (!draft.Record.IsEmpty)
+        {
+            span[72] |= HasRecord;
+            var record = span[(HeaderBytes + draft.Token.Length + draft.Payload.Length)..];
+            draft.Record.Span.CopyTo(record);
+            BinaryPrimitives.WriteInt32LittleEndian(record[draft.Record.Length..], draft.Record.Length);
+        }
+
         span[73] = checked((byte)draft.Token.Length);
         draft.Token.Span.CopyTo(span[HeaderBytes..]);
         draft.Payload.Span.CopyTo(span[(HeaderBytes + draft.Token.Length)..]);
@@ -151,10 +176,13 @@ internal readonly struct LogEntry
         if (frame.Length < HeaderBytes)
             throw new MalformedException($"a log entry of {frame.Length} bytes is shorter than its header of {HeaderBytes}");
         var entry = new LogEntry(frame);
-        if (entry.TokenLength > MaxTokenBytes || frame.Length < HeaderBytes + entry.TokenLength + entry.WallTimeBytes)
+        var room = entry.RecordEnd - HeaderBytes - entry.TokenLength;
+        if (entry.TokenLength > MaxTokenBytes || room < 0)
             throw new MalformedException($"a log entry has a token of {entry.TokenLength} bytes; at most {MaxTokenBytes} within its frame are allowed");
         if (entry.Kind is < EntryKind.Command or > EntryKind.Change)
             throw new MalformedException($"a log entry is of the unknown kind {(byte)entry.Kind}");
+        if ((uint)entry.RecordLength > room)
+            throw new MalformedException($"a log entry has a record of {entry.RecordLength} bytes where {room} are left");
         if (entry.Index < 1 || entry.Epoch.Value < 1)
             throw new MalformedException($"a log entry claims position {entry.Position}");
         return entry;

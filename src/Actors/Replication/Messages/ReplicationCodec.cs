@@ -82,6 +82,8 @@ internal static partial class ReplicationCodec
             w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
         if (HasHash(message))
             WriteHash(w, ((Appended)message).Applied);
+        if (RunsOnce(message))
+            w.Bool(true);
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -94,14 +96,21 @@ internal static partial class ReplicationCodec
             message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
         if (r.Remaining < sizeof(int) || message is not Appended appended)
             return message;
-        return appended with { Promise = TimeSpan.FromMicroseconds((uint)r.Int32()), Applied = ReadHash(ref r) };
+        return appended with
+        {
+            Promise = TimeSpan.FromMicroseconds((uint)r.Int32()),
+            Applied = ReadHash(ref r),
+            LevelKnown = appended.LevelKnown with { RunsOnce = r.Remaining > 0 && r.Byte() == 1 },
+        };
     }
 
     // An optional field is also written when a later one follows it.
     private static bool HasPromise(ReplicationMessage message) =>
         message is Appended { Losses: not null, Promise.Ticks: > 0 } || HasHash(message);
 
-    private static bool HasHash(ReplicationMessage message) => message is Appended { Losses: not null, Applied.Index: > 0 };
+    private static bool HasHash(ReplicationMessage message) => message is Appended { Losses: not null, Applied.Index: > 0 } || RunsOnce(message);
+
+    private static bool RunsOnce(ReplicationMessage message) => message is Appended { Losses: not null, LevelKnown.RunsOnce: true };
 
     private static void WriteHash(ByteWriter w, AppliedHash hash)
     {

@@ -8,6 +8,7 @@ internal static class StatusLabels
 {
     private const string Conditions = "actors.conditions";
     private const string Divergence = "actors.divergence";
+    private const string RunsOnce = "actors.runs-once";
     private const string Level = "actors.level";
     private const string HighestLevel = "actors.highest-level";
     private const string HighestMachineLevel = "actors.highest-machine-level";
@@ -21,6 +22,7 @@ internal static class StatusLabels
         if (status.Divergence.Length > 0)
             labels.Add(new(Divergence, status.Divergence));
         Add(Conditions, (int)status.Conditions);
+        Add(RunsOnce, status.Execution is Execution.Everywhere ? null : (int)status.Execution);
         Add(Level, status.Level);
         Add(HighestLevel, status.HighestLevel);
         Add(HighestMachineLevel, status.HighestMachineLevel);
@@ -42,6 +44,7 @@ internal static class StatusLabels
         {
             Conditions = (ReplicaCondition?)Take(Conditions) ?? OfFault(status.Fault) | OfCondition(status.Condition),
             Divergence = labels.Remove(Divergence, out var divergence) ? divergence : "",
+            Execution = (Execution?)Take(RunsOnce) ?? Execution.Everywhere,
             Level = Take(Level),
             HighestLevel = Take(HighestLevel) ?? status.HighestLevel,
             HighestMachineLevel = Take(HighestMachineLevel) ?? highestOfOutsider,

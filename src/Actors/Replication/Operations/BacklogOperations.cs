@@ -18,6 +18,8 @@ internal sealed class BacklogOperations(
 
     private long _fence;        // see OperationKind.FenceBacklog
 
+    private bool IsRecordFull => context.Record is { IsFull: true };
+
     public void Load()
     {
         var fence = space.LibraryLevel >= GroupLevel.RestorePlans ? space.GetFull(FenceKey) : null;
@@ -41,7 +43,7 @@ internal sealed class BacklogOperations(
         // One reason to wait is enough for the courier's warning.
         var hasWaited = false;
         var reader = new ByteReader(steps.Content);
-        while (reader.Remaining > 0 && reply.Length < Applier.MaxReplyBytes - OpenReplyBytes)
+        while (reader.Remaining > 0 && reply.Length < Applier.MaxReplyBytes - OpenReplyBytes && !IsRecordFull)
         {
             var result = Take(BacklogStep.Read(ref reader));
             var waits = result.Outcome is not (Outcome.Ok or Outcome.Failed);
@@ -62,7 +64,7 @@ internal sealed class BacklogOperations(
         var items = new List<BacklogItem>();
         foreach (var (seen, key) in backlog.Scan(review.List, review.From).Take(ReviewedRows + 1).Index().ToList())
         {
-            if (seen == ReviewedRows || bytes > OpenReplyBytes)
+            if (seen == ReviewedRows || bytes > OpenReplyBytes || IsRecordFull)
                 return new BacklogPage(changed, refusal, key.Bytes, items);
             var row = key.Row;
             var id = BacklogReview.IdOf(row);

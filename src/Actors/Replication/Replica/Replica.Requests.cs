@@ -126,6 +126,8 @@ internal abstract partial class Replica
             return Refused(m, request, Outcome.Overloaded, $"{_pending.Count} entries of {_pending.Bytes} bytes are waiting for their commit already");
         if (!MayOrder)
             return WhyNotOrdered.Length == 0 ? null : Refused(m, request, Outcome.Unavailable, WhyNotOrdered);
+        if (_lookAhead is { LacksTerms: true } && _applier.MayCallApplication(request))
+            return new Reply(request.Kind, request.Sequence, m.Session, 0, LookAhead.NotBegun);
         if (TryStamp(request, out var wallTime))
             Order(m, request, wallTime);
         else
@@ -138,7 +140,8 @@ internal abstract partial class Replica
         var draft = request.Kind is RequestKind.Register
             ? new EntryDraft(EntryKind.Register, default, 0, 0, default, default)
             : new EntryDraft(request.Kind is RequestKind.Operation ? EntryKind.Operation : EntryKind.Command, m.Session, request.Sequence, m.Lowest, request.Token, request.Payload);
-        var entry = _log.Append(Epoch, _logTime.Now, draft with { WallTime = wallTime });
+        draft = draft with { WallTime = wallTime };
+        var entry = _lookAhead?.Append(Epoch, _logTime.Now, draft) ?? _log.Append(Epoch, _logTime.Now, draft);
         Await(new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now), isOrderedHere: true);
         PumpSoon();
         _backupHold.OnOrdered(request, Epoch);

@@ -9,7 +9,17 @@ internal abstract partial class Replica
     private long _termsAt;      // the index of the last terms entry that this replica appended
 
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
-    protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel);
+    protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel, _lookAhead is not null);
+
+    private Execution Execution
+    {
+        get
+        {
+            if (_applier.OnceFrom == 0)
+                return _lookAhead is null ? Execution.Everywhere : Execution.AwaitsSwitch;
+            return _log.Base.Position.Index < _applier.OnceFrom ? Execution.Switching : Execution.Once;
+        }
+    }
 
     /// <summary>The epoch of a loss that the state machine has not heard of. The directory records it, not the log.</summary>
     private long? UntoldLoss =>
@@ -23,11 +33,15 @@ internal abstract partial class Replica
 
     protected void KeepTerms(View view, IEnumerable<Progress> followers)
     {
-        var wanted = _wanted with { LostAt = UntoldLoss ?? _applier.Terms?.LostAt ?? 0 };
-        if (_applier.Terms == wanted || _termsAt > _applier.Position.Index || IsClosed)
+        var wanted = _wanted with { LostAt = UntoldLoss ?? _applier.Terms?.LostAt ?? 0, OnceFrom = _applier.OnceFrom };
+        var awaitsSwitch = Execution is Execution.AwaitsSwitch;
+        var isSettled = _applier.Terms == wanted && !awaitsSwitch;
+        if (isSettled || _termsAt > _applier.Position.Index || IsClosed)
             return;
         var known = LevelOfAll(view, followers);
         var terms = wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };
+        if (awaitsSwitch && known is { RunsOnce: true, Group: >= GroupLevel.RunOnce })
+            terms = terms with { OnceFrom = _log.Last.Index + 1 };
         if (terms.Level == GroupLevel.First || terms == _applier.Terms)
             return;
         _termsAt = _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode())).Index;

@@ -29,6 +29,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
     protected readonly Applier _applier;
+    private readonly LookAhead? _lookAhead;       // null unless the class runs once
     private readonly CallMonitor _calls;
     protected readonly Watchers _watchers;
     private readonly Questions _questions;
@@ -73,6 +74,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             FirstRevision = settings.FirstRevision,
             WhyClosed = () => environment.Root?.WhyClosed(settings.Id),
         };
+        _lookAhead = machine is IMayRunOnce { RunsOnce: true } ? new LookAhead(_applier, _log, settings.StateMachine) : null;
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
@@ -157,7 +159,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case Saved m: OnSaved(m); break;
             case StateSaved: OnStateSaved(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
-            case FlushTick: FlushState(); break;
+            case FlushTick: OnFlushTick(); break;
             case AckDue: _upstream.Unschedule(); break;     // this replica follows no other any more
             case Requests m: OnRequestsElsewhere(m); break;
             case StatusRequest m: OnStatusRequest(m); break;
@@ -299,6 +301,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         }
 
         _calls.AppliedIndex = _applier.Position.Index;
+        _lookAhead?.OnApplied();
         CompareHashes();
         _log.Release(Math.Min(index, HeldByFollowers));
         _watchers.Push();
@@ -342,8 +345,20 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _applier.Flushed();
         CutLog();
         EraseWhenDue();
-        if (_applier.NeedsFlush)
+        if (_applier.NeedsFlush || Execution is Execution.Switching)
             FlushLater();
+    }
+
+    // A state transfer may delay the cut of the switch. A quiet group has no later flush that would make up for it.
+    private void OnFlushTick()
+    {
+        if (Execution is Execution.Switching)
+        {
+            CutLog();
+            FlushLater();
+        }
+
+        FlushState();
     }
 
     // All groups of a node flush at the same moments, so that one write to the store takes the state of all. Entries wait while the store writes state.
@@ -402,6 +417,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Level = _applier.Level,
         HighestLevel = _environment.LevelKnown,
         HighestMachineLevel = _wanted.MachineLevel,
+        Execution = Execution,
         Check = _check,
         Divergence = string.Join("; ", _divergences.Present.Select(each => each.Line)),
         LastEpoch = _log.Last.Epoch,

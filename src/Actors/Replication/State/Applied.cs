@@ -25,6 +25,12 @@ internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Pa
     /// <summary>The time that was given to <see cref="Later"/>; zero when there is none.</summary>
     public TimeSpan RetryAfter => Outcome is Outcome.Overloaded && Payload.Length == 8 ? TimeSpan.FromMilliseconds(BitConverter.ToInt64(Payload.Span)) : TimeSpan.Zero;
 
+    /// <param name="revision">Given when the refusal is in the log, and so holds for every copy of the command.</param>
+    public static Applied UntilUpgrade(string why, long revision = 0) => new(Outcome.Overloaded, new byte[] { 1 }, revision, why);
+
+    /// <summary>True when the command may succeed later in a roll-out. The client then submits it again until its time-out.</summary>
+    public bool AwaitsUpgrade => Outcome is Outcome.Overloaded && Payload.Length == 1;
+
     public static Applied Read(ref ByteReader reader)
     {
         var outcome = (Outcome)reader.Byte();
@@ -38,6 +44,7 @@ internal readonly record struct Applied(Outcome Outcome, ReadOnlyMemory<byte> Pa
     /// <summary>The result of a command or query that has thrown.</summary>
     public static Applied Failure(Exception e, long revision) => e switch
     {
+        NotNowException { AwaitsUpgrade: true } => UntilUpgrade(e.Message, revision),
         NotNowException => new(Outcome.Overloaded, default, 0, e.Message),
         ElsewhereException => new(Outcome.Elsewhere, default, revision, Shortened(e.Message)),
         CommandRejectedException => new(Outcome.Failed, default, revision, Shortened(e.Message)),

@@ -35,6 +35,7 @@ internal sealed class Applier
 
     private readonly IStateMachine _machine;
     private readonly CallMonitor _calls;
+    private readonly CallRecord _record = new();
     private readonly StateSpace _space;
     private readonly Sessions _sessions = new();
     private readonly Tokens _tokens;
@@ -94,6 +95,9 @@ internal sealed class Applier
     /// <summary>See <see cref="IStateReader.Level"/>.</summary>
     public int MachineLevel => _space.Level;
 
+    /// <inheritdoc cref="GroupTerms.OnceFrom"/>
+    public long OnceFrom => Terms?.OnceFrom ?? 0;
+
     /// <summary>True when the last applied entry closes the log. The state keeps that entry, because the log may be cut.</summary>
     public bool IsClosed => Level >= GroupLevel.Modes && _space.GetFull(ChangeKey) is { } frame && LogEntry.FromFrame(frame) is { ClosesLog: true } entry && entry.Position == Position;
 
@@ -121,7 +125,7 @@ internal sealed class Applier
     public string StateMachine => Identity.Name.ToString();
 
     /// <inheritdoc cref="RestoreOperations.ReplayBarrier"/>
-    public long ReplayBarrier => Math.Max(_restores.ReplayBarrier, _runningHash.ResetIndex);
+    public long ReplayBarrier => Math.Max(OnceFrom, Math.Max(_restores.ReplayBarrier, _runningHash.ResetIndex));
 
     /// <inheritdoc cref="RestoreOperations.UnderWay"/>
     public Restore? Restoring => _restores.UnderWay;
@@ -221,9 +225,32 @@ internal sealed class Applier
     public LogPosition SessionOf(in LogEntry entry) =>
         new(new Epoch(entry.Epoch.Value + ((long)(Group.Generation - 1) << 40)), entry.Index);
 
-    /// <summary>Applies the next committed entry.</summary>
-    public Applied Apply(in LogEntry entry)
+    /// <summary>An applier for the <see cref="LookAhead"/>. It continues from this state, and keeps its changes in memory.</summary>
+    public Applier Fork(IStateMachine machine)
     {
+        SaveCore();
+        var fork = new Applier(machine, _space.Overlay(), eventsKept: 1, _levelKnown, _calls) { Group = Group };
+        fork.Load();
+
+        // A state without a view has not stored these.
+        (fork.Position, fork.Hash, fork.Timestamp, fork._revisionsAhead) = (Position, Hash, Timestamp, _revisionsAhead);
+        return fork;
+    }
+
+    /// <summary>In a fork: the last entry is in the log now. Its record has changed its hash.</summary>
+    public void OnAppended(in LogEntry entry) => Hash = entry.Hash;
+
+    /// <summary>In a fork: the real state has reached this index.</summary>
+    public void ForgetUpTo(long applied) => _space.Forget(applied, Position.Index);
+
+    public bool MayCallApplication(in Request request) =>
+        request.Kind is RequestKind.Command && _machine is IMayRunOnce machine && machine.MayCallApplication(request.Payload.Span);
+
+    /// <summary>Applies the next entry.</summary>
+    /// <param name="recorder">Given to a fork, for an entry that has no record yet.</param>
+    public Applied Apply(in LogEntry entry, CallRecorder? recorder = null)
+    {
+        _record.Begin(entry.Record, recorder);
         InvariantViolation.Require(entry.Index == Position.Index + 1, $"entry {entry.Position} applied after {Position}");
         (Position, Hash, Timestamp) = (entry.Position, entry.Hash, entry.Timestamp);
         EntryBytes += entry.Bytes;
@@ -365,8 +392,13 @@ internal sealed class Applier
         InvariantViolation.Require(
             terms.MachineLevel <= _machine.HighestLevel,
             $"the state machine is at level {terms.MachineLevel}, and this program knows levels up to {_machine.HighestLevel}: run the version that the other nodes run");
+        InvariantViolation.Require(
+            terms.OnceFrom == 0 || _machine is IMayRunOnce { RunsOnce: true },
+            "the group has switched to running once, and cannot go back: run a version in which RunsOnce is true");
         (_space.Level, _space.LibraryLevel) = (terms.MachineLevel, terms.Level);
-        return Terms = terms;
+
+        // A new leader may append terms before it has applied the switch.
+        return Terms = OnceFrom > 0 ? terms with { OnceFrom = OnceFrom } : terms;
     }
 
     /// <summary>True when the state machine must hear of an accepted loss.</summary>
@@ -558,6 +590,8 @@ internal sealed class Applier
         public override DateTimeOffset Timestamp => DateTimeOffset.FromUnixTimeMilliseconds(applier.Timestamp);
 
         internal override long WallTime => applier._wallTime;
+
+        internal override CallRecord? Record => applier.OnceFrom > 0 ? applier._record : null;
 
         internal override long WaitingMessages => applier.Backlog!.CountOf(BacklogList.Messages);
 

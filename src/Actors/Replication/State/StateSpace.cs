@@ -27,6 +27,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
     private bool _inCommand;
     private long _hashOfWrites;
+    private StateSpace? _under;     // only in an overlay
+    private long _lastBatchEnd;     // in an overlay: the last index that has changes in the last batch
+
+    public bool IsOverlay => _under is not null;
 
     /// <summary>The changed keys that no flush has taken yet.</summary>
     public int Changes => _changes.Count;
@@ -47,6 +51,21 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Null when the state machine has no backlog.</summary>
     public Backlog.BacklogIndex? Backlog { get; set; }
 
+    /// <summary>A space that reads through to this one. It is never flushed, because this one gets the same changes later.</summary>
+    public StateSpace Overlay() => new(store, keys) { _under = this, _lastBatch = new(BytesComparer.Instance), IsFlushing = true };
+
+    /// <summary>Drops changes of an overlay that the space under it has by now. They go in batches, so a row needs no index.</summary>
+    /// <param name="applied">The index of the space under the overlay.</param>
+    /// <param name="ahead">The index of the overlay.</param>
+    public void Forget(long applied, long ahead)
+    {
+        if (applied < _lastBatchEnd)
+            return;
+        _lastBatch = applied < ahead ? _changes : new(BytesComparer.Instance);
+        _lastBatchEnd = ahead;
+        _changes = new(BytesComparer.Instance);
+    }
+
     public byte[]? Get(ReadOnlySpan<byte> key) => GetFull([MachineSpace, .. key]);
 
     public void Put(byte[] key, byte[] value) => SetRow(key, value);
@@ -62,7 +81,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>See <see cref="IStateSpace.Add"/>.</summary>
     public void AddFull(byte[] key, byte[] value)
     {
-        if (!_changes.ContainsKey(key))
+        if (!IsOverlay && !_changes.ContainsKey(key))       // the space under an overlay will get the key
             _unstored.Add(key);
         Set(key, value);
     }
@@ -81,7 +100,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         if (TryGetChange(key, out var value))
             return value;
-        return store.Get(Table.State, keys.Of(key));
+        return _under is null ? store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
     }
 
     /// <summary>Sets a value by its full key. Null removes it.</summary>
@@ -95,7 +114,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
             return;
         }
 
-        if (value is null && GetFull(key) is { } removed)
+        if (value is null && !IsOverlay && GetFull(key) is { } removed)
             DeletedBytes += key.Length + removed.Length;
         ref var change = ref CollectionsMarshal.GetValueRefOrAddDefault(_changes, key, out var was);
         var old = change;
@@ -107,7 +126,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key, including unwritten changes.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> ScanFull(byte[] from, byte[] to)
-        => Merged(store.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, Ordered(Unwritten(), from, to));
+        => Merged(ScanUnder(from, to), keys, Ordered(Unwritten(), from, to));
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
     public FrozenState Freeze() => new(store.SnapshotOfState(), keys, [.. Unwritten()]);
@@ -115,6 +134,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     // The latest change of each key.
     private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() =>
         IsFlushing ? _changes.Concat(_lastBatch!.Where(change => !_changes.ContainsKey(change.Key))) : _changes;
+
+    private IEnumerable<KeyValuePair<byte[], byte[]>> ScanUnder(byte[] from, byte[] to) => _under is null
+        ? store.Scan(Table.State, keys.Of(from), keys.Of(to))
+        : _under.ScanFull(from, to).Select(pair => KeyValuePair.Create(keys.Of(pair.Key), pair.Value));
 
     /// <summary>A copy of the changes between two keys, in the order of the keys.</summary>
     /// <remarks>Most scans end after one page. So a heap sorts only the changes that are read.</remarks>
@@ -171,7 +194,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Keeps the changes of the command.</summary>
     public void Commit()
     {
-        if (LibraryLevel >= GroupLevel.RunningHashes)
+        if (LibraryLevel >= GroupLevel.RunningHashes && !IsOverlay)
             HashWrites();
         _undo.Clear();
         _inCommand = false;

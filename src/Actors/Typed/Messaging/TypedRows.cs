@@ -9,7 +9,7 @@ namespace Actors.Typed.Messaging;
 /// <summary>The backlog of a typed state machine.</summary>
 /// <param name="apply">Applies a message or timer.</param>
 /// <param name="onReturned">Null for a state machine that only receives messages.</param>
-internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>, StepKind> apply, Action<ReturnedMessage>? onReturned)
+internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, StepKind> apply, Action<ReturnedMessage>? onReturned)
     : IBacklogRows
 {
     private readonly EffectOutbox _effects = new(call);
@@ -44,7 +44,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>, S
             var letter = Letter.Decode(step.Content);
             if (!letter.TryTake(context.State))
                 return letter.RefusalIn(context.State);
-            apply(letter.Command, step.Kind);
+            call.Run(letter.Command.Span, command => apply(command, StepKind.Deliver));
         }
         else if (MayHaveMark(step.Key) && WaitingRow.In(context.State, step.Key) is { } row)
         {
@@ -100,7 +100,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>, S
         {
             case (StepKind.Fire, _, BacklogList.Timers) when row.Time <= step.Reached:
                 context.State.Delete(key);
-                apply(row.Command, step.Kind);
+                call.Run(row.Command.Span, command => apply(command, StepKind.Fire));
                 break;
             case (StepKind.Confirm, _, BacklogList.Messages) or (StepKind.Drop, RowKind.Message, _):
                 Outbox.Settle(key, row, context.State);
@@ -108,7 +108,8 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlyMemory<byte>, S
             case (StepKind.Return, _, BacklogList.Messages):
             case (StepKind.Run, _, _) when row.Refusal is not null:
                 Outbox.Settle(key, row, context.State);
-                onReturned!(new ReturnedMessage(RowKeys.TargetOf(key), row.Refusal ?? ReasonOf(step), row.Command, call.Codec));
+                var returned = new ReturnedMessage(RowKeys.TargetOf(key), row.Refusal ?? ReasonOf(step), row.Command, call.Codec);
+                call.Run(row.Command.Span, _ => onReturned!(returned));
                 break;
             case (StepKind.Park, _, BacklogList.Messages):
                 Move(key, row, BacklogList.Parked, context, ReasonOf(step));

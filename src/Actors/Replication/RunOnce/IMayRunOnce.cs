@@ -1,0 +1,25 @@
+namespace Actors.Replication;
+
+/// <summary>A state machine that can make its calls into the application through <see cref="ApplyContext.Record"/>.</summary>
+internal interface IMayRunOnce
+{
+    bool RunsOnce { get; }
+
+    /// <summary>False for a command of the library, such as a step of a split.</summary>
+    bool MayCallApplication(ReadOnlySpan<byte> command) => true;
+}
+
+/// <summary>Where a replica stands in the switch to running once. The numbers are sent to other nodes, so they stay.</summary>
+internal enum Execution
+{
+    /// <summary>This node's class has not opted in.</summary>
+    Everywhere = 0,
+
+    /// <summary>The class has opted in, and the group has not switched.</summary>
+    AwaitsSwitch = 1,
+
+    /// <summary>The group has switched, but this log still has earlier entries.</summary>
+    Switching = 2,
+
+    Once = 3,
+}

@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Persistence;
@@ -13,6 +14,7 @@ namespace Actors.Museum;
 /// <summary>
 /// Runs a projection into a state machine and one that handles events at least once, on three simulated nodes under faults. An operator
 /// pauses, resumes and rebuilds them. The number of an event says whether it has the tag, and whether it fails.
+/// In a third of the runs the state machine runs once, with random results. In another third it switches to that.
 /// </summary>
 /// <remarks>It is not in the test kit, because that package does not depend on Akka.Persistence.</remarks>
 internal sealed class ProjectionSwarm
@@ -32,6 +34,10 @@ internal sealed class ProjectionSwarm
     private readonly ProjectionSettings _settings;
     private readonly Dictionary<string, (long Number, NodeId Node)> _handled = [];
     private readonly Dictionary<NodeId, Func<Task>> _ends = [];
+    private readonly Dictionary<NodeId, ClusterNode> _nodes = [];      // the latest run of each
+    private readonly StateHistory _states;
+    private readonly Rollout _rollout;
+    private readonly bool _switches;
     private bool _isCalm;
     private bool _isMiscounted;
     private int _written;
@@ -49,6 +55,11 @@ internal sealed class ProjectionSwarm
             RetryAfter = TimeSpan.FromMilliseconds(50),
             OnFailure = OnFailure.Skip,
         };
+        var releases = simulation.RandomFor("releases");
+        var first = releases.Chance(1.0 / 3) ? AppRelease.Random : AppRelease.Everywhere;
+        _switches = first is AppRelease.Everywhere && releases.Chance(0.5);
+        _rollout = new Rollout(simulation, Nodes, first);
+        _states = new StateHistory(simulation);
         simulation.Always(Once, () => !_isMiscounted);
         Array.ForEach([Moved, Repeated, Rebuilt], simulation.Sometimes);
     }
@@ -93,7 +104,9 @@ internal sealed class ProjectionSwarm
             _simulation.AddNode(node.Value, Start).Clock.WallOffset = TimeSpan.FromMinutes(_simulation.RandomFor($"clock {node}").Next(60));
         _simulation.RunFor(TimeSpan.FromSeconds(2));
         _simulation.Execute(plan);
-        _simulation.RunFor(Duration + TimeSpan.FromSeconds(5));
+        if (_switches)
+            _rollout.Switch(() => _simulation.RunFor(Duration / 10), AwaitSwitch);
+        _simulation.RunFor(_switches ? Duration / 2 : Duration + TimeSpan.FromSeconds(5));
         _simulation.Heal();
         _isCalm = true;
         _simulation.RunFor(TimeSpan.FromSeconds(10));
@@ -102,19 +115,40 @@ internal sealed class ProjectionSwarm
         end.GetAwaiter().GetResult();
     }
 
+    private void AwaitSwitch()
+    {
+        var (calm, end) = (_simulation.Now + Duration, _simulation.Now + Limit);
+        while (WhyNotSwitched() is { } why)
+        {
+            if (_simulation.Now > end)
+                _simulation.Fail("The Switch Ends", why);
+            if (_simulation.Now > calm)
+                _simulation.Heal();
+        }
+    }
+
+    private string? WhyNotSwitched()
+    {
+        var statuses = _nodes[Nodes[0]].ClientOf(Model).StatusAsync(TimeSpan.FromMilliseconds(500));
+        _simulation.RunFor(TimeSpan.FromSeconds(1));
+        return Rollout.WhyNotSwitched(Model, statuses.IsCompleted ? statuses.Result : []);
+    }
+
     private void Start(SimNodeContext context)
     {
         GroupSettings[] groups =
         [
             .. _journal.Select(id => Group(id, () => new JournalMachine())),
-            Group(Model, () => new LastNumbers(this)), Group(ProjectionControl.Group, () => new ProjectionControl()),
+            Group(Model, NewModel), Group(ProjectionControl.Group, () => new ProjectionControl()),
         ];
-        var (node, time) = (SimGroup.Run(_simulation, context, Nodes, groups, GroupLevel.Newest), new SimTime(context));
+        var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
+        var (node, time) = (new ClusterNode(_states.Watch(parts), groups), new SimTime(context));
+        _nodes[context.Id] = node;
         SimParts.PassHints(context, node);
         var clients = Array.ConvertAll(_journal, id => new JournalClient(node.Connect(id), time, TimeSpan.FromSeconds(3)));
         var (journal, control) = (new JournalGroups(clients, "groups"), node.Connect(ProjectionControl.Group));
         var news = clients.ToDictionary(client => client.Group, client => new JournalNews(client, node.Jobs));
-        Project(Names[0], new LastNumbers(this), node.Connect(Model));
+        Project(Names[0], NewModel(), node.Connect(Model));
         Project(Names[1], new Mails(this, context.Id, time), control);
 
         var admin = new ProjectionAdmin(control, time);
@@ -126,6 +160,8 @@ internal sealed class ProjectionSwarm
         // Few faults last long enough for a move. So a node also loses its slices while it still runs them.
         Repeat(10_000, () => new TypedGroup<ControlRequest, ControlReply>(control)
             .SubmitAsync(new ControlRequest.Leave(Names[context.Random.Next(Names.Length)], context.Id.Value)));
+
+        LastNumbers NewModel() => new(this, _rollout.CodeOn(context.Id));
 
         void Repeat(int mostMs, Func<Task> work) => node.Jobs.Repeat("load", TimeSpan.FromMilliseconds(1), async _ =>
         {
@@ -196,8 +232,10 @@ internal sealed class ProjectionSwarm
     /// <param name="Number">0 asks for the last number of the id.</param>
     private sealed record Seen(string Id, long Number);
 
-    private sealed class LastNumbers(ProjectionSwarm swarm) : StateMachine<Seen, long>, IProjection<Seen>
+    private sealed class LastNumbers(ProjectionSwarm swarm, MachineCode code) : StateMachine<Seen, long>, IProjection<Seen>
     {
+        protected override bool RunsOnce => code.RunsOnce;
+
         public Seen CommandOf(EventEnvelope envelope) => new(envelope.PersistenceId, envelope.SequenceNr);
 
         protected override long Apply(Seen command)
@@ -209,6 +247,8 @@ internal sealed class ProjectionSwarm
             if (Fails(command.Number))
                 throw new CommandRejectedException("this event fails");
             swarm._isMiscounted |= command.Number != After(last);
+            if (code.Variant > 0)
+                Counter($"luck {code.Variant}").Add(code.Draw());
             return numbers[command.Id] = command.Number;
         }
     }

@@ -21,11 +21,15 @@ internal enum BookingKind
 /// <param name="Delay">How long a hold lasts.</param>
 /// <param name="NotBefore">The true time at which the client began, plus the delay.</param>
 internal sealed record Booking(
-    BookingKind Kind, int Id, string Account, int Amount, string Other = "", TimeSpan Delay = default, TimeSpan NotBefore = default);
+    BookingKind Kind, int Id, string Account, int Amount, string Other = "", TimeSpan Delay = default, TimeSpan NotBefore = default)
+{
+    /// <summary>The account's random number for a line of its book. It is also the reply. A command has none.</summary>
+    public int Receipt { get; init; }
+}
 
 /// <summary>An account that begins at 0. It has no defence against a repeated message or timer, so its book shows each one.</summary>
-/// <param name="applied">Sees each booking on each replica.</param>
-internal sealed class BankAccount(int outboxLimit, Action<Booking> applied) : MessagingStateMachine<Booking, bool>
+/// <param name="applied">Sees each booking wherever the account runs.</param>
+internal sealed class BankAccount(int outboxLimit, MachineCode code, Action<Booking> applied) : MessagingStateMachine<Booking, int>
 {
     /// <summary>It has the accounts that are named by numbers. Each other account is a group.</summary>
     public const string Keyspace = "accounts";
@@ -35,25 +39,29 @@ internal sealed class BankAccount(int outboxLimit, Action<Booking> applied) : Me
 
     protected override int OutboxLimit => outboxLimit;
 
+    protected override bool RunsOnce => code.RunsOnce;
+
     public static bool IsGroup(string account) => !char.IsDigit(account[0]);
 
     // A refusal comes last, so that it must undo the message or timer.
-    protected override bool Apply(Booking command)
+    protected override int Apply(Booking command)
     {
         var (kind, timer) = (command.Kind, $"{command.Id}");
+        var tip = kind is BookingKind.Transfer ? code.Draw() % 3 : 0;
+        var amount = command.Amount + tip;
         if (kind is BookingKind.Transfer)
-            Pay(command with { Kind = BookingKind.Credit, Account = command.Other, Other = command.Account });
+            Pay(command with { Kind = BookingKind.Credit, Account = command.Other, Other = command.Account, Amount = amount });
         if (kind is BookingKind.Hold or BookingKind.Extend)
             Schedule(timer, command.Delay, command with { Kind = BookingKind.Expire });
         var balance = Counter("balance").Add(
-            kind switch { BookingKind.Transfer or BookingKind.Hold => -command.Amount, BookingKind.Extend => 0, _ => command.Amount });
+            kind switch { BookingKind.Transfer or BookingKind.Hold => -amount, BookingKind.Extend => 0, _ => amount });
         var holds = Set<int>("holds");
         if (kind is BookingKind.Expire or BookingKind.Release)
             holds.Remove(command.Id);
         var isAllowed = kind switch
         {
             BookingKind.Transfer => balance > -Limit,
-            BookingKind.Credit => balance < Limit / 2,
+            BookingKind.Credit => balance < (Limit / 2) - code.Variant,
             BookingKind.Hold => holds.Add(command.Id) && balance > -Limit,
             BookingKind.Extend => holds.Contains(command.Id),
             BookingKind.Release => Cancel(timer),
@@ -61,9 +69,12 @@ internal sealed class BankAccount(int outboxLimit, Action<Booking> applied) : Me
         };
         if (!isAllowed)
             throw new CommandRejectedException("the account refuses this");
-        List<Booking>("book").Add(command);
-        applied(command);
-        return true;
+        var line = command with { Receipt = code.Draw() };
+        List<Booking>("book").Add(line);
+        if (kind is not (BookingKind.Return or BookingKind.Expire))     // these would be parked
+            code.ThrowSometimes();
+        applied(line);
+        return line.Receipt;
     }
 
     protected override void OnReturned(ReturnedMessage message)

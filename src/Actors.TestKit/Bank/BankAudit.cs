@@ -36,13 +36,13 @@ internal sealed class BankAudit
     public int Messages => Waiting.Count(each => each.Row.List is BacklogList.Messages);
 
     /// <summary>The messages that their targets have applied, and that still wait at their senders.</summary>
-    public int Unconfirmed => Waiting.Select(each => each.Command).Intersect(Of(BookingKind.Credit)).Count();
+    public int Unconfirmed => Waiting.Select(each => each.Command).Intersect(Of(BookingKind.Credit).Select(CommandOf)).Count();
 
     /// <param name="applied">The bookings that were known before the backup began.</param>
     public void Check(IEnumerable<Booking> applied, IEnumerable<Booking> refused)
     {
         Forbid("No Booking Is Lost", applied.Except(Books));
-        Forbid("A Refused Command Leaves Nothing", refused.Intersect(Books));
+        Forbid("A Refused Command Leaves Nothing", refused.Intersect(Books.Select(CommandOf)));
         Forbid("Nothing Waits For An Operator", Waiting.Where(each => each.Row.List is BacklogList.Paused or BacklogList.Parked));
         var begun = Of(BookingKind.Transfer, BookingKind.Hold).Select(IdOf);
         Forbid("Only Committed Commands Send", Books.Concat(Waiting.Select(each => each.Command)).ExceptBy(begun, IdOf));
@@ -59,6 +59,8 @@ internal sealed class BankAudit
     }
 
     private static int IdOf(Booking booking) => booking.Id;
+
+    private static Booking CommandOf(Booking line) => line with { Receipt = 0 };
 
     private static IEnumerable<string> Repeated(IEnumerable<Booking> bookings) =>
         bookings.GroupBy(IdOf).Where(same => same.Count() > 1).Select(same => string.Join(" and ", same));

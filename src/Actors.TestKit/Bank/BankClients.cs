@@ -22,7 +22,7 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
 
     public int Answers { get; private set; }
 
-    /// <summary>The bookings that each later backup must have.</summary>
+    /// <summary>The bookings that each later backup must have, with their receipts.</summary>
     public HashSet<Booking> Applied { get; } = [];
 
     public HashSet<Booking> Refused { get; } = [];
@@ -70,7 +70,7 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
         if (reply.NotApplied)
             Refused.Add(booking);
         else if (booking.Id > _undoneIds)
-            Applied.Add(booking);
+            Applied.Add(booking with { Receipt = JsonCodec.Default.Decode<int>(reply.Payload.Span) });
         Answers++;
     }
 

@@ -9,6 +9,7 @@ namespace Actors.TestKit;
 /// <summary>
 /// <see cref="BankClients"/> move money while shards split, merge and move. Each backup gets a <see cref="BankAudit"/>.
 /// Some runs then go back to a backup, in one of the ways of <see cref="Recovery"/>, and continue under the same faults.
+/// In half of the runs the accounts run once, with random results. In a quarter they switch to that.
 /// </summary>
 internal sealed class BankSwarm : WholeNodeSwarm
 {
@@ -19,6 +20,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private const string RestoredMessage = "a message under way was restored";
     private const string RestoredAlone = "a part was restored alone with a message that had arrived";
     private const string Replaced = "a backup replaced the keyspace";
+    private const string RestoredRandom = "random results were restored";
     private const string Vault = "vault";
 
     private static readonly BackupSelection Accounts = new(BackupScope.Keyspace, BankAccount.Keyspace);
@@ -33,6 +35,9 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private readonly BankClients _clients;
     private readonly NodeId _wrongClock;
     private readonly Recovery _recovery;
+    private readonly Rollout _rollout;
+    private readonly bool _switches;
+    private readonly int _outboxLimit;
     private ClusterNode? _coordinator;      // of the backup or restore that runs
     private string _trouble = "it has not ended";
     private (GroupId Group, Epoch Epoch, TimeSpan Until) _muted;
@@ -41,7 +46,13 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private BankSwarm(SimCluster cluster)
         : base(cluster)
     {
-        cluster.Settings = DrawSettings();
+        var commit = Any([CommitRule.All, CommitRule.Majority, CommitRule.Majority]);
+        _outboxLimit = Any([1, 4, 10_000, 10_000]);
+        cluster.Settings = DrawSettings(commit);
+        var releases = _simulation.RandomFor("releases");
+        var first = releases.Chance(0.5) ? AppRelease.Random : AppRelease.Everywhere;
+        _switches = first is AppRelease.Everywhere && releases.Chance(0.5);
+        _rollout = new Rollout(_simulation, cluster.Settings.InitialNodes, first);
         _recovery = (Recovery)Math.Min(_simulation.RandomFor("recovery").Next(4), (int)Recovery.WholeCluster);
         _clients = new BankClients(_simulation, Any([3, 8, 8, 1_000]), cluster.Settings.Groups)
         {
@@ -50,7 +61,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
         _wrongClock = Any(cluster.Settings.InitialNodes);
         _simulation.Network.Arrived += OnMessage;
         _simulation.Network.Drops = (_, message) => message is Append append && IsMuted(append);
-        string[] cases = [Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, Replaced, BankClients.FullOutbox];
+        string[] cases =
+            [Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, RestoredRandom, Replaced, BankClients.FullOutbox];
         foreach (var name in cases)
             _simulation.Sometimes(name);
     }
@@ -81,20 +93,18 @@ internal sealed class BankSwarm : WholeNodeSwarm
         return swarm.Run(plan, () => swarm.Tell(plan));
     }
 
-    private SimSettings DrawSettings()
+    private SimSettings DrawSettings(CommitRule commit)
     {
-        var (commit, outbox) = (Any([CommitRule.All, CommitRule.Majority, CommitRule.Majority]), Any([1, 4, 10_000, 10_000]));
         var isChain = _random.Chance(0.25);
         var settings = SimSettings.Of(Any([3, 3, 4])).WithKeyspace(BankAccount.Keyspace, 1 + _random.Next(2), Change).WithCopies(
-            Vault, group => (isChain ? group with { Protocol = Protocol.Chain } : Change(group)) with { StateMachine = NewAccount });
-        var accounts = settings.Keyspaces[0] with { StateMachine = NewAccount };
+            Vault, group => isChain ? group with { Protocol = Protocol.Chain } : Change(group));
+        var accounts = settings.Keyspaces[0];
         if (accounts.Shards == 1 && _simulation.RandomFor("order").Chance(0.5))
             accounts = accounts with { IsSorted = true };
-        return settings with { Keyspaces = [accounts], Parts = SimSettings.WithPatientRoot };
+        var states = new StateHistory(_simulation);
+        return settings with { Keyspaces = [accounts], Parts = parts => states.Watch(SimSettings.WithPatientRoot(parts)) };
 
         GroupSettings Change(GroupSettings group) => group with { Commit = commit, LogLimitBytes = 8_000 };
-
-        BankAccount NewAccount() => new(outbox, OnApplied);
     }
 
     private FaultPlan DrawPlan(SeededRandom random)
@@ -110,9 +120,11 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private void Tell(FaultPlan plan)
     {
         foreach (var name in _cluster.Settings.InitialNodes)
-            _cluster.Add(name.Value);
+            _cluster.Add(name.Value, _cluster.Settings.WithMachine(() => new BankAccount(_outboxLimit, _rollout.CodeOn(name), OnApplied)));
         Begin(plan);
-        Trade(Duration);
+        if (_switches)
+            _rollout.Switch(() => Trade(Seconds(0.5, 2)), AwaitSwitch);
+        Trade(_switches ? Duration / 2 : Duration);
         var saved = _audits.MaxBy(audit => (audit.Unconfirmed > 0, audit.Messages));
         if (saved is not null && _random.Chance(saved.Messages > 0 ? 0.9 : 0.3))
         {
@@ -131,6 +143,19 @@ internal sealed class BankSwarm : WholeNodeSwarm
             "The Cluster Begins", () => _cluster.Running.All(each => MapOf(each.Node, BankAccount.Keyspace) is not null) ? null : "no map");
         _simulation.Execute(plan);
         _accidents = Any([0, 0.01, 0.04]);
+    }
+
+    private void AwaitSwitch()
+    {
+        var calm = _simulation.Now + Duration;
+        RequireWithRepair("The Switch Ends", () =>
+        {
+            if (_simulation.Now > calm)
+                Heal();
+            else
+                Trade(Seconds(0, 2));
+            return Rollout.WhyNotSwitched(_cluster);
+        });
     }
 
     private void Trade(TimeSpan duration)
@@ -183,6 +208,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
         _clients.GoBackTo(saved);
         if (saved.Messages > 0)
             _simulation.Reached(RestoredMessage);
+        if (saved.Books.Exists(line => line.Receipt > 0))
+            _simulation.Reached(RestoredRandom);
         if (_recovery is Recovery.WholeCluster)
             return;
         Repeat("Paused Items Run", RunPausedAsync);

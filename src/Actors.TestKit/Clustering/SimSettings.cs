@@ -44,6 +44,9 @@ internal sealed record SimSettings
     /// <summary>True when the nodes need the register for the views of broadcast groups.</summary>
     public bool HasAgreedViews { get; init; }
 
+    /// <summary>True when the nodes need the directory even if no group begins under it, as for a change of protocol.</summary>
+    public bool HasDirectory { get; init; }
+
     /// <summary>Changes the parts before each start.</summary>
     public Func<NodeParts, NodeParts> Parts { get; init; } = same => same;
 
@@ -81,12 +84,19 @@ internal sealed record SimSettings
         return this with { Keyspaces = [.. Keyspaces, keyspace] };
     }
 
+    /// <summary>Gives all groups and keyspaces another state machine.</summary>
+    public SimSettings WithMachine(Func<IStateMachine> machine) => this with
+    {
+        Groups = [.. Groups.Select(group => group with { StateMachine = machine })],
+        Keyspaces = [.. Keyspaces.Select(keyspace => keyspace with { StateMachine = machine })],
+    };
+
     /// <summary>The groups, and the system groups that they need.</summary>
     public List<GroupSettings> AllGroups()
     {
         List<NodeId> few = [.. FirstNodes.Take(Beginnings.SystemCopies(FirstNodes.Count))];
         List<GroupSettings> system = [];
-        if (Groups.Any(group => group.Authority is ViewAuthority.Directory))
+        if (HasDirectory || Groups.Any(group => group.Authority is ViewAuthority.Directory))
             system.Add(DirectoryMachine.Group(few));
         if (Keyspaces.Count > 0)
             system.Add(ReplicatedRegister.GroupOn(ShardMaps.Group, few));

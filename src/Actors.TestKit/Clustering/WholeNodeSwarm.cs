@@ -42,9 +42,12 @@ internal abstract class WholeNodeSwarm(SimCluster cluster)
         _simulation.Heal();
     }
 
+    /// <summary>True for an exception with which a replica restarts after a fault.</summary>
+    protected virtual bool IsExpected(Exception thrown) => thrown is Storage.StoreFailedException;
+
     protected void RequireNoThrow()
     {
-        if (_simulation.Failures.FirstOrDefault(f => f.Exception.GetBaseException() is not Storage.StoreFailedException) is { } thrown)
+        if (_simulation.Failures.FirstOrDefault(f => !IsExpected(f.Exception.GetBaseException())) is { } thrown)
             _simulation.Fail("No Actor Throws", $"{thrown}");
     }
 

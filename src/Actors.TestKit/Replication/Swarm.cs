@@ -51,11 +51,14 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>Transactions and keys that expire; see <see cref="TransactionSwarm"/>.</summary>
     internal static readonly Swarm Transactions = new("transactions", TransactionSwarm.Run) { HasMembers = false };
 
+    /// <summary>Groups and keyspaces whose state machine runs once; see <see cref="RunOnceSwarm"/>.</summary>
+    internal static readonly Swarm RunOnce = new("run-once", RunOnceSwarm.Run) { HasMembers = false };
+
     /// <summary>All protocols, the default one first.</summary>
     public static readonly IReadOnlyList<Swarm> All =
     [
         PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster, Backup, Bank,
-        Transactions,
+        Transactions, RunOnce,
     ];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>

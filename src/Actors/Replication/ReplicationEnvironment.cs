@@ -95,6 +95,9 @@ public sealed record ReplicationEnvironment
     /// <summary>Called when a replica of this node has another role.</summary>
     internal Action<GroupId, ReplicaRole>? RoleFound { get; init; }
 
+    /// <summary>Shows a simulation each state of a replica or of its look-ahead, with the hash of the log's entry at that point.</summary>
+    internal Action<Applier, UInt128>? StateReached { get; init; }
+
     /// <summary>For one replica: where it shows the calls of its state machine to the node.</summary>
     internal CallMonitor? Calls { get; init; }
 

@@ -74,7 +74,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             FirstRevision = settings.FirstRevision,
             WhyClosed = () => environment.Root?.WhyClosed(settings.Id),
         };
-        _lookAhead = machine is IMayRunOnce { RunsOnce: true } ? new LookAhead(_applier, _log, settings.StateMachine) : null;
+        _lookAhead = machine is IMayRunOnce { RunsOnce: true }
+            ? new LookAhead(_applier, _log, settings.StateMachine) { StateReached = environment.StateReached }
+            : null;
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
@@ -293,6 +295,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         {
             var entry = _log.Read(_applier.Position.Index + 1);
             var result = _applier.Apply(entry);
+            _environment.StateReached?.Invoke(_applier, entry.Hash);
             applied?.Invoke(entry, result);
             if (entry.Kind is EntryKind.Operation)
                 OnOperation(entry);

@@ -19,13 +19,18 @@ internal sealed class LookAhead(Applier real, ReplicatedLog log, Func<IStateMach
     /// <summary>True in a new group. Only its first terms show whether the class may still run on every replica.</summary>
     public bool LacksTerms => real.Terms is null && CatchUp().Terms is null;
 
+    /// <inheritdoc cref="ReplicationEnvironment.StateReached"/>
+    public Action<Applier, UInt128>? StateReached { get; init; }
+
     public LogEntry Append(Epoch epoch, long timestamp, in EntryDraft draft)
     {
         var fork = CatchUp();
+        StateReached?.Invoke(fork, log.LastHash);
         var position = new LogPosition(epoch, log.Last.Index + 1);
         fork.Apply(LogEntry.Create(position, log.LastHash, Math.Max(timestamp, log.LastTimestamp), draft), _recorder);
         var entry = log.Append(epoch, timestamp, draft with { Record = _recorder.Written });
         fork.OnAppended(entry);
+        StateReached?.Invoke(fork, entry.Hash);
         _recorder.Clear();
         return entry;
     }

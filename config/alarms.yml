@@ -12,7 +12,8 @@ groups:
         expr: actors_replica_divergence > 0
         labels: { severity: critical }
         annotations:
-          summary: The replicas of {{ $labels.group }} differ at index {{ printf "%.0f" $value }}; see 'actors status'
+          summary: The replicas of {{ $labels.group }} differ at index {{ printf "%.0f" $value }};
+            run 'actors verify', then 'actors replace-state'
       - alert: ActorsBroadcastMissed  # not for the group of a delivery network: an edge gets missed changes from the control group
         expr: increase(actors_broadcast_missed_total{group!="edges"}[5m]) > 0 or (actors_broadcast_missed_total{group!="edges"} > 0 unless actors_broadcast_missed_total offset 5m)
         labels: { severity: critical }

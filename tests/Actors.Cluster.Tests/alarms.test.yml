@@ -37,7 +37,8 @@ tests:
         eval_time: 1m
         exp_alerts:
           - exp_labels: { severity: critical, group: stock, node: n1 }
-            exp_annotations: { summary: "The replicas of stock differ at index 12345678; see 'actors status'" }
+            exp_annotations:
+              summary: "The replicas of stock differ at index 12345678; run 'actors verify', then 'actors replace-state'"
 
   - name: An event before the first scrape of a node is seen as well, and a restart of the node is none
     interval: 15s

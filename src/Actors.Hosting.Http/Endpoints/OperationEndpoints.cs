@@ -31,10 +31,14 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
 {
     public async Task BackupAsync(HttpContext context, GroupId group)
     {
-        _ = new Query(context);
+        var query = new Query(context, "node");
+        var node = query.Has("node") ? query.Node("node", "the node whose replica is saved") : default;
         context.Response.ContentType = "application/octet-stream";
-        if (!HttpMethods.IsHead(context.Request.Method))
-            await RunAsync(() => admin.BackupAsync(group, context.Response.Body, context.RequestAborted));
+        if (HttpMethods.IsHead(context.Request.Method))
+            return;
+        await RunAsync(() => node.IsNone
+            ? admin.BackupAsync(group, context.Response.Body, context.RequestAborted)
+            : admin.BackupReplicaAsync(group, node, context.Response.Body, context.RequestAborted));
     }
 
     /// <summary>Stores the body in a file and checks all of it first. An incomplete backup must not change anything.</summary>
@@ -53,7 +57,19 @@ internal sealed class OperationEndpoints(IClusterAdmin admin, NodeInfo self)
     public async Task VerifyAsync(HttpContext context, GroupId group)
     {
         _ = new Query(context);
-        var check = await RunAsync(() => admin.VerifyAsync(group, context.RequestAborted));
+        await AnswerAsync(context, await RunAsync(() => admin.VerifyAsync(group, context.RequestAborted)));
+    }
+
+    public async Task ReplaceStateAsync(HttpContext context, GroupId group)
+    {
+        var query = new Query(context, "node", "from");
+        var node = query.Node("node", "the node whose state is wrong");
+        var source = query.Node("from", "the node whose state is right");
+        await AnswerAsync(context, await admin.ReplaceStateAsync(group, node, source, context.RequestAborted).OrConflict("not-replaced"));
+    }
+
+    private static async Task AnswerAsync(HttpContext context, GroupCheck check)
+    {
         var missing = check.Replicas.SelectMany(r => r.Members.Concat(r.Learners)).Distinct().Except(check.Replicas.Select(r => r.Node));
         CheckEntry[] entries =
         [

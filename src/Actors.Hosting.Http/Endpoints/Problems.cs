@@ -26,6 +26,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
     [
         "bad-parameter", "bad-request", "no-token", "foreign-origin", "foreign-host", "key-not-found", "group-not-found", "keyspace-not-found", "node-not-found", "no-such-path", "method-not-allowed", "refused", "not-transferred", "not-joined", "not-removed",
         "not-serving", "needed", "lease-held", "lease-lost", "lease-not-found",
+        "not-replaced",
         "not-accepted", "not-purged", "not-a-member", "group-exists", "compacted", "condition-failed", "bad-backup", "too-large", "token-reused", "overloaded", "internal-error", "unavailable", "session-expired", "not-live", "not-ready",
         "no-answer", "not-implemented", "not-changed", "forbidden", "not-key-value", "record-not-found", "keyspace-exists", "run-not-found",
         "projection-not-found",

@@ -52,7 +52,8 @@ internal static class BackupCommand
             ? seconds
             : throw new CommandException(ExitCode.Usage, $"--keep '{text}' is not a duration: write a number above 0 and s, m, h or d");
 
-    private static async Task<int> WriteFileAsync(ClientContext context, string path)
+    /// <summary>Writes a backup file durably. It has the state of <paramref name="node"/>, or else of the node that answers.</summary>
+    public static async Task<int> WriteFileAsync(ClientContext context, string path, string? node = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
         if (Directory.Exists(path))
@@ -64,7 +65,7 @@ internal static class BackupCommand
         var unfinished = path + ".part";
         try
         {
-            var info = await FetchAsync(context, unfinished);
+            var info = await FetchAsync(context, unfinished, node);
             File.Move(unfinished, path);
             Durable.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
             await context.Terminal.Error.WriteLineAsync(string.Create(
@@ -85,10 +86,11 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task<BackupInfo> FetchAsync(ClientContext context, string path)
+    private static async Task<BackupInfo> FetchAsync(ClientContext context, string path, string? node)
     {
+        var route = $"/v1/groups/{context.Group}/backup{(node is null ? "" : $"?node={node}")}";
         await using var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.None, 1 << 16, useAsync: true);
-        using var answer = await context.Client.OpenAsync($"/v1/groups/{context.Group}/backup", target => new HttpRequestMessage(HttpMethod.Get, target));
+        using var answer = await context.Client.OpenAsync(route, target => new HttpRequestMessage(HttpMethod.Get, target));
         if (!answer.IsSuccessStatusCode)
             throw (await Answer.OfAsync(answer)).ToException();
         var (body, buffer) = (await answer.Content.ReadAsStreamAsync(), new byte[1 << 16]);

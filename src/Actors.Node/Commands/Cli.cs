@@ -121,6 +121,7 @@ internal static class Cli
         BackupsCommand.Create(terminal),
         RestoreCommand.Create(terminal),
         VerifyCommand.Create(terminal),
+        ReplaceStateCommand.Create(terminal),
         PurgeCommand.Create(terminal),
         RepairCommand.Create(terminal),
         AcceptLossCommand.Create(terminal),

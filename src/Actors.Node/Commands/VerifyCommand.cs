@@ -76,7 +76,7 @@ internal static class VerifyCommand
         }
     }
 
-    private static IEnumerable<string> Details(CheckDocument check)
+    public static IEnumerable<string> Details(CheckDocument check)
     {
         foreach (var line in TextTable.Lines([Header, .. check.Replicas.Select(Row)]))
             yield return line;
@@ -105,10 +105,10 @@ internal static class VerifyCommand
 
     private static string Short(string hash) => hash.Length > 0 ? hash[..ShownDigits] : "-";
 
-    private static (int, string) Verdict(CheckDocument check)
+    public static (int ExitCode, string Line) Verdict(CheckDocument check)
     {
         if (!check.Agree)
-            return (ExitCode.Negative, $"the replicas differ at index {check.Index}: see their hashes");
+            return (ExitCode.Negative, $"the replicas differ at index {check.Index}: repair the wrong one with 'actors replace-state'");
         if (check.Replicas.FirstOrDefault(entry => entry.Fault.Length > 0) is { } faulty)
             return (ExitCode.Negative, $"{faulty.Node} is out of service: {faulty.Fault}");
         if (check.Replicas.FirstOrDefault(entry => entry.Index != check.Index) is { } absent)

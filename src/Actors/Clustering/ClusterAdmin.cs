@@ -89,6 +89,16 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     public Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default) =>
         WithKeysAsync(group, Groups.CheckAsync(group, VerifyLimit, cancellation), cancellation);
 
+    public Task<BackupInfo> BackupReplicaAsync(GroupId group, NodeId node, Stream destination, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        var repair = new StateRepair(self, this, group, node, cancellation);
+        return repair.BackupAsync(self.ClusterName, self.Root?.Backups.NewClients(), destination);
+    }
+
+    public Task<GroupCheck> ReplaceStateAsync(GroupId group, NodeId node, NodeId source, CancellationToken cancellation = default) =>
+        new StateRepair(self, this, group, node, cancellation).ReplaceAsync(source);
+
     public Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default) => Groups.PurgeAsync(CopyLimit, cancellation);
 
     public Task DeleteRetiredAsync(string name, bool isKeyspace = false, CancellationToken cancellation = default)

@@ -68,6 +68,9 @@ internal sealed class ClusterNode : IGroupHost
 
     public Examination Examination => new(this, Root?.Metadata, Root?.Decommissions);
 
+    /// <summary>Empty on a node without a disk.</summary>
+    public string ClusterName => _parts.Disk?.Cluster ?? "";
+
     public TimeProvider Time => _parts.Time;
 
     public Jobs Jobs { get; }

@@ -72,6 +72,12 @@ public sealed record ReplicaStatus(
     /// <summary>A condition that an operator should know about, in one line, such as a restore that is not complete. Empty when there is none.</summary>
     public string Condition { get; init; } = "";
 
+    /// <summary>True while the replica fetches the state of another one, on an operator's order.</summary>
+    internal bool IsReplacingState { get; init; }
+
+    /// <summary>True while the log has entries that no later member may apply.</summary>
+    internal bool OwesCut { get; init; }
+
     /// <summary>Names the followers that differ from this replica, with the indexes. Usually empty.</summary>
     /// <remarks>It is no <see cref="Condition"/>, because health checks must not act on it.</remarks>
     internal string Divergence { get; init; } = "";

@@ -45,6 +45,8 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
 
+    public T Service<T>() where T : notnull => _host!.Services.GetRequiredService<T>();
+
     public string FileOf(string name) => Path.Combine(_folder.Root, name);
 
     /// <summary>Starts it as an ASP.NET Core application, with the policy <c>operators</c> and JSON settings of its own.</summary>

@@ -65,6 +65,16 @@ public static class ClusterAdminNames
         this IClusterAdmin admin, string group, Stream source, CancellationToken cancellation = default) =>
         admin.RestoreAsync(new GroupId(group), source, cancellation);
 
+    /// <inheritdoc cref="IClusterAdmin.BackupReplicaAsync"/>
+    public static Task<BackupInfo> BackupReplicaAsync(
+        this IClusterAdmin admin, string group, string node, Stream destination, CancellationToken cancellation = default) =>
+        admin.BackupReplicaAsync(new GroupId(group), new NodeId(node), destination, cancellation);
+
+    /// <inheritdoc cref="IClusterAdmin.ReplaceStateAsync"/>
+    public static Task<GroupCheck> ReplaceStateAsync(
+        this IClusterAdmin admin, string group, string node, string source, CancellationToken cancellation = default) =>
+        admin.ReplaceStateAsync(new GroupId(group), new NodeId(node), new NodeId(source), cancellation);
+
     /// <inheritdoc cref="IClusterAdmin.VerifyAsync"/>
     public static Task<GroupCheck> VerifyAsync(this IClusterAdmin admin, string group, CancellationToken cancellation = default) =>
         admin.VerifyAsync(new GroupId(group), cancellation);

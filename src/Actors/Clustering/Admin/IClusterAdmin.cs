@@ -85,6 +85,16 @@ public interface IClusterAdmin
     /// <remarks>If the replicas differ, it then reads their states up to the first <see cref="GroupCheck.Differences"/>.</remarks>
     Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default);
 
+    /// <summary>Writes a backup file with the state of the replica on <paramref name="node"/>, which may differ from the others.</summary>
+    Task<BackupInfo> BackupReplicaAsync(GroupId group, NodeId node, Stream destination, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot back up a replica");
+
+    /// <summary>Gives the replica on <paramref name="node"/> the state of the one on <paramref name="source"/>. Its log stays.</summary>
+    /// <remarks>The old state is lost, so save it first with <see cref="BackupReplicaAsync"/>.</remarks>
+    /// <returns>A check in which these two agree. Other replicas may still differ.</returns>
+    Task<GroupCheck> ReplaceStateAsync(GroupId group, NodeId node, NodeId source, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot replace a state");
+
     /// <summary>Removes all deleted and overwritten data from the files of all members. Waits at most an hour.</summary>
     Task<PurgeResult> PurgeAsync(CancellationToken cancellation = default);
 

@@ -4,7 +4,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Storage;
-using Actors.Timing;
 using Actors.Wire;
 
 namespace Actors.Clustering;
@@ -16,11 +15,6 @@ internal sealed class StateComparison(ILocalGroups self, BackupClients clients, 
     private const int MaxKeys = 10;
     private const string NoKey = "all keys of the state machine are equal now: the difference may be in stored replies, which expire";
 
-    private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-
-    private long _keptAt;
-
     private IEnumerable<ReplicaStatus> Replicas => check.Replicas.Where(replica => replica.Check?.Index == check.Index);
 
     private UInt128 Id => Replicas.First().Check!.LogHash;
@@ -28,11 +22,11 @@ internal sealed class StateComparison(ILocalGroups self, BackupClients clients, 
     /// <summary>The check with its keys, or with the reason why it has none.</summary>
     public async Task<GroupCheck> RunAsync()
     {
+        var frozen = new FrozenReplicas(self, clients, group, Id, [.. Replicas.Select(replica => replica.Node)], stop);
         try
         {
-            await self.Replication.Find(group.Name).Operations.OperateAsync(Operation.Compare(Id), stop).ConfigureAwait(false);
-            _keptAt = self.Time.GetTimestamp();
-            var differences = await CompareAsync().ConfigureAwait(false);
+            await frozen.FreezeAsync().ConfigureAwait(false);
+            var differences = await CompareAsync(frozen).ConfigureAwait(false);
             return check with { Differences = differences, Remark = differences.Count == 0 ? NoKey : "" };
         }
         catch (Exception e) when (e is OperationFailedException or MalformedException)
@@ -42,12 +36,11 @@ internal sealed class StateComparison(ILocalGroups self, BackupClients clients, 
         }
         finally
         {
-            await TellAllAsync(FrozenRequest.Drop).ConfigureAwait(false);
-            clients.End();
+            await frozen.DropAsync().ConfigureAwait(false);
         }
     }
 
-    private async Task<List<KeyDifference>> CompareAsync()
+    private async Task<List<KeyDifference>> CompareAsync(FrozenReplicas frozen)
     {
         var keyspace = self.Balancers.Select(each => each.Keyspace)
             .FirstOrDefault(each => each.Shards.Any(shard => shard.Name == group.Name));
@@ -56,7 +49,7 @@ internal sealed class StateComparison(ILocalGroups self, BackupClients clients, 
         while (differences.Count < MaxKeys)
         {
             foreach (var scan in scans)
-                await FillAsync(scan).ConfigureAwait(false);
+                await scan.FillAsync(frozen).ConfigureAwait(false);
             if (scans.Select(scan => scan.Key).OfType<byte[]>().Min<byte[]>(BytesComparer.Instance) is not { } key)
                 break;
             var hashes = scans.ToDictionary(scan => scan.Node, scan => scan.Take(key));
@@ -67,57 +60,30 @@ internal sealed class StateComparison(ILocalGroups self, BackupClients clients, 
         return differences;
     }
 
-    private async Task FillAsync(Scan scan)
-    {
-        while (scan is { Key: null, Next: { } next })
-        {
-            if (self.Time.GetElapsedTime(_keptAt) > FrozenStates.Patience / 6)
-            {
-                _keptAt = self.Time.GetTimestamp();
-                await TellAllAsync(FrozenRequest.Keep).ConfigureAwait(false);
-            }
-
-            scan.Add(await ReadPageAsync(scan.Node, next).ConfigureAwait(false));
-        }
-    }
-
-    // A follower freezes its state only when it hears of the commit.
-    private async Task<ReadOnlyMemory<byte>> ReadPageAsync(NodeId node, StateCursor from)
-    {
-        var request = FrozenStates.PageRequest(Id, group, from, [StateSpace.MachineSpace + 1]);
-        for (var start = self.Time.GetTimestamp(); ; await self.Time.PauseAsync(Pause, stop).ConfigureAwait(false))
-        {
-            var reply = await AskAsync(node, request).WaitAsync(stop).ConfigureAwait(false);
-            if (reply.Outcome is Outcome.Ok)
-                return reply.Payload;
-            if (self.Time.GetElapsedTime(start) > PageTimeout)
-                throw new OperationFailedException(Outcome.Unavailable, $"{node} does not give its state ({reply.Error})");
-        }
-    }
-
-    private Task<GroupReply[]> TellAllAsync(FrozenRequest request) =>
-        Task.WhenAll(Replicas.Select(replica => AskAsync(replica.Node, FrozenStates.Request(request, Id).Memory)));
-
-    private Task<GroupReply> AskAsync(NodeId node, ReadOnlyMemory<byte> request) =>
-        clients.FrozenAt(node).QueryAsync(request, ReadMode.Stale, PageTimeout);
-
     /// <summary>The rows of one replica that are read and not compared yet. A value may span pages.</summary>
     private sealed class Scan(NodeId node)
     {
         private readonly Queue<(byte[] Key, ulong Hash)> _rows = new();
         private readonly XxHash3 _value = new();
+        private StateCursor? _next = FrozenReplicas.Start;
 
         public NodeId Node => node;
-
-        public StateCursor? Next { get; private set; } = new StateCursor(new[] { StateSpace.MachineSpace }, 0);
 
         public byte[]? Key => _rows.TryPeek(out var row) ? row.Key : null;
 
         public ulong? Take(byte[] key) => key.AsSpan().SequenceEqual(Key) ? _rows.Dequeue().Hash : null;
 
-        public void Add(ReadOnlyMemory<byte> page)
+        public async Task FillAsync(FrozenReplicas frozen)
         {
-            (var pieces, Next) = FrozenStates.ReadPage(page);
+            while (Key is null && _next is { } from)
+            {
+                (var pieces, _next) = await frozen.ReadPageAsync(node, from).ConfigureAwait(false);
+                Add(pieces);
+            }
+        }
+
+        private void Add(StatePiece[] pieces)
+        {
             foreach (var piece in pieces)
             {
                 _value.Append(piece.Bytes.Span);

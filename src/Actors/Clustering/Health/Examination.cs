@@ -63,7 +63,7 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
         select new Trouble(
             lines.Key,
             TroubleKind.Diverged,
-            $"group {lines.Key} has diverged: {string.Join("; ", lines)}; run 'actors verify --group {lines.Key}'");
+            $"group {lines.Key} has diverged: {string.Join("; ", lines)}; {Divergence.AdviceFor(lines.Key)}");
 
     private static IEnumerable<Trouble> OfKeyspace(Keyspace keyspace, List<Trouble> stuck)
     {

@@ -6,6 +6,8 @@ namespace Actors.Replication;
 /// <remarks>They cannot be appended, because a released program takes any 40 further bytes for a backlog.</remarks>
 internal static class StatusLabels
 {
+    private const string ReplacingState = "actors.replacing-state";
+    private const string OwesCut = "actors.owes-cut";
     private const string Conditions = "actors.conditions";
     private const string Divergence = "actors.divergence";
     private const string RunsOnce = "actors.runs-once";
@@ -19,6 +21,8 @@ internal static class StatusLabels
         var labels = new List<KeyValuePair<string, string>>();
         foreach (var label in status.Labels)        // their number may change meanwhile
             labels.Add(label);
+        Add(ReplacingState, status.IsReplacingState ? 1 : null);
+        Add(OwesCut, status.OwesCut ? 1 : null);
         if (status.Divergence.Length > 0)
             labels.Add(new(Divergence, status.Divergence));
         Add(Conditions, (int)status.Conditions);
@@ -42,6 +46,8 @@ internal static class StatusLabels
         int? highestOfOutsider = status is { Role: ReplicaRole.Outside, Purge: not null } ? status.MachineLevel : null;
         return status with
         {
+            IsReplacingState = labels.Remove(ReplacingState),
+            OwesCut = labels.Remove(OwesCut),
             Conditions = (ReplicaCondition?)Take(Conditions) ?? OfFault(status.Fault) | OfCondition(status.Condition),
             Divergence = labels.Remove(Divergence, out var divergence) ? divergence : "",
             Execution = (Execution?)Take(RunsOnce) ?? Execution.Everywhere,

@@ -53,18 +53,32 @@ public static class BackupFile
     /// <param name="cancellation">Stops the backup. The part that was written by then is no backup.</param>
     internal static async Task<BackupInfo> WriteAsync(BackupInfo info, FrozenState state, Stream to, CancellationToken cancellation)
     {
+        using var pairs = state.Scan([StateSpace.MachineSpace], [StateSpace.MachineSpace + 1]).GetEnumerator();
+        StateCursor? at = pairs.MoveNext() ? StateCursor.Start : null;
+        return await WriteAsync(info, NextChunk, to, cancellation).ConfigureAwait(false);
+
+        Task<IReadOnlyList<StatePiece>> NextChunk()
+        {
+            List<StatePiece> pieces = [];
+            if (at is { } from)
+                at = StateRange.Take(pairs, from, ChunkBytes, pieces);
+            return Task.FromResult<IReadOnlyList<StatePiece>>(pieces);
+        }
+    }
+
+    /// <summary>Writes the chunks that <paramref name="next"/> returns, up to the first empty one.</summary>
+    internal static async Task<BackupInfo> WriteAsync(
+        BackupInfo info, Func<Task<IReadOnlyList<StatePiece>>> next, Stream to, CancellationToken cancellation)
+    {
         await to.WriteAsync(Title, cancellation).ConfigureAwait(false);
         UInt128 checksum = 0;
         await WriteFrameAsync(Header(info)).ConfigureAwait(false);
-        using (var pairs = Counted().GetEnumerator())
+        while (await next().ConfigureAwait(false) is { Count: > 0 } pieces)
         {
-            StateCursor? at = pairs.MoveNext() ? StateCursor.Start : null;
-            for (var pieces = new List<StatePiece>(); at is { } from; pieces.Clear())
-            {
-                at = StateRange.Take(pairs, from, ChunkBytes, pieces);
-                info = info with { Chunks = info.Chunks + 1 };
-                await WriteFrameAsync(Frame('C', w => StateRange.Write(w, pieces))).ConfigureAwait(false);
-            }
+            var values = pieces.Where(piece => piece.EndsValue).ToList();
+            var bytes = values.Sum(piece => piece.Key.Length - 1L + piece.Total);
+            info = info with { Chunks = info.Chunks + 1, Keys = info.Keys + values.Count, Bytes = info.Bytes + bytes };
+            await WriteFrameAsync(Frame('C', w => StateRange.Write(w, pieces))).ConfigureAwait(false);
         }
 
         await WriteFrameAsync(Frame('E', w =>
@@ -74,15 +88,6 @@ public static class BackupFile
             w.Int64(info.Bytes);
         })).ConfigureAwait(false);
         return info;
-
-        IEnumerable<KeyValuePair<byte[], byte[]>> Counted()
-        {
-            foreach (var pair in state.Scan([StateSpace.MachineSpace], [StateSpace.MachineSpace + 1]))
-            {
-                info = info with { Keys = info.Keys + 1, Bytes = info.Bytes + pair.Key.Length - 1 + pair.Value.Length };
-                yield return pair;
-            }
-        }
 
         async Task WriteFrameAsync(ReadOnlyMemory<byte> content)
         {

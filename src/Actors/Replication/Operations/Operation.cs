@@ -64,8 +64,14 @@ internal enum OperationKind : byte
     /// <summary>A check has found all replicas equal; see <see cref="RunningHash.Reset"/>.</summary>
     ResetHash = 18,
 
-    /// <summary>A check has found a difference. Each replica hands its state to <see cref="FrozenStates"/>.</summary>
+    /// <summary>Each replica hands its state to <see cref="FrozenStates"/>, for a comparison or the backup of one replica.</summary>
     Compare = 19,
+
+    /// <summary>One replica takes the state that another one has at this entry; see <see cref="StateTransfer.StateReplacement"/>.</summary>
+    ReplaceState = 21,
+
+    /// <summary>Each replica cuts its log at this entry, so that no later member applies an earlier one.</summary>
+    TrimLog = 22,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -91,6 +97,8 @@ internal readonly record struct Operation
     public static Operation Check => new(OperationKind.Check);
 
     public static Operation EndSession => new(OperationKind.EndSession);
+
+    public static Operation TrimLog => new(OperationKind.TrimLog);
 
     public OperationKind Kind { get; }
 
@@ -132,6 +140,7 @@ internal readonly record struct Operation
         OperationKind.BacklogSteps or OperationKind.BacklogReview => GroupLevel.Backlogs,
         OperationKind.PlanRestore or OperationKind.FenceBacklog => GroupLevel.RestorePlans,
         OperationKind.ResetHash or OperationKind.Compare => GroupLevel.RunningHashes,
+        OperationKind.ReplaceState or OperationKind.TrimLog => GroupLevel.RunningHashes,
         _ => throw new InvariantViolation($"the operation {Kind} has no level"),
     };
 
@@ -177,6 +186,8 @@ internal readonly record struct Operation
     public static Operation ResetHash(UInt128 check) => new(OperationKind.ResetHash, check);
 
     public static Operation Compare(UInt128 check) => new(OperationKind.Compare, check);
+
+    public static Operation ReplaceState(ReplacementOrder order) => new(OperationKind.ReplaceState, content: order.Encode());
 
     /// <summary>The kind of an encoded operation; null when it is empty.</summary>
     public static OperationKind? KindOf(ReadOnlySpan<byte> payload) => payload.IsEmpty ? null : (OperationKind)payload[0];

@@ -14,6 +14,8 @@ internal sealed record Divergence(NodeId Node, NodeId Follower, long Equal, long
     public string Line => $"{Node} and {Follower} differ since {Entries}";
 
     private string Entries => Equal + 1 == Index ? $"index {Index}" : $"an index from {Equal + 1} to {Index}";
+
+    public static string AdviceFor(GroupId group) => $"run 'actors verify --group {group}', then 'actors replace-state'";
 }
 
 /// <summary>Compares the running hashes of a replica's followers with its own. It cannot tell who is right, so it only reports.</summary>

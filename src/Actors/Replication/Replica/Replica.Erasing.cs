@@ -45,7 +45,8 @@ internal abstract partial class Replica
         var purge = _applier.Purge.Index;
         FlushState();
         var mayWait = HeldByFollowers < purge && _erasure.TryWaitForFollowers();
-        if (MayCutUpTo >= purge && _transfers.Fetching is null && !mayWait)
+        var isFetching = _transfers.Fetching is not null || _replacement.Fetching is not null;
+        if (MayCutUpTo >= purge && !isFetching && !mayWait)
         {
             var writes = DropHistory(purge);
             var unused = _keys.State(OtherGeneration);      // a transfer that broke off may have left rows

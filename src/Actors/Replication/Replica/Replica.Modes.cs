@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
+using Actors.Replication.StateTransfer;
 using Actors.Storage;
 using Akka.Actor;
 using Akka.Event;
@@ -28,6 +29,11 @@ internal abstract partial class Replica
             case Requests m when IsClosed: Hold(m); break;
             case ReplicationMessage m when m.ModeSince != ModeSince && m.NamesItsMode: OnOtherMode(m); break;
             case AcceptLoss m when IsClosed: m.Complete($"group '{_settings.Id}' is changing its protocol, and the directory must decide on that first: start the directory, or accept its loss"); break;
+            case FetchState { From.IsNone: true } m: _replacement.OnFetch(m); break;
+            case StateChunk { From.IsNone: true } m: OnReplacementChunk(m); break;
+            case StateReceived { Offer.From.IsNone: true } m: OnReplacementReceived(m); break;
+            case ReceiverSilent { Receiver.IsNone: true }: _replacement.OnReceiverSilent(Sender); break;
+            case SourceSilent: AbandonReplacement("the other replica does not answer"); break;
             case StoreAndStop: _owesLastFlush = true; break;
             case AskClock m: _groupClock.Answer(m); break;
             case ClockReport m: OnClockReport(m); break;

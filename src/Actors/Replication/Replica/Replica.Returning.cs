@@ -90,6 +90,7 @@ internal abstract partial class Replica
         _history.PutAside(only);
         _meter.Loss(only);
         _logger.Warning("[{0}] the group went on without {1} committed entries that only {2} had, from {3} on; its log from there is put aside", _settings.Id, only, _environment.Node, first);
+        AbandonReplacement("its log is put aside");
         var unused = _keys.State(OtherGeneration);
         var change = new WriteSet();
         change.DeleteRange(Table.Log, _keys.Entry(0), _keys.Entry(long.MaxValue));

@@ -30,8 +30,8 @@ internal abstract partial class Replica
     private void OnDivergence(Divergence divergence)
     {
         _logger.Error(
-            "[{0}] the replicas on {1}: {2} is not deterministic, or has changed without a new level; run 'actors verify --group {3}'",
-            _settings.Id, divergence.Line, _applier.Identity.Name.Machine, _settings.Id.Name);
+            "[{0}] the replicas on {1}: {2} is not deterministic, or has changed without a new level; {3}",
+            _settings.Id, divergence.Line, _applier.Identity.Name.Machine, Divergence.AdviceFor(_settings.Id.Name));
         Context.System.EventStream.Publish(divergence);
     }
 }

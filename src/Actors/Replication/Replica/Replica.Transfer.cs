@@ -19,6 +19,7 @@ internal abstract partial class Replica
         get
         {
             var covered = Math.Min(_applier.FlushedIndex, _commit);     // the state of a lossy group's primary may be ahead of the commit
+            covered = Math.Min(covered, _replacement.KeptFrom);
             return Math.Min(covered, Math.Min(KeptFrom, _transfers.KeptFrom));
         }
     }
@@ -96,6 +97,7 @@ internal abstract partial class Replica
         if (m.To != Id || !MayOffer(m.From) || m.Position.Index <= _commit || (_transfers.Fetching is { } present && present.Position == m.Position && present.From == m.From))
             return;
         NoteLevel(m.Level);
+        AbandonReplacement("it has fallen behind the log, and takes the state that the group offers");
         StopReceiver();
         _logger.Info("[{0}] {1} fetches the state at {2} from {3}", _settings.Id, _environment.Node, m.Position, m.From.Node);
         var (peers, group, from) = (_environment.Peers, _settings.Id, m.From.Node);
@@ -123,22 +125,35 @@ internal abstract partial class Replica
         if (m.Offer != _transfers.Fetching)
             return;
         StopReceiver();
-        var (received, used) = (_keys.State(OtherGeneration), _keys.State(_log.Base.Generation));
-        var (position, hash, timestamp) = Applier.ReadStamp(_environment.Store.Get(Table.State, received.Of(Applier.PositionKey))
-            ?? throw new InvariantViolation($"the state received from {m.Offer.From} does not say where it stands"));
-        InvariantViolation.Require(position == m.Offer.Position, $"{m.Offer.From} offered the state at {m.Offer.Position} and sent the one at {position}");
+        var (position, hash, timestamp) = StampOf(m);
         if (position.Index <= _commit)
             return;     // the log has reached that position meanwhile
 
         Save();
         var writes = new WriteSet();
         writes.DeleteRange(Table.Log, _keys.Entry(0), _keys.Entry(long.MaxValue));
-        writes.DeleteRange(Table.State, used.Of([]), used.End);
-        writes.DeleteRange(Table.State, _keys.Events.Of([]), _keys.Events.End);
-        writes.Put(Table.Meta, _keys.Base, new LogBase(position, hash, timestamp, OtherGeneration).Encode());
+        SwitchGeneration(writes, new LogBase(position, hash, timestamp, OtherGeneration));
         writes.Put(Table.Meta, _keys.Genesis, m.Offer.Genesis);
         writes.Put(Table.Meta, _keys.Membership, _records.MembershipAt(position.Index));
         ChangeOver(writes, () => { });
+    }
+
+    private (LogPosition Position, UInt128 Hash, long Timestamp) StampOf(StateReceived m)
+    {
+        var stamp = Applier.ReadStamp(_environment.Store.Get(Table.State, _keys.State(OtherGeneration).Of(Applier.PositionKey))
+            ?? throw new InvariantViolation($"the state received from {m.Offer.From} does not say where it stands"));
+        InvariantViolation.Require(
+            stamp.Position == m.Offer.Position,
+            $"{m.Offer.From} offered the state at {m.Offer.Position} and sent the one at {stamp.Position}");
+        return stamp;
+    }
+
+    /// <summary>Adds the writes that drop the state in use, and put the received one in its place.</summary>
+    private void SwitchGeneration(WriteSet writes, LogBase start)
+    {
+        writes.DeleteRange(Table.State, StateKeys.Of([]), StateKeys.End);
+        writes.DeleteRange(Table.State, _keys.Events.Of([]), _keys.Events.End);
+        writes.Put(Table.Meta, _keys.Base, (start with { Generation = OtherGeneration }).Encode());
     }
 
     /// <summary>Ends this run with <paramref name="writes"/>, which may replace its log and state. It does nothing more, and stops when they are durable. The next run starts from them.</summary>

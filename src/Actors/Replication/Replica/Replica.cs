@@ -85,6 +85,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _meter = new ReplicaMeter(settings.Id, environment.Node) { Divergences = _divergences };
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
         _deferred = new DeferredRequests(settings);
+        _replacement = new StateReplacement(environment, settings, Context);
         _backupHold = new BackupHold(Self, Timers);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
@@ -429,6 +430,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Nodes = View?.Nodes ?? [],
         StateBytes = StateBytes,
         Purge = PurgeStatus,
+        IsReplacingState = _replacement.Fetching is not null,
+        OwesCut = OwesCut,
         WallClock = _environment.Clock.UtcNow,
         Backlog = IsLeader ? _backlog.Status : null,
         MachineLevel = _applier.MachineLevel,

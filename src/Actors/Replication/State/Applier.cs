@@ -136,6 +136,9 @@ internal sealed class Applier
     /// <summary>The last <see cref="OperationKind.Compare"/> of this run.</summary>
     public (UInt128 Check, long Index) Compared { get; private set; }
 
+    /// <summary>The last <see cref="OperationKind.ReplaceState"/> of this run.</summary>
+    public (ReplacementOrder Order, long Index) Replacement { get; private set; }
+
     /// <summary>Says why the group must not serve yet; usually null. See <see cref="IRoot.WhyClosed"/>.</summary>
     public Func<string?> WhyClosed { get; init; } = () => null;
 
@@ -517,6 +520,8 @@ internal sealed class Applier
             case OperationKind.Check: _restores.RequireNoneUnderWay(); _runningHash.NoteCheck(Hash); break;
             case OperationKind.Compare: Compared = (operation.CheckId, Position.Index); break;
             case OperationKind.ResetHash: _runningHash.Reset(operation.CheckId, Position.Index); break;
+            case OperationKind.ReplaceState: OrderReplacement(operation); break;
+            case OperationKind.TrimLog: _runningHash.NoteReplacement(Position.Index); _reply.Int64(Position.Index); break;
             case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;
             case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, Position.Index)); break;
             case OperationKind.RestoreChunk: _reply.Int64(_restores.Add(operation)); break;
@@ -533,6 +538,13 @@ internal sealed class Applier
             case OperationKind.EndSession:      // ApplyCommand takes it, because no session is left for its reply
             default: throw new InvariantViolation($"the operation {operation.Kind} has no handler");
         }
+    }
+
+    private void OrderReplacement(in Operation operation)
+    {
+        _restores.RequireNoneUnderWay();
+        Replacement = (ReplacementOrder.Decode(operation.Content), Position.Index);
+        _reply.Int64(Position.Index);
     }
 
     private void Delete(in Operation operation)

@@ -49,6 +49,9 @@ internal sealed class RunningHash(StateSpace space)
         ResetIndex = index;
     }
 
+    /// <summary>A replaced state hides the earlier differences, as a reset does.</summary>
+    public void NoteReplacement(long index) => ResetIndex = index;
+
     public void Load()
     {
         if (!IsKept || space.GetFull(Key) is not { } record)

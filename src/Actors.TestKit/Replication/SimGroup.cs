@@ -59,6 +59,7 @@ public sealed class SimGroup
         simulation.Sometimes(Stirred);
         _machine = options.Machine;
         _settingsAt = options.SettingsAt;
+        var parts = new SentParts();
         options.Observer = message =>
         {
             if (message is NodeBeat)
@@ -66,7 +67,7 @@ public sealed class SimGroup
             else if (message is Awake)
                 simulation.Reached(Stirred);
             if (message.Group == settings.Id)
-                _invariants.OnMessage(message);
+                _invariants.OnMessage(parts.Reassemble(message));
         };
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;     // this actor passes messages on, as between processes
         if (settings.Authority is ViewAuthority.Directory || options.ChangesMode)
@@ -303,7 +304,10 @@ public sealed class SimGroupOptions
             if (message is not ReplicationMessage replication)
                 return message;
             Observer(replication);
-            return ReplicationCodec.Decode(ReplicationCodec.Manifest(replication), ReplicationCodec.Encode(replication));
+            var bytes = ReplicationCodec.Encode(replication);
+            if (bytes.Length > SimPeers.MaxFrameBytes)
+                throw new InvalidOperationException($"it has {bytes.Length} bytes, and a frame has at most {SimPeers.MaxFrameBytes}");
+            return ReplicationCodec.Decode(ReplicationCodec.Manifest(replication), bytes);
         },
     };
 }

@@ -1,3 +1,5 @@
+using Actors.Membership;
+
 namespace Actors.Replication.Chain;
 
 /// <summary>The messages along a chain: entries and reads go from the head to the tail, and acknowledgements go back.</summary>
@@ -14,6 +16,8 @@ internal sealed partial class ChainReplica
     protected override long Sendable => _log.Durable;
 
     protected override long HeldByFollowers => _down?.Match ?? long.MaxValue;
+
+    protected override Progress? ProgressOf(MemberId id) => _down?.Id == id ? _down : null;
 
     protected override void OnPump()
     {

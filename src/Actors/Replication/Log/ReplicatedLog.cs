@@ -26,6 +26,7 @@ internal enum Offered
 internal sealed class ReplicatedLog
 {
     private const int MarksPerLimit = 8;
+    private const int MaxStamps = 32;
 
     /// <summary>The cache keeps this many bytes even when no reader is known. A new primary sends these entries first.</summary>
     private const int RecentBytes = 32 << 10;
@@ -39,6 +40,9 @@ internal sealed class ReplicatedLog
     private readonly Deque<LogEntry> _cache = new();
     private long _cacheBytes;
     private readonly Arena _arena = new();
+
+    // Each part of a large entry names the entry before it. Once the store has returned a large entry, such look-ups are cached.
+    private Dictionary<long, (LogPosition Position, UInt128 Hash)>? _stamps;
 
     // Places where the log may be cut, oldest first. Each has the number of bytes between the place before it and itself.
     private readonly Deque<(LogBase Base, long Bytes)> _marks = new();
@@ -232,7 +236,20 @@ internal sealed class ReplicatedLog
     {
         if (index == Last.Index)
             return (Last, LastHash);
-        return index == Base.Position.Index ? (Base.Position, Base.Hash) : Stamp(Read(index));
+        return index == Base.Position.Index ? (Base.Position, Base.Hash) : StampAt(index);
+    }
+
+    private (LogPosition Position, UInt128 Hash) StampAt(long index)
+    {
+        if (_stamps is null || index >= FirstCached)
+            return Stamp(Read(index));
+        if (_stamps.TryGetValue(index, out var stamp))
+            return stamp;
+        if (_stamps.Count == MaxStamps)
+            _stamps.Clear();
+        stamp = Stamp(Read(index));
+        _stamps.Add(index, stamp);
+        return stamp;
     }
 
     /// <summary>Cuts off entries that are no longer needed, so that about half of the limit is left.</summary>
@@ -337,6 +354,7 @@ internal sealed class ReplicatedLog
     private void Truncate(long from)
     {
         _writes.DeleteRange(Table.Log, _keys.Entry(from), _keys.Entry(Last.Index + 1));
+        _stamps?.Clear();
         (var before, var hash) = At(from - 1);
         var timestamp = from - 1 == Base.Position.Index ? Base.Timestamp : Read(from - 1).Timestamp;
         while (_cache.Count > 0 && Last.Index >= from)
@@ -377,7 +395,12 @@ internal sealed class ReplicatedLog
     private static (LogPosition Position, UInt128 Hash) Stamp(in LogEntry entry) => (entry.Position, entry.Hash);
 
     private LogEntry Stored(long index)
-        => Decoded(_store.Get(Table.Log, _keys.Entry(index)) ?? throw Damaged(index, "it is missing"), index);
+    {
+        var entry = Decoded(_store.Get(Table.Log, _keys.Entry(index)) ?? throw Damaged(index, "it is missing"), index);
+        if (EntryPart.IsNeededFor(entry))
+            _stamps ??= [];
+        return entry;
+    }
 
     /// <summary>Returns the entry, if it follows an entry with this hash.</summary>
     /// <exception cref="StoreFailedException">The entry does not follow.</exception>

@@ -57,6 +57,9 @@ internal sealed record Append(
 
     /// <summary>The last entry that the primary has applied. In a lossy group it has answered everything up to there, even if no other replica has it.</summary>
     public long Applied { get; init; }
+
+    /// <summary>In place of entries: a part of the entry after <see cref="Previous"/>. Callers and traces belong to that entry.</summary>
+    internal EntryPart? Part { get; init; }
 }
 
 /// <summary>The client that waits for the reply to an entry. It is sent beside the entry, and is never part of the log.</summary>

@@ -28,6 +28,13 @@ internal static partial class ReplicationCodec
                 w.Int64(m.Floor);
                 WriteCallers(w, m.Callers);
                 w.Int64(m.Applied);
+                m.Part?.Write(w);
+                break;
+            case PartsHeld m:
+                w.Int64(m.Number);
+                w.Int64(m.Index);
+                w.Bool(m.IsWhole);
+                w.Block(m.Bitmap.Span);
                 break;
             case Appended m:
                 w.Int64(m.Number);
@@ -127,7 +134,8 @@ internal static partial class ReplicationCodec
     }
 
     private static bool HasEpoch(string manifest)
-        => manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W";
+        => manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W"
+            or "I" or "i";
 
     private static ReplicaMessage ReadWithEpoch(string manifest, GroupId group, ref ByteReader r)
     {
@@ -135,7 +143,9 @@ internal static partial class ReplicationCodec
         var from = Fields.ReadId(ref r);
         ReplicaMessage message = manifest switch
         {
-            "A" => ReadAppend(ref r, group, epoch, from),
+            "A" => ReadAppend(ref r, group, epoch, from, hasPart: false),
+            "I" => ReadAppend(ref r, group, epoch, from, hasPart: true),
+            "i" => new PartsHeld(group, epoch, from, r.Int64(), r.Int64(), r.Bool(), r.Block()),
             "a" => new Appended(group, epoch, from, r.Int64(), r.Int64()) { Commit = r.Int64(), LevelKnown = KnownLevels.First with { Group = r.Remaining > 0 ? r.Byte() : GroupLevel.First } },
             "m" => new Mismatch(group, epoch, from, r.Int64(), CheckedPosition(ref r)),
             "V" => new RequestVote(group, epoch, from, r.Bool(), r.Bool(), CheckedPosition(ref r)),
@@ -163,7 +173,7 @@ internal static partial class ReplicationCodec
         return losses is [] ? message : message with { Losses = losses };
     }
 
-    private static Append ReadAppend(ref ByteReader r, GroupId group, Epoch epoch, MemberId from)
+    private static Append ReadAppend(ref ByteReader r, GroupId group, Epoch epoch, MemberId from, bool hasPart)
     {
         var to = Fields.ReadId(ref r);
         var number = r.Int64();
@@ -176,9 +186,11 @@ internal static partial class ReplicationCodec
         var entries = ByteReader.Array(ref r, 4 + LogEntry.HeaderBytes, (ref ByteReader r) => LogEntry.FromFrame(r.Block()));
         var append = new Append(group, epoch, from, to, number, previous, previousHash, commit, promise, entries) { IdleRun = r.Int64(), Traces = Tracing.Read(ref r), Floor = r.Int64() };
         var callers = ReadCallers(ref r);
-        if (callers.Length > 0 && callers.Length != entries.Length)
+        if (hasPart && entries.Length > 0)
+            throw new MalformedException($"a part of an entry comes with {entries.Length} whole entries");
+        if (callers.Length > 0 && callers.Length != (hasPart ? 1 : entries.Length))
             throw new MalformedException($"{callers.Length} callers come with {entries.Length} entries");
-        return append with { Callers = callers, Applied = r.Int64() };
+        return append with { Callers = callers, Applied = r.Int64(), Part = hasPart ? EntryPart.Read(ref r) : null };
     }
 
     private static PassReads ReadPassReads(ref ByteReader r, GroupId group, Epoch epoch, MemberId from)

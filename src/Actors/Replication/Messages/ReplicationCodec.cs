@@ -14,7 +14,9 @@ internal static partial class ReplicationCodec
     /// <summary>The letter of <paramref name="message"/>.</summary>
     public static string Manifest(ReplicationMessage message) => message switch
     {
-        Append => "A",
+        Append { Part: null } => "A",
+        Append => "I",
+        PartsHeld => "i",
         Appended => "a",
         Mismatch => "m",
         RequestVote => "V",

@@ -23,7 +23,7 @@ internal sealed class Lag
         Restart(now);
     }
 
-    /// <summary>Forgets earlier observations, because the member has only just become a member or does not vote yet.</summary>
+    /// <summary>Forgets earlier observations, because the member is new, does not vote yet, or is taking a large entry.</summary>
     public void Restart(TimeSpan now)
     {
         _marks.Clear();

@@ -23,7 +23,19 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     public long Match { get; private set; }
 
     /// <summary>The next index to send.</summary>
-    public long Next { get; private set; } = next;
+    public long Next
+    {
+        get;
+        private set
+        {
+            if (value != field)
+                Outgoing = null;
+            field = value;
+        }
+    } = next;
+
+    /// <summary>The entry at <see cref="Next"/> while it travels in parts. Later entries wait for it.</summary>
+    public OutgoingEntry? Outgoing { get; set; }
 
     /// <summary>True when more entries may be sent: the bytes on their way are within <paramref name="windowBytes"/>.</summary>
     public bool HasRoom(int windowBytes) => BytesInFlight < windowBytes;
@@ -97,11 +109,33 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     public void Sent(long upTo, int bytes, TimeSpan now)
     {
         Next = upTo + 1;
-        SentAt = now;
         _inFlight.Enqueue((upTo, bytes));
         BytesInFlight += bytes;
+        AwaitAnswer(now);
+    }
+
+    /// <summary>Notes that entries or a part of one were sent.</summary>
+    public void AwaitAnswer(TimeSpan now)
+    {
+        SentAt = now;
         if (OwesSince == TimeSpan.MaxValue)
             OwesSince = now;
+    }
+
+    /// <summary>Notes the parts that the member holds. It is neither silent nor slow merely because an entry is large.</summary>
+    public void Acknowledged(PartsHeld parts, TimeSpan now)
+    {
+        if (Outgoing is not { } outgoing || parts.Index != Next)
+            return;
+        var hasAdvanced = parts.IsWhole || outgoing.Acknowledge(parts, now);
+        if (!hasAdvanced)
+            return;
+        if (_inFlight.Count == 0)
+            OwesSince = now;
+        if (outgoing.KeepsPace(now))
+            Lag.Restart(now);
+        if (parts.IsWhole)
+            Sent(Next, outgoing.Entry.Bytes, now);
     }
 
     /// <summary>Notes that the member answered message <paramref name="number"/> and holds everything up to <paramref name="durable"/>.</summary>

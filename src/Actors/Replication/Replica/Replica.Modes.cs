@@ -40,6 +40,7 @@ internal abstract partial class Replica
             case ClocksLate: EndWaitForClocks(); break;
             case StepsAnswered m: m.Courier.EndBatch(m.Group, m.Reply, Now); break;
             case CourierTick: _backlog.OnTick(); break;
+            case Append { Part: { } part } m: OnPart(m, part); break;
             default: Handle(message); break;
         }
     }

@@ -144,25 +144,40 @@ internal abstract partial class Replica
             return false;
         var sent = false;
         progress.NotBefore(_log.Base.Position.Index + 1);
+        if (progress.Outgoing is not null)
+            return SendParts(progress);
         while (progress.Next <= Sendable && progress.HasRoom(_settings.WindowBytes) && (!progress.IsBusy || _log.HasBatch(progress.Next, GroupSettings.MaxBatchBytes)))
         {
-            SendTo(progress, _log.Slice(progress.Next, Sendable, GroupSettings.MaxBatchBytes));
+            var entries = _log.Slice(progress.Next, Sendable, GroupSettings.MaxBatchBytes);
+            if (EntryPart.IsNeededFor(entries[0]))
+            {
+                progress.Outgoing = new OutgoingEntry(entries[0], _settings, Now);
+                return SendParts(progress);
+            }
+
+            SendTo(progress, entries);
             sent = true;
         }
 
         return sent;
     }
 
-    private void SendTo(Progress progress, IReadOnlyList<LogEntry> entries)
+    private Append NewAppend(Progress progress, IReadOnlyList<LogEntry> entries)
     {
         var (previous, hash) = _log.At(Math.Max(progress.Next - 1, _log.Base.Position.Index));
-        var append = new Append(_settings.Id, Epoch, Id, progress.Id, ++_number, previous, hash, _commit, PromiseAskedBy(_number), entries)
+        return new Append(_settings.Id, Epoch, Id, progress.Id, ++_number, previous, hash, _commit, PromiseAskedBy(_number), entries)
         {
             Traces = _traces.Of(entries),
             IdleRun = IdleRunToldBy(_number),
             Floor = Floor,
             Applied = _applier.Position.Index,
+            Part = progress.Outgoing?.Probe,
         };
+    }
+
+    private void SendTo(Progress progress, IReadOnlyList<LogEntry> entries)
+    {
+        var append = NewAppend(progress, entries);
         if (entries.Count > 0)
         {
             append = append with { Callers = CallersOf(entries) };

@@ -160,6 +160,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         switch (message)
         {
             case Saved m: OnSaved(m); break;
+            case PartsHeld m: OnPartsHeld(m); break;
             case StateSaved: OnStateSaved(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
             case FlushTick: OnFlushTick(); break;

@@ -187,7 +187,7 @@ public sealed class SimBroadcastOptions
                     return BroadcastCodec.Decode(BroadcastCodec.Manifest(m), BroadcastCodec.Encode(m));
                 case ReplicationMessage m:
                     LogObserver(m);
-                    return ReplicationCodec.Decode(ReplicationCodec.Manifest(m), ReplicationCodec.Encode(m));
+                    return SimWire.Pass(m);
                 default:
                     return message;
             }

@@ -16,6 +16,9 @@ internal sealed class Channel(NodeId from, NodeId to)
     /// <summary>The faults of this direction. Null for those of the network.</summary>
     public LinkFaults? Faults { get; set; }
 
+    /// <summary>When a slow link has transmitted all its messages, in ticks.</summary>
+    public long BusyUntil { get; set; }
+
     /// <summary>The number of the path that messages take now.</summary>
     public int Path { get; set; }
 

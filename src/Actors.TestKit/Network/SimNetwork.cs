@@ -86,6 +86,9 @@ public sealed class SimNetwork
     /// <summary>Returns true for a message to a node that must be lost. Null for none.</summary>
     internal Func<NodeId, object, bool>? Drops { get; set; }
 
+    /// <summary>How long a message to a node occupies its link, while later ones wait. Null for links without a limit.</summary>
+    internal Func<NodeId, object, TimeSpan>? TransmissionTime { get; set; }
+
     /// <summary>The nodes that seem to have closed their connections, rightly or not. By default none.</summary>
     internal Func<NodeId, bool> HasClosed { get; set; } = _ => false;
 
@@ -187,6 +190,12 @@ public sealed class SimNetwork
     {
         var world = _simulation.World;
         var due = world.LocalNow + faults.DrawDelay(_random).Ticks;
+        if (TransmissionTime?.Invoke(link.Channel.To, message) is { } transmission)
+        {
+            link.Channel.BusyUntil = Math.Max(link.Channel.BusyUntil, world.LocalNow) + transmission.Ticks;
+            due += link.Channel.BusyUntil - world.LocalNow;
+        }
+
         if (_random.Chance(faults.PathChange))
             link.Channel.Path++;
         if (link.LastPath != link.Channel.Path)

@@ -7,8 +7,6 @@ namespace Actors.TestKit;
 /// <summary>The refs with which one run of a node reaches other nodes.</summary>
 internal sealed class SimPeers(Simulation simulation, SimNode node) : IPeers, IClosedPeers
 {
-    public const int MaxFrameBytes = 128_000;
-
     private readonly Dictionary<string, IActorRef> _links = [];
     private readonly Dictionary<(NodeId, GroupId), IActorRef> _replicas = [];
 
@@ -36,7 +34,7 @@ internal sealed class SimPeers(Simulation simulation, SimNode node) : IPeers, IC
 
     // The default frame of Akka.Remote.
     int IPeers.MaxMessageBytes(string address) =>
-        address.StartsWith($"{node.Id}/", StringComparison.Ordinal) ? int.MaxValue : MaxFrameBytes;
+        address.StartsWith($"{node.Id}/", StringComparison.Ordinal) ? int.MaxValue : SimWire.MaxFrameBytes;
 
     // The address includes the actor's number. After a restart of this node, another actor has the same name, and must not get the answers to this one.
     public string AddressOf(IActorRef local)

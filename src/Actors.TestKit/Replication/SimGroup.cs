@@ -304,10 +304,7 @@ public sealed class SimGroupOptions
             if (message is not ReplicationMessage replication)
                 return message;
             Observer(replication);
-            var bytes = ReplicationCodec.Encode(replication);
-            if (bytes.Length > SimPeers.MaxFrameBytes)
-                throw new InvalidOperationException($"it has {bytes.Length} bytes, and a frame has at most {SimPeers.MaxFrameBytes}");
-            return ReplicationCodec.Decode(ReplicationCodec.Manifest(replication), bytes);
+            return SimWire.Pass(replication);
         },
     };
 }

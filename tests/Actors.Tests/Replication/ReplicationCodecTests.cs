@@ -40,6 +40,12 @@ public sealed class ReplicationCodecTests
         new Appended(Group, Epoch, Self, 8, 5) { Commit = 4, LevelKnown = new(2, 1) },
         new PassReads(Group, Epoch, Self, Other, 7, 5, [new CallerRead("akka://there/client", 5, "query"u8.ToArray()), new CallerRead("akka://there/client", 6, default)]),
         new ReadsPassed(Group, Epoch, Self, 7),
+        new Append(Group, Epoch, Self, Other, 8, At(2, 4), 99, 3, TimeSpan.Zero, [])
+        {
+            Part = new EntryPart((8 * EntryPart.MaxBytes) + 3, 8, "end"u8.ToArray()),
+            Callers = [new Caller("akka://there/client", 5)],
+        },
+        new PartsHeld(Group, Epoch, Self, 8, 5, IsWhole: false, new byte[] { 5, 1 }),
         new AskVersion(Group, Epoch, Self, 7),
         new CommittedVersion(Group, Epoch, Self, 7, 9),
         new LendState(Group, Epoch, Self, Other, Member("n3", 4), 70),
@@ -118,7 +124,7 @@ public sealed class ReplicationCodecTests
     {
         var kinds = typeof(ReplicationMessage).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(ReplicationMessage)) && !t.IsAbstract).ToHashSet();
         Assert.Equal(kinds.OrderBy(t => t.Name), Messages.Select(m => m.GetType()).Distinct().OrderBy(t => t.Name));
-        Assert.Equal(kinds.Count, Messages.Select(ReplicationCodec.Manifest).Distinct().Count());
+        Assert.Equal(kinds.Count + 1, Messages.Select(ReplicationCodec.Manifest).Distinct().Count());      // a part has its own letter
     }
 
     [Fact]

@@ -84,6 +84,9 @@ public interface IStateReader
     /// <summary>See <see cref="GroupLevel"/>.</summary>
     internal int LibraryLevel => GroupLevel.First;
 
+    /// <summary>The way to the node's log; null outside a replica.</summary>
+    internal CallMonitor? Calls => null;
+
     /// <summary>Empty in a group that is no shard.</summary>
     internal ReadOnlySpan<byte> ShardKey => default;
 

@@ -159,6 +159,8 @@ internal sealed partial class ShardMachine(
 
         public int LibraryLevel => state.LibraryLevel;
 
+        public CallMonitor? Calls => state.Calls;
+
         public ReadOnlySpan<byte> ShardKey => order.ShardKeyIn(space);
 
         public byte[]? Get(ReadOnlySpan<byte> key) => state.Get(Full(key));

@@ -24,6 +24,8 @@ internal sealed class MachineCall(IValueCodec codec)
 
     public ApplyContext Context => _context ?? throw new CommandRejectedException("a query cannot change the state or use the context: submit it as a command");
 
+    public StoredDataChecks Checks => field ??= new StoredDataChecks(this);
+
     /// <summary>False for a message, a return or a timer.</summary>
     public bool IsOfClient { get; private set; }
 
@@ -80,8 +82,9 @@ internal sealed class Cells
 
     private readonly MachineCall _call;
     private readonly byte[] _prefix;
+    private readonly string _name;
 
-    public Cells(MachineCall call, CellKind kind, string name) => (_call, _prefix) = (call, PrefixOf(kind, name));
+    public Cells(MachineCall call, CellKind kind, string name) => (_call, _prefix, _name) = (call, PrefixOf(kind, name), name);
 
     public IValueCodec Codec => _call.Codec;
 
@@ -117,6 +120,15 @@ internal sealed class Cells
     public bool IsCount(byte[] key) => key.AsSpan().SequenceEqual(_prefix);
 
     public byte[]? Get(byte[] key) => _call.State.Get(Full(key));
+
+    /// <summary>Encodes a key for a look-up or a change. A changed encoding would only miss, so stored keys are sampled here.</summary>
+    public byte[] EncodeKey<TKey>(TKey key)
+    {
+        _call.Checks.CheckKeys<TKey>(_name, this);
+        return Codec.Encode(key);
+    }
+
+    public T DecodeValue<T>(ReadOnlySpan<byte> bytes) => _call.Checks.DecodeValue<T>(_name, bytes);
 
     /// <summary>Returns true when the key is new.</summary>
     public bool Put(byte[] key, byte[] value)

@@ -17,39 +17,41 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     public IEnumerable<TKey> Keys => _cells.All().Select(item => _cells.Codec.Decode<TKey>(item.Key));
 
     /// <inheritdoc/>
-    public IEnumerable<TValue> Values => _cells.All().Select(item => _cells.Codec.Decode<TValue>(item.Value));
+    public IEnumerable<TValue> Values => _cells.All().Select(item => _cells.DecodeValue<TValue>(item.Value));
 
     /// <summary>Reads or stores the value of a key.</summary>
     /// <exception cref="KeyNotFoundException">The key that is read is missing.</exception>
     public TValue this[TKey key]
     {
         get => TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"the dictionary has no key '{key}'");
-        set => _cells.Put(_cells.Codec.Encode(key), _cells.Codec.Encode(value));
+        set => _cells.Put(_cells.EncodeKey(key), _cells.Codec.Encode(value));
     }
 
     /// <inheritdoc/>
-    public bool ContainsKey(TKey key) => _cells.Get(_cells.Codec.Encode(key)) is not null;
+    public bool ContainsKey(TKey key) => _cells.Get(_cells.EncodeKey(key)) is not null;
 
     /// <inheritdoc/>
     public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value)
     {
-        var bytes = _cells.Get(_cells.Codec.Encode(key));
-        value = bytes is null ? default : _cells.Codec.Decode<TValue>(bytes);
+        var bytes = _cells.Get(_cells.EncodeKey(key));
+        value = bytes is null ? default : _cells.DecodeValue<TValue>(bytes);
         return bytes is not null;
     }
 
     /// <summary>Adds a key. Returns false, and changes nothing, when the key is there already.</summary>
-    public bool TryAdd(TKey key, TValue value) => !ContainsKey(key) && _cells.Put(_cells.Codec.Encode(key), _cells.Codec.Encode(value));
+    public bool TryAdd(TKey key, TValue value) => !ContainsKey(key) && _cells.Put(_cells.EncodeKey(key), _cells.Codec.Encode(value));
 
     /// <summary>Removes a key. Returns false when it was missing.</summary>
-    public bool Remove(TKey key) => _cells.Remove(_cells.Codec.Encode(key));
+    public bool Remove(TKey key) => _cells.Remove(_cells.EncodeKey(key));
 
     /// <summary>Removes all keys.</summary>
     public void Clear() => _cells.Clear();
 
     /// <inheritdoc/>
     public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator()
-        => _cells.All().Select(item => KeyValuePair.Create(_cells.Codec.Decode<TKey>(item.Key), _cells.Codec.Decode<TValue>(item.Value))).GetEnumerator();
+        => _cells.All()
+            .Select(item => KeyValuePair.Create(_cells.Codec.Decode<TKey>(item.Key), _cells.DecodeValue<TValue>(item.Value)))
+            .GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
@@ -65,13 +67,13 @@ public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
     public int Count => checked((int)_cells.Count);
 
     /// <summary>True when the set has the item.</summary>
-    public bool Contains(T item) => _cells.Get(_cells.Codec.Encode(item)) is not null;
+    public bool Contains(T item) => _cells.Get(_cells.EncodeKey(item)) is not null;
 
     /// <summary>Adds an item. Returns false when it was there already.</summary>
-    public bool Add(T item) => _cells.Put(_cells.Codec.Encode(item), []);
+    public bool Add(T item) => _cells.Put(_cells.EncodeKey(item), []);
 
     /// <summary>Removes an item. Returns false when it was missing.</summary>
-    public bool Remove(T item) => _cells.Remove(_cells.Codec.Encode(item));
+    public bool Remove(T item) => _cells.Remove(_cells.EncodeKey(item));
 
     /// <summary>Removes all items.</summary>
     public void Clear() => _cells.Clear();
@@ -96,7 +98,7 @@ public sealed class StateList<T> : IReadOnlyList<T>
     /// <exception cref="ArgumentOutOfRangeException">The list has no such index.</exception>
     public T this[int index]
     {
-        get => _cells.Codec.Decode<T>(_cells.Get(KeyOf(index)));
+        get => _cells.DecodeValue<T>(_cells.Get(KeyOf(index)));
         set => _cells.Put(KeyOf(index), _cells.Codec.Encode(value));
     }
 
@@ -116,7 +118,7 @@ public sealed class StateList<T> : IReadOnlyList<T>
     public void Clear() => _cells.Clear();
 
     /// <inheritdoc/>
-    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.Codec.Decode<T>(item.Value)).GetEnumerator();
+    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.DecodeValue<T>(item.Value)).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 

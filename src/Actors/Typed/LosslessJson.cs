@@ -22,6 +22,8 @@ internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTyp
         TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(AddSetters),
     };
 
+    private JsonSerializerOptions Noting => field ??= UnknownMembers.Noting(_reading);
+
     /// <summary>The codec to use in place of <paramref name="codec"/>, which is null for the default.</summary>
     public static IValueCodec For(IValueCodec? codec) => (codec ??= JsonCodec.Default) is JsonCodec json ? json.Lossless : codec;
 
@@ -49,6 +51,23 @@ internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTyp
         {
             // JSON cannot create the type of a property without a setter. Stored values stay readable when that property is skipped.
             return JsonSerializer.Deserialize<T>(bytes, options)!;
+        }
+    }
+
+    /// <summary>Reads the same value as the other overload, and names the members that its types do not know.</summary>
+    public T Decode<T>(ReadOnlySpan<byte> bytes, out (Type Type, string Member)[] unknown)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(bytes, Noting)!;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return Decode<T>(bytes);        // the search for unknown members must change no result
+        }
+        finally
+        {
+            unknown = UnknownMembers.Take();
         }
     }
 

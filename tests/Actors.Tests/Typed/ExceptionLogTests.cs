@@ -3,7 +3,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Typed;
-using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Tests.TypedTests;
@@ -84,21 +83,5 @@ public sealed class ExceptionLogTests
     private static void Fails(SimCluster cluster, Task call) =>
         Assert.Equal(Outcome.Failed, Assert.Throws<OperationFailedException>(() => cluster.Await(call)).Outcome);
 
-    private static List<Error> ErrorsOf(SimCluster cluster)
-    {
-        var listener = new Listener();
-        cluster.Simulation.System.EventStream.Subscribe(listener, typeof(Error));
-        return listener.Errors;
-    }
-
-    private sealed class Listener : MinimalActorRef
-    {
-        public List<Error> Errors { get; } = [];
-
-        public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / "errors";
-
-        public override IActorRefProvider Provider => throw new NotSupportedException();
-
-        protected override void TellInternal(object message, IActorRef sender) => Errors.Add((Error)message);
-    }
+    private static List<Error> ErrorsOf(SimCluster cluster) => new LogListener<Error>(cluster).Events;
 }

@@ -15,6 +15,8 @@ internal sealed class DirtyKeys(Applier applier) : IStateReader
 
     public int LibraryLevel => applier.Level;
 
+    public CallMonitor? Calls => applier.State.Calls;
+
     /// <summary>Forgets all marks, because another view may have other entries. The next update examines the log again.</summary>
     public void Clear()
     {

@@ -6,7 +6,7 @@ using Akka.Event;
 
 namespace Actors.Replication;
 
-/// <summary>Logs the exceptions of a node's state machines, with a limit on the rate. Thread-safe.</summary>
+/// <summary>Logs the exceptions and warnings of a node's state machines, with a limit on the rate. Thread-safe.</summary>
 /// <remarks>
 /// Each pair of state machine and type of exception has its own limit. So one frequent bug does not hide the others, and many shards log
 /// no more than one.
@@ -15,7 +15,10 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
 {
     public const int MaxPerMinute = 10;
 
+    private const int MaxWarnings = 100;
+
     private readonly Dictionary<(string Machine, Type Exception), Window> _windows = [];
+    private readonly HashSet<(string Machine, Type Type, string Problem)> _warned = [];
 
     public void Write(GroupId group, string machine, CallInfo call, Exception exception)
     {
@@ -23,6 +26,18 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
             return;
         var note = suppressed > 0 ? $" ({suppressed} more of this type were not logged)" : "";
         log.Error(bug, "[{0}] the state machine {1} threw {2} in {3}{4}", group, machine, bug.GetType().Name, call, note);
+    }
+
+    /// <summary>Logs each problem once in a run of the node, however many shards and collections have it.</summary>
+    public void Warn(GroupId group, string machine, DataWarning warning)
+    {
+        lock (_warned)
+        {
+            if (_warned.Count == MaxWarnings || !_warned.Add((machine, warning.Type, warning.Problem)))
+                return;
+        }
+
+        log.Warning("[{0}] in the collection '{1}' of the state machine {2}, {3}", group, warning.Collection, machine, warning.Problem);
     }
 
     // A refusal is an ordinary answer, and so is the answer to a client's malformed bytes.

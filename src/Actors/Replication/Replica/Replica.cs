@@ -66,9 +66,10 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _calls = environment.Calls ?? new CallMonitor();
         _calls.Machine = MachineNames.TypeOf(machine).Name;
         _calls.Threw += OnMachineThrew;
+        _calls.Warned += warning => environment.Exceptions?.Warn(settings.Id, _calls.Machine, warning);
         _applier = new Applier(
-            machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)), settings.EventsKept, environment.LevelKnown,
-            _calls)
+            machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)) { Calls = _calls }, settings.EventsKept,
+            environment.LevelKnown, _calls)
         {
             Group = settings.Id,
             FirstRevision = settings.FirstRevision,

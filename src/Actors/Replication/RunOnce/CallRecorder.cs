@@ -32,6 +32,8 @@ internal sealed class CallRecorder : ApplyContext, IStateSpace
 
     public int LibraryLevel => _outer.State.LibraryLevel;
 
+    public CallMonitor? Calls => _outer.State.Calls;
+
     public ReadOnlySpan<byte> ShardKey => _outer.State.ShardKey;
 
     internal override long WallTime => _outer.WallTime;

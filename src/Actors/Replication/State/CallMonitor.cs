@@ -10,6 +10,8 @@ internal sealed class CallMonitor
     /// <summary>Raised for each exception that has become the result of its call.</summary>
     public event Action<CallInfo, Exception>? Threw;
 
+    public event Action<DataWarning>? Warned;
+
     /// <summary>The name of the state machine's class.</summary>
     public string Machine { get; set; } = "";
 
@@ -27,6 +29,8 @@ internal sealed class CallMonitor
         Call = new CallInfo(kind, index);
         Volatile.Write(ref _running, ++_begun);
     }
+
+    public void Warn(DataWarning warning) => Warned?.Invoke(warning);
 
     public void End() => Volatile.Write(ref _running, 0);
 

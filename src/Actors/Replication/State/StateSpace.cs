@@ -48,6 +48,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     public int LibraryLevel { get; set; } = GroupLevel.First;
 
+    public CallMonitor? Calls { get => field ?? _under?.Calls; init; }
+
     /// <summary>Null when the state machine has no backlog.</summary>
     public Backlog.BacklogIndex? Backlog { get; set; }
 

@@ -1,6 +1,5 @@
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Tests.BackupTests;
 using Actors.Tests.ClusteringTests;
@@ -216,7 +215,7 @@ public sealed class LargeChangeTests : BackupStory
             "directed" => group with { Authority = ViewAuthority.Directory },
             "chain" => group with { Protocol = Protocol.Chain },
             "craq" => group with { Protocol = Protocol.Chain, Reads = ReadGuard.Any },
-            "lossy" => group with { Durability = Durability.Memory, Commit = CommitRule.Majority },
+            "lossy" => group with { Durability = Durability.Memory, Commit = CommitRule.One, Reads = ReadGuard.Stale },
             _ => group,
         };
         var settings = SimSettings.Of(3).WithKeyspace("orders", 1);

@@ -53,6 +53,8 @@ internal sealed record NodeSettings(
 
     public TimeSpan ReplaceAfter { get; init; }
 
+    public TimeSpan CallTimeout { get; init; }
+
     public BackupPlan Backups { get; init; } = new();
 
     /// <summary>The targets that the node closes at its end. They hold nothing before their first use.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using Actors.Broadcast;
 using Actors.Clustering;
@@ -53,7 +54,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         _labels = Labels(Settings);
         Peers.OnDetours(text => _labels["detours"] = text);
 
-        Node = new ClusterNode(PartsOf(system, store, incarnation), Settings.Groups);
+        var calls = new RunningCalls(Path.GetFullPath(Path.Combine(Settings.DataDirectory, RunningCalls.FileName)));
+        system.RegisterOnTermination(calls.Dispose);
+        Node = new ClusterNode(PartsOf(system, store, incarnation, calls), Settings.Groups);
         Projections = Node.Root is { } root ? new ProjectionRoster(root.Local, root.Table, root.RetiredDeletions, Node.Replication) : null;
         Probes = Node.NewProbes();
         if (Node.Root is not null)
@@ -67,6 +70,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Node.Jobs.Repeat("look for calls that hang", WatchdogTick.Interval, _ =>
         {
             Node.Replicas.Tell(WatchdogTick.Instance, ActorRefs.NoSender);
+            EndProcessIfHung(calls);
             return Task.CompletedTask;
         });
         foreach (var keyspace in Settings.Keyspaces)
@@ -167,7 +171,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             system.Log.Warning("actors.http = {0} opens no port by itself: call WithReplicationApi() of Actors.Hosting.Http", http);
     }
 
-    private NodeParts PartsOf(ExtendedActorSystem system, IStore store, Incarnation incarnation) => new()
+    private NodeParts PartsOf(ExtendedActorSystem system, IStore store, Incarnation incarnation, RunningCalls calls) => new()
     {
         Node = Settings.Node,
         Nodes = [.. Settings.Nodes.Keys],
@@ -196,9 +200,17 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Backups = Settings.Backups,
         ReplaceAfter = Settings.ReplaceAfter,
         Environment = replicas => store is RocksDbStore files
-            ? replicas with { LevelBegins = files.LevelBegins, Reclaimer = files.Reclaimer, Labels = _labels }
+            ? replicas with { LevelBegins = files.LevelBegins, Reclaimer = files.Reclaimer, Labels = _labels, RunningCalls = calls }
             : replicas with { Labels = _labels },
     };
+
+    // .NET cannot stop a thread, and an orderly stop would wait for it.
+    private void EndProcessIfHung(RunningCalls calls)
+    {
+        var isExcused = Debugger.IsAttached || Node.Root?.DiskWatch is { IsStuck: true };
+        if (!isExcused && calls.FindHang(Settings.CallTimeout / WatchdogTick.Interval) is { } caller)
+            Environment.FailFast($"{caller} has hung for {Settings.CallTimeout.TotalSeconds} s (actors.call-timeout): restart this node");
+    }
 
     private async Task<Done> HandOver(ActorSystem system)
     {

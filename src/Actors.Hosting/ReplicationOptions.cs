@@ -57,6 +57,9 @@ public sealed partial class ReplicationOptions
     /// <summary>How long a node must be down before other nodes take over its copies. Default 5 min; above 0.</summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>The process ends when a state machine that runs once spends this long on one item. Default 30 s; at least 1 s.</summary>
+    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
     /// <summary>For trials on one machine: how long a message to a node in another region takes. Zero by default.</summary>
     public TimeSpan RegionDelay { get; set; }
 
@@ -286,6 +289,8 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException("actors.region-delay is the delay between regions: name them in actors.regions");
         if (ReplaceAfter <= TimeSpan.Zero)
             throw new ConfigurationException("actors.balance.replace-after must be above 0");
+        if (CallTimeout < WatchdogTick.Interval)
+            throw new ConfigurationException("actors.call-timeout must be at least 1 s");
         RequireMemory();
         if (_isFromHocon && !IsOpen && _groups.Count + _broadcastGroups.Count + _keyspaces.Count == 0)
             throw new ConfigurationException("actors.groups is missing: it names at least one group, such as default { }");
@@ -302,6 +307,7 @@ public sealed partial class ReplicationOptions
         {
             Keyspaces = keyspaces,
             ReplaceAfter = ReplaceAfter,
+            CallTimeout = CallTimeout,
             DelayTo = RegionDelay > TimeSpan.Zero ? DelayTo : null,
             Note = Notes.Count > 0 ? string.Join("; ", Notes) : null,
         };

@@ -134,6 +134,10 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? LevelWaits { get; init; }
 
+    /// <summary>The groups and keyspaces that run once on any node. Left out when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SwitchEntry>? RunOnce { get; init; }
+
     /// <summary>Left out while nothing is stuck.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
@@ -178,6 +182,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         {
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
             LevelWaits = health.LevelWaits is [_, ..] waits ? [.. waits.Select(wait => wait.Line)] : null,
+            RunOnce = health.Switches is [_, ..] switches ? [.. switches.Select(SwitchEntry.Of)] : null,
             Stuck = stuck.Count > 0 ? stuck : null,
             Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
             Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
@@ -261,4 +266,9 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         Roles.NameOf(r.Role) is var role && Roles.IsMember(role) && newest?.Members.Contains(r.Node) == false ? Roles.LeftOut : role;
 
     private static MemberEntry Unreachable(NodeId name) => new(name.Value, "unreachable", 0, 0, 0, 0, "");
+}
+
+internal sealed record SwitchEntry(string Name, bool Done, string Line)
+{
+    public static SwitchEntry Of(SwitchProgress progress) => new(progress.Name, progress.IsDone, progress.Line);
 }

@@ -31,7 +31,7 @@ internal static class StatusCommand
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
                 await terminal.Text.WriteLineAsync($"{node.Name} sends its messages by Akka.Remote, which is slower, to {node.Detours}");
-            foreach (var line in Versions(status).Concat(status.LevelWaits ?? []))
+            foreach (var line in Versions(status).Concat(status.LevelWaits ?? []).Concat(status.RunOnce?.Select(each => each.Line) ?? []))
                 await terminal.Error.WriteLineAsync(line);
             foreach (var line in Verdict(status).Concat(BacklogEntry.Lines(status)).Concat(BackupLines.Status(status.Backup)))
                 await terminal.Error.WriteLineAsync(line);      // scripts read the table

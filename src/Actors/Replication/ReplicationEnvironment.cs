@@ -48,6 +48,9 @@ public sealed record ReplicationEnvironment
 
     internal ReplicaCondition DiskCondition => DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
 
+    /// <summary>Null for a node without a process of its own.</summary>
+    internal RunningCalls? RunningCalls { get; init; }
+
     /// <summary>Logs what the state machines throw. <see cref="ReplicationNode"/> sets it.</summary>
     internal ExceptionLog? Exceptions { get; init; }
 

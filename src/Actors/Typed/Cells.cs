@@ -36,16 +36,16 @@ internal sealed class MachineCall(IValueCodec codec)
     public bool IsRecorded => _context is CallRecorder;
 
     /// <summary>Calls the application. Where the leader has done that already, it installs the recorded result instead.</summary>
-    public ReadOnlySpan<byte> Run(ReadOnlySpan<byte> input, Func<ReadOnlySpan<byte>, byte[]> application)
+    public ReadOnlySpan<byte> Run(scoped ApplicationCall call)
     {
         if (_context is not { Record: { } record } context)
-            return application(input);
+            return call.Run();
         if (record.Recorder is not { } recorder)
             return record.Install(context);
         Begin(recorder, recorder, IsOfClient);
         try
         {
-            return recorder.Run(context, input, application);
+            return recorder.Run(context, call);
         }
         finally
         {
@@ -54,11 +54,16 @@ internal sealed class MachineCall(IValueCodec codec)
     }
 
     /// <summary>As the other overload, for a call without a reply.</summary>
-    public void Run(ReadOnlySpan<byte> input, Action<ReadOnlySpan<byte>> application) => Run(input, bytes =>
+    public void Run(long origin, ReadOnlySpan<byte> input, Action<ReadOnlySpan<byte>> application)
     {
-        application(bytes);
-        return [];
-    });
+        Run(new ApplicationCall(input, WithoutReply, origin));
+
+        byte[] WithoutReply(ReadOnlySpan<byte> bytes)
+        {
+            application(bytes);
+            return [];
+        }
+    }
 
     /// <inheritdoc cref="CallRecorder.Abort"/>
     public Exception Abort(Exception exception) => (_context as CallRecorder)?.Abort(exception) ?? exception;

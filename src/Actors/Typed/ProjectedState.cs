@@ -70,8 +70,9 @@ internal static class ProjectedState
                 return offset;
             case ProjectStep.Commit:
                 slices.Put(slice, [.. Cells.BytesOf(number + 1), .. reader.Block().Span]);
+                var origin = CallGuard.Hash(row.AsSpan(fence.Length), slice[0]);        // each try begins at the same offset
                 while (reader.Remaining > 0)
-                    apply(reader.Block().Span);
+                    call.Run(origin, reader.Block().Span, apply);
                 return [];
             case ProjectStep.Rewind:
                 slices.Clear();

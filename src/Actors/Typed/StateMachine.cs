@@ -88,11 +88,11 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     private TCommand Read(ReadOnlySpan<byte> bytes) =>
         TryRead(bytes, out var command, out var cause) && LevelOf(command) <= Level ? command : throw Unknown(cause);
 
-    private void ApplyProjected(ReadOnlySpan<byte> bytes) => Call.Run(bytes, void (command) => Apply(Read(command)));
+    private void ApplyProjected(ReadOnlySpan<byte> bytes) => Apply(Read(bytes));
 
     private ReadOnlySpan<byte> Answer(ReadOnlySpan<byte> request) => request switch
     {
-        [(byte)TypedRequest.Command, .. var bytes] => Call.Run(bytes, ApplyEncoded),
+        [(byte)TypedRequest.Command, .. var bytes] => Call.Run(new ApplicationCall(bytes, ApplyEncoded)),
         [(byte)TypedRequest.PeekEffect] => new EffectOutbox(Call).Peek(),
         [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
         [(byte)TypedRequest.Project, .. var bytes] when Call.State.LibraryLevel >= GroupLevel.Projections

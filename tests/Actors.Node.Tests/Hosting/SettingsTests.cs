@@ -116,6 +116,7 @@ public class SettingsTests
     [InlineData("cluster = demo", "cluster = demo, regions { eu = [n1] }\n  keyspaces.orders { home = eu, copies = 2 }", "actors: keyspace 'orders': copies must be from 1 to the number of nodes that may hold shards (1), is 2")]
     [InlineData("cluster = demo", "cluster = demo, region-delay = 40 ms", "actors.region-delay is the delay between regions: name them in actors.regions")]
     [InlineData("cluster = demo", "cluster = demo, balance { replace-after = 0 s }", "actors.balance.replace-after must be above 0")]
+    [InlineData("cluster = demo", "cluster = demo, call-timeout = 500 ms", "actors.call-timeout must be at least 1 s")]
     [InlineData("cluster = demo", "cluster = demo, telemetry { otlp = here }", "actors.telemetry.otlp = here is not the URL of a collector: write such as \"http://127.0.0.1:4318\"")]
     [InlineData("cluster = demo", "cluster = demo, telemetry { share = 2 }", "actors.telemetry.share = 2 is not a share: write a number from 0 to 1, such as 0.01")]
     [InlineData("cluster = demo", "cluster = demo, insecure = maybe", "actors.insecure = maybe is not a switch: write on or off")]

@@ -127,6 +127,12 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
                 ProjectionMeter.Count(ProjectionMeter.Events, parts, count);
                 feed.Remove(count);
             }
+            catch (BlamedException e)
+            {
+                // Halving the batch would kill more nodes.
+                await GiveUpAsync(Line($"{events[0]}, or a later event of its batch, is parked: {e.Message}"), null).ConfigureAwait(false);
+                return;
+            }
             catch (EventFailedException e) when (!Stopping.IsCancellationRequested)
             {
                 // The event is to blame only if the target works, and has not committed it after all.

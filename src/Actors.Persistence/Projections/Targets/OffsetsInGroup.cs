@@ -40,6 +40,8 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
         var reply = await group.SubmitAsync(request.Memory).ConfigureAwait(false);
         if (reply.Outcome is Outcome.Ok)
             return reply.Payload;
+        if (Applied.IsBlame(reply))
+            throw new BlamedException(reply.Error);
 
         // A command above the group's level waits for the upgrade, so it must not look like a failing event.
         var mustWait = ProjectedState.Fenced.Matches(reply.Error) || MachineCall.UnknownCommand.Matches(reply.Error);

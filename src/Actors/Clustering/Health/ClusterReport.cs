@@ -24,6 +24,9 @@ public sealed record ClusterReport(
     /// <summary>The levels that cannot rise yet. That is usual during an upgrade, so they are no troubles.</summary>
     public IReadOnlyList<LevelWait> LevelWaits => LevelWait.In(Replicas);
 
+    /// <summary>The groups and keyspaces that run once on any node.</summary>
+    public IReadOnlyList<SwitchProgress> Switches => SwitchProgress.In(Replicas, Groups.Select(each => each.Group));
+
     /// <summary>The group that survives the fewest failures; null while none has begun. Among equals, system groups come last.</summary>
     public GroupHealth? Weakest => Groups.MinBy(group => (group.Survives, ReservedGroups.Contains(group.Group), group.Group));
 }

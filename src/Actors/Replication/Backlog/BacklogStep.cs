@@ -45,9 +45,14 @@ internal readonly record struct BacklogStep(StepKind Kind, byte[] Key, ReadOnlyM
     }
 }
 
-/// <summary>How a step has ended. With another outcome than <c>Ok</c> or <c>Failed</c>, it must be repeated.</summary>
+/// <summary>How a step has ended.</summary>
 internal readonly record struct StepResult(Outcome Outcome, string Reason = "")
 {
+    /// <summary>The target blames the message, so the sender must park it. To an older sender, that means to wait.</summary>
+    public const Outcome Blamed = (Outcome)byte.MaxValue;
+
+    public bool MustWait => Outcome is not (Outcome.Ok or Outcome.Failed or Blamed);
+
     public static StepResult Read(ref ByteReader r) =>
         (Outcome)r.Byte() is not Outcome.Ok and var outcome ? new(outcome, r.Text()) : new(Outcome.Ok);
 

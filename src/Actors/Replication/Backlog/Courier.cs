@@ -98,7 +98,9 @@ internal sealed class Courier
             Fail(GroupOperations.WhyFailed(group.Name, reply.Error), now);
         foreach (var (kind, row, (outcome, reason)) in _lanes[group].EndBatch(reply))
         {
-            if (outcome is not (Outcome.Ok or Outcome.Failed))
+            if (outcome is StepResult.Blamed)
+                Report(StepKind.Park, row, reason);
+            else if (outcome is not (Outcome.Ok or Outcome.Failed))
                 Fail(reason.Length > 0 ? $"group '{group.Name}': {reason}" : null, now);
             else if (kind is StepKind.Deliver)
                 Report(outcome is Outcome.Ok ? StepKind.Confirm : StepKind.Return, row, reason);

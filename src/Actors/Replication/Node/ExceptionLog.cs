@@ -42,7 +42,7 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
 
     // A refusal is an ordinary answer, and so is the answer to a client's malformed bytes.
     private static Exception? BugIn(Exception exception) =>
-        exception is CommandRejectedException or NotNowException or ElsewhereException or MalformedException
+        exception is CommandRejectedException or NotNowException or BlamedException or ElsewhereException or MalformedException
             ? exception.InnerException
             : exception;
 

@@ -8,12 +8,14 @@ namespace Actors.Replication;
 public sealed partial class ReplicationNode
 {
     private readonly Dictionary<GroupId, MachineWatchdog> _watchdogs = [];
+    private readonly StrikeReporter? _strikes;
 
     private MachineFault? MachineFaultOf(GroupId group) =>
         _roles.GetValueOrDefault(group) is ReplicaRole.OutOfService ? null : _watchdogs.GetValueOrDefault(group)?.Fault;
 
     private void OnWatchdogTick()
     {
+        _strikes?.OnTick(_groups.Keys, ClientOf);
         if (_environment.DiskWatch is { IsStuck: true })
             return;     // a call may wait for the disk
         foreach (var (group, watchdog) in _watchdogs)

@@ -54,6 +54,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             Exceptions = new ExceptionLog(environment.Clock, Logging.GetLogger(Context.System, typeof(ExceptionLog))),
         };
         _client = client;
+        _strikes = environment.RunningCalls is { } calls ? new StrikeReporter(calls, environment.Node, _logger) : null;
         _elsewhere = new GroupsElsewhere(_environment, MachineLevelOf);
         _replicaRun = _run = _started = (Math.Max(environment.Start, environment.Clock.UtcNow.UtcTicks) - DateTimeOffset.UnixEpoch.Ticks) / TimeSpan.TicksPerMillisecond;      // higher than that of any earlier process
         foreach (var group in groups)

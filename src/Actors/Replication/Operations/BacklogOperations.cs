@@ -46,7 +46,7 @@ internal sealed class BacklogOperations(
         while (reader.Remaining > 0 && reply.Length < Applier.MaxReplyBytes - OpenReplyBytes && !IsRecordFull)
         {
             var result = Take(BacklogStep.Read(ref reader));
-            var waits = result.Outcome is not (Outcome.Ok or Outcome.Failed);
+            var waits = result.MustWait;
             (waits && hasWaited ? result with { Reason = "" } : result).Write(reply);
             hasWaited |= waits;
         }
@@ -116,7 +116,8 @@ internal sealed class BacklogOperations(
             space.Undo();
             space.Begin();
             var failure = Applied.Failure(e, context.Index);
-            result = new StepResult(failure.Outcome, failure.Error);
+            var isBlamedMessage = e is BlamedException && step.Kind is StepKind.Deliver;
+            result = new StepResult(isBlamedMessage ? StepResult.Blamed : failure.Outcome, failure.Error);
             if (result.Outcome is Outcome.Failed)
                 rows.OnRefused(step, result.Reason, context);
         }

@@ -67,6 +67,9 @@ internal enum OperationKind : byte
     /// <summary>Each replica hands its state to <see cref="FrozenStates"/>, for a comparison or the backup of one replica.</summary>
     Compare = 19,
 
+    /// <summary>The item with this number has ended the node that the content names; see <see cref="Strikes"/>.</summary>
+    Strike = 20,
+
     /// <summary>One replica takes the state that another one has at this entry; see <see cref="StateTransfer.StateReplacement"/>.</summary>
     ReplaceState = 21,
 
@@ -122,6 +125,10 @@ internal readonly record struct Operation
     /// <summary>The <see cref="ReplicaCheck.LogHash"/> of the check that the operation follows.</summary>
     public UInt128 CheckId => Backup;
 
+    public long FatalItem => _number;
+
+    public string StruckNode => Encoding.UTF8.GetString(Content.Span);
+
     public long Generation => _number;
 
     public bool LooksForKeys => _number == 1;
@@ -140,6 +147,7 @@ internal readonly record struct Operation
         OperationKind.BacklogSteps or OperationKind.BacklogReview => GroupLevel.Backlogs,
         OperationKind.PlanRestore or OperationKind.FenceBacklog => GroupLevel.RestorePlans,
         OperationKind.ResetHash or OperationKind.Compare => GroupLevel.RunningHashes,
+        OperationKind.Strike => GroupLevel.RunOnce,
         OperationKind.ReplaceState or OperationKind.TrimLog => GroupLevel.RunningHashes,
         _ => throw new InvariantViolation($"the operation {Kind} has no level"),
     };
@@ -186,6 +194,8 @@ internal readonly record struct Operation
     public static Operation ResetHash(UInt128 check) => new(OperationKind.ResetHash, check);
 
     public static Operation Compare(UInt128 check) => new(OperationKind.Compare, check);
+
+    public static Operation Strike(long item, string node) => new(OperationKind.Strike, default, item, Encoding.UTF8.GetBytes(node));
 
     public static Operation ReplaceState(ReplacementOrder order) => new(OperationKind.ReplaceState, content: order.Encode());
 

@@ -75,9 +75,12 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             FirstRevision = settings.FirstRevision,
             WhyClosed = () => environment.Root?.WhyClosed(settings.Id),
         };
-        _lookAhead = machine is IMayRunOnce { RunsOnce: true }
-            ? new LookAhead(_applier, _log, settings.StateMachine) { StateReached = environment.StateReached }
-            : null;
+        if (machine is IMayRunOnce { RunsOnce: true })
+        {
+            var guard = environment.RunningCalls is { } running ? new CallGuard(running, _applier, MachineNames.TypeOf(machine)) : null;
+            _lookAhead = new LookAhead(_applier, _log, settings.StateMachine, guard) { StateReached = environment.StateReached };
+        }
+
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);

@@ -19,6 +19,7 @@ internal enum RecordItem : byte
     Refusal = 17,
     NotNow = 18,
     AwaitsUpgrade = 19,
+    Blamed = 20,
 }
 
 /// <summary>What the application's calls did during one entry. The leader's look-ahead writes it, and every replica installs it.</summary>
@@ -45,6 +46,7 @@ internal sealed class CallRecord
             RecordItem.Refusal => new CommandRejectedException(line, cause),
             RecordItem.NotNow => new NotNowException(line, cause),
             RecordItem.AwaitsUpgrade => new NotNowException(line, cause) { AwaitsUpgrade = true },
+            RecordItem.Blamed => new BlamedException(line),
             _ => new MalformedException($"a record has the unknown item {(byte)result}"),
         };
     }

@@ -6,7 +6,8 @@ using Actors.Wire;
 namespace Actors.Replication;
 
 /// <summary>The context that the application gets in the look-ahead. It writes the <see cref="CallRecord"/> of an entry.</summary>
-internal sealed class CallRecorder : ApplyContext, IStateSpace
+/// <param name="guard">Null in a simulation, which has no process that a call could end.</param>
+internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
 {
     /// <summary>The limit for the changes of one command, message or timer.</summary>
     public const int MaxChangeBytes = 8 << 20;
@@ -52,13 +53,13 @@ internal sealed class CallRecorder : ApplyContext, IStateSpace
     }
 
     /// <summary>Runs the application. Returns its reply, or throws the refusal that <see cref="CallRecord.Install"/> will throw.</summary>
-    public byte[] Run(ApplyContext outer, ReadOnlySpan<byte> input, Func<ReadOnlySpan<byte>, byte[]> application)
+    public byte[] Run(ApplyContext outer, in ApplicationCall call)
     {
         BeginCall(outer);
         Exception failure;
         try
         {
-            var reply = application(input);
+            var reply = guard is null ? call.Run() : guard.Run(call, ShardKey);
             RequireRoom(reply.Length);
             if (_abort is null)
                 return EndCall(RecordItem.Reply, reply);
@@ -166,9 +167,10 @@ internal sealed class CallRecorder : ApplyContext, IStateSpace
         {
             NotNowException { AwaitsUpgrade: true } => RecordItem.AwaitsUpgrade,
             NotNowException => RecordItem.NotNow,
+            BlamedException => RecordItem.Blamed,
             _ => RecordItem.Refusal,
         };
-        var isBug = failure is not (CommandRejectedException or NotNowException);
+        var isBug = result is RecordItem.Refusal && failure is not CommandRejectedException;
         var line = isBug
             ? $"the state machine failed: {failure.GetType().Name}: {failure.Message}".ReplaceLineEndings(" ")
             : failure.Message;

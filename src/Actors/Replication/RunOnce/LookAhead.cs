@@ -7,13 +7,13 @@ namespace Actors.Replication;
 /// A record is computed after one exact prefix of the log, and the hash chain lets it commit only after that prefix. So each replica
 /// installs it on the state that the application has read. Replies, queries and backups come only from the real applier.
 /// </remarks>
-internal sealed class LookAhead(Applier real, ReplicatedLog log, Func<IStateMachine> newMachine)
+internal sealed class LookAhead(Applier real, ReplicatedLog log, Func<IStateMachine> newMachine, CallGuard? guard)
 {
     /// <summary>The answer to a command while <see cref="LacksTerms"/>.</summary>
     public static readonly Applied NotBegun =
         Applied.UntilUpgrade("a state machine that runs once begins when all nodes of its group have been up: start the missing ones");
 
-    private readonly CallRecorder _recorder = new();
+    private readonly CallRecorder _recorder = new(guard);
     private Applier? _fork;
 
     /// <summary>True in a new group. Only its first terms show whether the class may still run on every replica.</summary>
@@ -27,7 +27,9 @@ internal sealed class LookAhead(Applier real, ReplicatedLog log, Func<IStateMach
         var fork = CatchUp();
         StateReached?.Invoke(fork, log.LastHash);
         var position = new LogPosition(epoch, log.Last.Index + 1);
-        fork.Apply(LogEntry.Create(position, log.LastHash, Math.Max(timestamp, log.LastTimestamp), draft), _recorder);
+        var unrecorded = LogEntry.Create(position, log.LastHash, Math.Max(timestamp, log.LastTimestamp), draft);
+        guard?.BeginEntry(unrecorded);
+        fork.Apply(unrecorded, _recorder);
         var entry = log.Append(epoch, timestamp, draft with { Record = _recorder.Written });
         fork.OnAppended(entry);
         StateReached?.Invoke(fork, entry.Hash);

@@ -60,6 +60,7 @@ internal sealed class Applier
         space.Backlog = (machine as IHasBacklog)?.Rows is { } rows ? new BacklogIndex(space, rows) : null;
         _tokens = new Tokens(space);
         _runningHash = new RunningHash(space);
+        Strikes = new Strikes(space);
         Events = new EventRing(eventsKept);
         _context = new Context(this);
         _published = new PendingEvents(Events);
@@ -120,6 +121,8 @@ internal sealed class Applier
     public long Revision => Position.Index + _revisionsAhead;
 
     public StateIdentity Identity { get; }
+
+    public Strikes Strikes { get; }
 
     /// <inheritdoc cref="StateIdentity.Name"/>
     public string StateMachine => Identity.Name.ToString();
@@ -203,6 +206,8 @@ internal sealed class Applier
         _backups.Load();
         _backlog.Load();
         _runningHash.Load();
+        if (OnceFrom > 0)
+            Strikes.Load();
         _sessions.LoadFrom(_space);
         _tokens.Load(_space.GetFull(TokensKey));
         StoredIndex = FlushedIndex = Position.Index;
@@ -520,6 +525,8 @@ internal sealed class Applier
             case OperationKind.Check: _restores.RequireNoneUnderWay(); _runningHash.NoteCheck(Hash); break;
             case OperationKind.Compare: Compared = (operation.CheckId, Position.Index); break;
             case OperationKind.ResetHash: _runningHash.Reset(operation.CheckId, Position.Index); break;
+            case OperationKind.Strike when OnceFrom == 0: break;        // a loss has taken the switch with it
+            case OperationKind.Strike: Strikes.Add(operation.FatalItem, operation.StruckNode, Timestamp); break;
             case OperationKind.ReplaceState: OrderReplacement(operation); break;
             case OperationKind.TrimLog: _runningHash.NoteReplacement(Position.Index); _reply.Int64(Position.Index); break;
             case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;

@@ -44,7 +44,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
             var letter = Letter.Decode(step.Content);
             if (!letter.TryTake(context.State))
                 return letter.RefusalIn(context.State);
-            call.Run(letter.Command.Span, command => apply(command, StepKind.Deliver));
+            call.Run((long)letter.Channel ^ letter.Number, letter.Command.Span, command => apply(command, StepKind.Deliver));
         }
         else if (MayHaveMark(step.Key) && WaitingRow.In(context.State, step.Key) is { } row)
         {
@@ -100,7 +100,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
         {
             case (StepKind.Fire, _, BacklogList.Timers) when row.Time <= step.Reached:
                 context.State.Delete(key);
-                call.Run(row.Command.Span, command => apply(command, StepKind.Fire));
+                call.Run(CallGuard.Hash(key, row.Time), row.Command.Span, command => apply(command, StepKind.Fire));
                 break;
             case (StepKind.Confirm, _, BacklogList.Messages) or (StepKind.Drop, RowKind.Message, _):
                 Outbox.Settle(key, row, context.State);
@@ -109,7 +109,7 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
             case (StepKind.Run, _, _) when row.Refusal is not null:
                 Outbox.Settle(key, row, context.State);
                 var returned = new ReturnedMessage(RowKeys.TargetOf(key), row.Refusal ?? ReasonOf(step), row.Command, call.Codec);
-                call.Run(row.Command.Span, _ => onReturned!(returned));
+                call.Run(CallGuard.Hash(key, row.Time), row.Command.Span, _ => onReturned!(returned));
                 break;
             case (StepKind.Park, _, BacklogList.Messages):
                 Move(key, row, BacklogList.Parked, context, ReasonOf(step));

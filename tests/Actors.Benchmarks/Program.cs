@@ -12,6 +12,7 @@ using Actors.Benchmarks.Latency;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Moves;
 using Actors.Benchmarks.Nodes;
+using Actors.Benchmarks.Once;
 using Actors.Benchmarks.Page;
 using Actors.Benchmarks.Systems;
 
@@ -53,6 +54,7 @@ internal static class Program
             CatchUpCommand(args),
             GrowthCommand(args),
             BacklogCommand(args),
+            OnceCommand(args),
             BytesCommand(args),
             LawsCommand(args),
             BroadcastCommand(args),
@@ -66,6 +68,7 @@ internal static class Program
             Hidden<ClientsOrder, double>(ClientsRun.Command, ClientsRun.ServeAsync),
             Hidden<GrowthOrder, GrowthResult>(GrowthNode.Command, GrowthNode.RunAsync),
             Hidden<BacklogOrder, List<string[]>>(BacklogApplication.Command, BacklogApplication.RunAsync),
+            Hidden<OnceOrder, List<string[]>>(OnceApplication.Command, OnceApplication.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
             Hidden<LawOrder, LawResult>(LawProbe.Command, LawProbe.RunAsync),
             AkkaNodeCommand(),
@@ -357,9 +360,20 @@ internal static class Program
         var warmup = Number("--warmup", "Seconds of transfers before the measurement", 20);
         var timers = Number("--timers", "How many timers wait", 1_000_000);
         return Run(new Command("backlog", "Transfers between shards, and timers") { seconds, warmup, timers }, args,
-            (parsed, report, cancellation) => BacklogRun.RunAsync(
+            (parsed, report, cancellation) => ApplicationRun.RunAsync(
+                BacklogApplication.Command, "1,000 accounts in a keyspace on three nodes",
                 new BacklogOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(timers)),
                 report, cancellation));
+    }
+
+    private static Command OnceCommand(string[] args)
+    {
+        const string Description = "A class that runs once, beside the same class on every replica";
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 2);
+        var rounds = Number("--rounds", "How many times each measurement is repeated", 7);
+        return Run(new Command("once", Description) { seconds, rounds }, args, (parsed, report, cancellation) => ApplicationRun.RunAsync(
+            OnceApplication.Command, Description, new OnceOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(rounds)),
+            report, cancellation));
     }
 
     private static Command BytesCommand(string[] args)

@@ -5,18 +5,11 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Actor;
-using Akka.Hosting;
-using Akka.Remote.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Actors.Benchmarks.Backlogs;
 
-/// <param name="Node">Node 1 measures. Nodes 2 and 3 only hold replicas.</param>
-internal sealed record BacklogOrder(int Seconds, int Warmup, int Timers, string Folder = "", int Node = 1)
-{
-    public IReadOnlyList<int> Ports { get; init; } = [];
-}
+internal sealed record BacklogOrder(int Seconds, int Warmup, int Timers) : ApplicationOrder;
 
 /// <summary>An application with default settings, which measures its messages and timers.</summary>
 internal sealed class BacklogApplication(IReplication replication, BacklogOrder order, CancellationToken cancellation)
@@ -35,18 +28,8 @@ internal sealed class BacklogApplication(IReplication replication, BacklogOrder 
 
     public static async Task<List<string[]>> RunAsync(BacklogOrder order, CancellationToken cancellation)
     {
-        var name = $"n{order.Node}";
-        var options = new ReplicationOptions { Cluster = "bench", Node = name, DataDirectory = Path.Combine(order.Folder, name) };
-        foreach (var (index, port) in order.Ports.Index())
-            options.Nodes[$"n{index + 1}"] = $"127.0.0.1:{port}";
-        options.AddKeyspace(Account.Keyspace, () => new Account());
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("bench", akka => akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", order.Ports[order.Node - 1]).WithReplication(options));
-        using var host = builder.Build();
-        await host.StartAsync(cancellation);
-        if (order.Node > 1)
-            await Task.Delay(Timeout.Infinite, cancellation);
+        using var host = await ApplicationRun.StartNodeAsync(
+            order, options => options.AddKeyspace(Account.Keyspace, () => new Account()), cancellation);
         var application = new BacklogApplication(host.Services.GetRequiredService<ActorSystem>().GetReplication(), order, cancellation);
         await application.UntilAsync("no three whole shards", all => all.Count(replica => replica.Members.Count == 3) == 9);
         return [.. await application.MeasureTransfersAsync(), .. await application.MeasureTimersAsync()];

@@ -47,10 +47,15 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
             await (_hosts[node] = builder.Build()).StartAsync();
         }
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!AreWhole(await this[1].StatusAsync(Group, TimeSpan.FromSeconds(1))))
-            await Task.Delay(20, limit.Token);
+        await WaitUntilWholeAsync(Group);
         return this;
+    }
+
+    public async Task WaitUntilWholeAsync(GroupId group)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (!AreWhole(await this[1].StatusAsync(group, TimeSpan.FromSeconds(1))))
+            await Task.Delay(20, limit.Token);
     }
 
     public async Task StopAsync(int node)

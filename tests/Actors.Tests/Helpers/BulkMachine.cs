@@ -10,6 +10,7 @@ internal enum BulkVerb
     Store,
     Clear,
     Send,
+    Compute,
     Describe,
 }
 
@@ -39,6 +40,9 @@ internal sealed class BulkMachine : MessagingStateMachine<Bulk, string>
             case BulkVerb.Send:
                 for (var i = 0; i < command.Rows; i++)
                     Send(command.Text, new Bulk(BulkVerb.Fill, 1, command.Bytes));
+                break;
+            case BulkVerb.Compute:
+                Thread.Sleep(TimeSpan.FromSeconds(2));      // longer than any default time-out of a group
                 break;
             case BulkVerb.Describe:
                 var content = Encoding.UTF8.GetBytes(string.Concat(rows.Values));

@@ -45,6 +45,7 @@ public sealed class ReplicationCodecTests
             Part = new EntryPart((8 * EntryPart.MaxBytes) + 3, 8, "end"u8.ToArray()),
             Callers = [new Caller("akka://there/client", 5)],
         },
+        new Busy(Group, Epoch, Self),
         new PartsHeld(Group, Epoch, Self, 8, 5, IsWhole: false, new byte[] { 5, 1 }),
         new AskVersion(Group, Epoch, Self, 7),
         new CommittedVersion(Group, Epoch, Self, 7, 9),

@@ -353,6 +353,8 @@ internal abstract partial class DirectedReplica : Replica
         AdvanceCommit();
     }
 
+    protected override void OnSourceBusy() => _heardAt = Now;
+
     /// <summary>Notes further content of a message whose entries were taken.</summary>
     protected virtual void Remember(Append m)
     {

@@ -82,7 +82,7 @@ internal static partial class ReplicationCodec
                 w.Bool(m.Granted);
                 Fields.WritePosition(w, m.HeardOf);
                 break;
-            case Stale or Awake:
+            case Stale or Awake or Busy:
                 break;
             case NotMember m:
                 Fields.WriteId(w, m.Removed);
@@ -135,7 +135,7 @@ internal static partial class ReplicationCodec
 
     private static bool HasEpoch(string manifest)
         => manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W"
-            or "I" or "i";
+            or "I" or "i" or "B";
 
     private static ReplicaMessage ReadWithEpoch(string manifest, GroupId group, ref ByteReader r)
     {
@@ -151,6 +151,7 @@ internal static partial class ReplicationCodec
             "V" => new RequestVote(group, epoch, from, r.Bool(), r.Bool(), CheckedPosition(ref r)),
             "v" => new Vote(group, epoch, from, r.Bool(), r.Bool()) { HeardOf = CheckedPosition(ref r) },
             "s" => new Stale(group, epoch, from),
+            "B" => new Busy(group, epoch, from),
             "w" => new Awake(group, epoch, from),
             "n" => new NotMember(group, epoch, from, Fields.ReadId(ref r), CheckedPosition(ref r)),
             "l" => new LendState(group, epoch, from, Fields.ReadId(ref r), Fields.ReadId(ref r), r.Int64()),

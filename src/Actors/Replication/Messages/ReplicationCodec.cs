@@ -16,6 +16,7 @@ internal static partial class ReplicationCodec
     {
         Append { Part: null } => "A",
         Append => "I",
+        Busy => "B",
         PartsHeld => "i",
         Appended => "a",
         Mismatch => "m",

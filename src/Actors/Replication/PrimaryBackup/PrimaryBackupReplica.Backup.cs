@@ -69,6 +69,8 @@ internal sealed partial class PrimaryBackupReplica
         SaveAndAcknowledge(m);
     }
 
+    protected override void OnSourceBusy() => _primary.Vouched(Now);
+
     private void OnTakeOver(TakeOver m)
     {
         if (m.To != Id || !IsVoter || DiskStalls || !MayElect)

@@ -37,7 +37,7 @@ internal sealed class PrimaryWatch
 
     public void Heard(TimeSpan now) => (HeardAt, IsSuspected) = (now, false);
 
-    /// <summary>Notes that the primary's node was heard at <paramref name="at"/>, while the group was idle.</summary>
+    /// <summary>Notes that the primary's node was heard at <paramref name="at"/>, while the group was idle or the primary busy.</summary>
     public void Vouched(TimeSpan at) => _vouchedAt = at;
 
     /// <summary>Forgets the last primary after it has handed over. Its silence is then no reason to leave it out of the view.</summary>

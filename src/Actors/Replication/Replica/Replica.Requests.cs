@@ -137,6 +137,7 @@ internal abstract partial class Replica
 
     private void Order(Requests m, in Request request, long wallTime)
     {
+        BeginWork();
         var draft = request.Kind is RequestKind.Register
             ? new EntryDraft(EntryKind.Register, default, 0, 0, default, default)
             : new EntryDraft(request.Kind is RequestKind.Operation ? EntryKind.Operation : EntryKind.Command, m.Session, request.Sequence, m.Lowest, request.Token, request.Payload);

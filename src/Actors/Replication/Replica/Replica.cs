@@ -81,6 +81,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             _lookAhead = new LookAhead(_applier, _log, settings.StateMachine, guard) { StateReached = environment.StateReached };
         }
 
+        _keepAlive = NewKeepAlive();
         _watchers = new Watchers(_applier.Events);
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
@@ -108,7 +109,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected Epoch Epoch => _records.Promise.Epoch;
 
     /// <summary>How long another replica has been silent that was last heard at <paramref name="heardAt"/>. Time in which this process was not scheduled does not count, for up to two election time-outs.</summary>
-    protected TimeSpan SilenceSince(TimeSpan heardAt) => _pauses.SilenceSince(heardAt, Now, 2 * _settings.ElectionTimeout);
+    protected TimeSpan SilenceSince(TimeSpan heardAt) => _pauses.SilenceSince(heardAt, Now, LongestPauseSince(heardAt));
 
     protected bool IsJoining => _role is ReplicaRole.Joining;
 
@@ -125,6 +126,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected override void PostStop()
     {
+        _keepAlive?.End();
         _watchers.CompleteAll();
         _traces.End();
         _meter.End();
@@ -144,6 +146,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             PursueChange();
         _backlog.Run(IsLeader && !_isChangingOver);
         ContinueStop();
+        EndWork();
     }
 
     /// <summary>Checks the epoch of each message before the table of the present role sees it.</summary>
@@ -164,6 +167,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         switch (message)
         {
             case Saved m: OnSaved(m); break;
+            case Busy m: OnBusy(m); break;
             case PartsHeld m: OnPartsHeld(m); break;
             case StateSaved: OnStateSaved(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
@@ -297,6 +301,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     /// <summary>Applies entries up to <paramref name="index"/>, which need not be committed in a lossy group.</summary>
     protected void ApplyUpTo(long index, Action<LogEntry, Applied>? applied)
     {
+        BeginWork();
         while (_applier.Position.Index < index)
         {
             var entry = _log.Read(_applier.Position.Index + 1);
@@ -339,6 +344,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         if (!_applier.NeedsFlush)
             return;
+        BeginWork();
         var writes = _applier.TakeFlush();
         _applier.Events.SaveTo(writes, _keys.Events, _applier.Revision);
         if (_environment.Reclaimer is not null && !_settings.IsLossy)

@@ -30,7 +30,7 @@ internal sealed class MemoryBounds(Simulation simulation, GroupSettings settings
         simulation.World.Require(!ordersAll || waiting <= settings.MaxPendingEntries + Views, Property, $"{waiting} entries of {m.From} wait for their commit");
         var sent = 0L;
         foreach (var entry in m.Entries)
-            sent += m.Part?.Bytes.Length ?? entry.Bytes;
+            sent += entry.Bytes;
         simulation.World.Require(sent <= GroupSettings.MaxBatchBytes || m.Entries.Count == 1, Property, $"a message of {m.From} carries {sent} bytes in {m.Entries.Count} entries");
         var before = _onTheWay.GetValueOrDefault(m.To);
         var bytes = (before.Epoch == m.Epoch ? before.Bytes : 0) + sent;

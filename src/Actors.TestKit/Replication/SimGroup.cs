@@ -59,7 +59,6 @@ public sealed class SimGroup
         simulation.Sometimes(Stirred);
         _machine = options.Machine;
         _settingsAt = options.SettingsAt;
-        var parts = new SentParts();
         options.Observer = message =>
         {
             if (message is NodeBeat)
@@ -67,7 +66,7 @@ public sealed class SimGroup
             else if (message is Awake)
                 simulation.Reached(Stirred);
             if (message.Group == settings.Id)
-                _invariants.OnMessage(parts.Reassemble(message));
+                _invariants.OnMessage(message);
         };
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;     // this actor passes messages on, as between processes
         if (settings.Authority is ViewAuthority.Directory || options.ChangesMode)

@@ -250,6 +250,7 @@ public sealed class LargeChangeTests : BackupStory
     private void ShouldAllHave(int rows, int bytes)
     {
         Cluster.Wait(5);
+        Network.Heal();     // a lost request for the status is not repeated
         var contents = Cluster.Members.Select(each => Cluster.Await(Client(each.Name.Value).QueryAsync(Describe, ReadMode.Stale)));
         Assert.StartsWith($"{rows} rows, {bytes} bytes", Assert.Single(contents.ToHashSet()), StringComparison.Ordinal);
     }

@@ -33,6 +33,8 @@ internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>
     public const string Keyspace = "accounts";
     public const int Count = 1_000;
 
+    protected override bool RunsOnce => true;
+
     private StateDictionary<string, long> Holds => Dictionary<string, long>("holds");
 
     public Statement Answer(Show query) => uint.TryParse(ShardKey, out var number) && number < Count

@@ -15,6 +15,8 @@ public sealed record Totals(long Ordered, long Declined);
 /// <summary>A projection of the journal. The offset, the totals and the message to the paying account are one commit.</summary>
 internal sealed class OrderBook : MessagingStateMachine<Order, long>, IProjection<Order>, IAnswers<ShowTotals, Totals>
 {
+    protected override bool RunsOnce => true;
+
     public Order? CommandOf(EventEnvelope envelope) => envelope.Event as Order;
 
     public Totals Answer(ShowTotals query) => new(Counter("ordered").Value, Counter("declined").Value);

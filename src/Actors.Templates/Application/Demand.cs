@@ -11,6 +11,9 @@ public sealed record CartsWith(string Item) : IQuery<long>;
 [StateMachineName("demand")]        // backups have this name, so you can rename the class
 public sealed class Demand : StateMachine<ItemAdded, long>, IProjection<ItemAdded>, IAnswers<CartsWith, long>
 {
+    // Only the leader runs Apply, and the other nodes store its changes. So a release may change the logic.
+    protected override bool RunsOnce => true;
+
     private StateDictionary<string, long> Carts => Dictionary<string, long>("carts");
 
     public ItemAdded? CommandOf(EventEnvelope envelope) => envelope.Event as ItemAdded;

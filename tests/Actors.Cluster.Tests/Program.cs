@@ -29,6 +29,9 @@ internal static class Program
             case ["backed-up-shop", var file]:
                 await BackedUpShop.RunAsync(file);
                 return 0;
+            case ["till", var release, .. var arguments]:
+                await TillProgram.RunAsync(Enum.Parse<TillRelease>(release), arguments);
+                return 0;
             case ["bank", var node, var folder, var port, .. var rest]:     // until the test ends
                 var bank = BankNode.RunAsync(node, folder, Number(port)!.Value, restores: rest is ["--restore"]);
                 await await Task.WhenAny(bank, Task.Run(Console.In.ReadToEnd));

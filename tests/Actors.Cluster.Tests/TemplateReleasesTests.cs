@@ -15,7 +15,7 @@ public sealed partial class PackageTests
         var backups = _scratch.File("backups").Escaped();
         using var shop = new TemplateCluster($"backup.to = \"{backups}\"");
         (string Id, int Before, int After) backup = default;
-        await WithLogsAsync(shop, async () =>
+        await shop.WithLogsAsync(output, async () =>
         {
             await shop.StartAsync(first, 1, 2, 3);
             var releasing = ReleaseAsync();
@@ -27,7 +27,7 @@ public sealed partial class PackageTests
         foreach (var release in (string[])[second, third])
         {
             using var restored = new TemplateCluster($"restore-from = \"{backups}\", restore-backup = \"{backup.Id}\"");
-            await WithLogsAsync(restored, async () =>
+            await restored.WithLogsAsync(output, async () =>
             {
                 await restored.StartAsync(release, 1, 2, 3);
                 Assert.InRange(await restored.CountAsync(), backup.Before, backup.After + 1);
@@ -57,20 +57,6 @@ public sealed partial class PackageTests
             await shop.StopAsync(1);
             Assert.DoesNotContain("retired", (await shop.RunAsync("status").SucceedsAsync()).Error, StringComparison.Ordinal);
             await shop.RunAsync("backup --all").SucceedsAsync();
-        }
-    }
-
-    private async Task WithLogsAsync(TemplateCluster cluster, Func<Task> test)
-    {
-        try
-        {
-            await test();
-            cluster.Kill();
-        }
-        catch
-        {
-            output.WriteLine($"{await cluster.RunAsync("status")}\n{cluster.Logs}");
-            throw;
         }
     }
 

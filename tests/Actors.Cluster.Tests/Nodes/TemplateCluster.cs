@@ -16,6 +16,9 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     /// <summary>The carts from 0 to below this number are confirmed.</summary>
     public int Carts => Volatile.Read(ref _carts);
 
+    /// <summary>The first arguments of each later start, for another program that is configured like the template.</summary>
+    public IReadOnlyList<string> Arguments { get; set; } = [];
+
     public string Logs => string.Join('\n', _nodes.SelectMany(node => node.Value.Log.Split('\n').Select(line => $"n{node.Key} {line}")));
 
     public async Task StartAsync(string program, params int[] nodes)
@@ -23,7 +26,7 @@ internal sealed class TemplateCluster(string settings) : IDisposable
         foreach (var node in nodes)
         {
             var process = _nodes.GetValueOrDefault(node) ?? Configure(node);
-            process.CommandLine = [NodeProgram.DotNet, "exec", program, "--contentRoot", Path.GetDirectoryName(program)!];
+            process.CommandLine = [NodeProgram.DotNet, "exec", program, .. Arguments, "--contentRoot", Path.GetDirectoryName(program)!];
             process.Start();
         }
 
@@ -42,11 +45,20 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     {
         foreach (var node in nodes)
         {
-            await RealCluster.UntilAsync($"n{node} can stop", () => TryAsync(ApiOf(node), HttpMethod.Get, "/healthz/can-stop"));
-            await StopAsync(node);
+            await StopWhenSafeAsync(node);
             await StartAsync(program, node);
         }
     }
+
+    /// <summary>Starts a node again with an empty data folder.</summary>
+    public async Task ReplaceAsync(string program, int node)
+    {
+        await StopWhenSafeAsync(node);
+        Directory.Delete(_folder.File($"n{node}"), recursive: true);
+        await StartAsync(program, node);
+    }
+
+    public string UrlOf(int node) => $"http://127.0.0.1:{PortOf(node) + 2}";
 
     public Task<CommandResult> RunAsync(string line) => NodeProgram.RunAsync(_folder.Path, [.. line.Split(' '), "--at", ApiOf(2)]);
 
@@ -77,12 +89,33 @@ internal sealed class TemplateCluster(string settings) : IDisposable
         async Task<int> DemandAsync() => (await GetAsync("/demand/tea")).GetProperty("carts").GetInt32();
     }
 
+    /// <summary>Runs a test, and then kills the nodes. A failure prints the status and the logs.</summary>
+    public async Task WithLogsAsync(ITestOutputHelper output, Func<Task> test)
+    {
+        try
+        {
+            await test();
+            Kill();
+        }
+        catch
+        {
+            output.WriteLine($"{await RunAsync("status")}\n{Logs}");
+            throw;
+        }
+    }
+
     public void Kill() => _nodes.Values.Where(node => node.IsRunning).ToList().ForEach(node => node.Kill());
 
     public void Dispose()
     {
         _nodes.Values.ToList().ForEach(node => node.Dispose());
         _folder.Dispose();
+    }
+
+    private async Task StopWhenSafeAsync(int node)
+    {
+        await RealCluster.UntilAsync($"n{node} can stop", () => TryAsync(ApiOf(node), HttpMethod.Get, "/healthz/can-stop"));
+        await StopAsync(node);
     }
 
     private async Task<JsonElement> GetAsync(string path) =>
@@ -113,6 +146,4 @@ internal sealed class TemplateCluster(string settings) : IDisposable
     private int PortOf(int node) => _port + (PortsPerNode * (node - 1));
 
     private string ApiOf(int node) => $"http://127.0.0.1:{PortOf(node) + 1}";
-
-    private string UrlOf(int node) => $"http://127.0.0.1:{PortOf(node) + 2}";
 }

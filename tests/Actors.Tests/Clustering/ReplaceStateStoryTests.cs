@@ -59,6 +59,22 @@ public sealed class ReplaceStateStoryTests : BackupStory
     }
 
     [Theory]
+    [MemberData(nameof(Groups))]
+    public void A_wrong_replica_that_was_down_meanwhile_gets_the_right_state_when_it_is_back(string group)
+    {
+        BeginWith(group);
+        Diverge("n2");
+        Cluster["n3"].Stop();
+        Cluster.Wait(10);
+
+        Assert.True(UnderLoad(Replace("n1", "n2")).Agree);
+        Cluster["n3"].Start();
+        Cluster.Wait(15);
+
+        ShouldBeRepaired();
+    }
+
+    [Theory]
     [MemberData(nameof(Seeds))]
     public void A_crash_leaves_the_old_or_the_new_state_and_loses_no_confirmed_write(int seed)
     {

@@ -492,6 +492,22 @@ public sealed class PrimaryBackupStoryTests
     }
 
     [Fact]
+    public void A_hand_over_fails_no_request_while_the_voters_wait_for_their_disks()
+    {
+        using var story = new Story(3).Begin();
+        var successor = story.Backup;
+        story.Ended(story.Increment(successor, "n"));
+        foreach (var voter in story.Settings.InitialMembers.Except([successor]))
+            story.Node(voter).Disk.Stall(Ms(200));
+
+        Assert.Equal("", story.Transfer(successor, successor));
+        story.Simulation.RunFor(Ms(130));
+
+        Assert.Equal(Outcome.Ok, story.Ended(story.Increment(successor, "n")).Outcome);
+        Assert.Equal(successor, story.Primary);
+    }
+
+    [Fact]
     public void A_hand_over_to_a_missing_node_is_refused()
     {
         using var story = new Story(3).Begin();

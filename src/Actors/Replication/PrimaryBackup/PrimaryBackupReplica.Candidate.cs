@@ -109,7 +109,11 @@ internal sealed partial class PrimaryBackupReplica
 
     /// <summary>True when this replica cannot reach a quorum, as far as it knows. Then no replica on its side of a partition can serve.</summary>
     protected override bool IsCutOff => _quorumLost
-        || (_role is ReplicaRole.Candidate && Now - _candidacy.Since > 2 * _settings.HeartbeatInterval && !_views.IsQuorum(m => IsOwn(m) || _candidacy.HasReached(SeatOf(m))));
+        || (_role is ReplicaRole.Candidate && AnswersAreDue && !_views.IsQuorum(m => IsOwn(m) || _candidacy.HasReached(SeatOf(m))));
+
+    // A hand-over has no pre-vote. So its first answers are votes, which wait for the disks of the voters.
+    private bool AnswersAreDue =>
+        Now - _candidacy.Since > (_candidacy.IsPreVote ? 2 * _settings.HeartbeatInterval : _candidacy.ElectAfter);
 
     private void OnVote(Vote m)
     {

@@ -115,6 +115,9 @@ public sealed record ReplicaStatus(
 
     internal Execution Execution { get; init; }
 
+    /// <summary>The revision after the replica's last start or state transfer. It makes no check up to there. 0 from older nodes.</summary>
+    internal long RecoveredRevision { get; init; }
+
     /// <summary>The group's <see cref="GroupLevel"/>. Null without a working replica, and from an older version.</summary>
     internal int? Level { get; init; }
 

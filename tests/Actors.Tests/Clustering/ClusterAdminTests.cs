@@ -26,6 +26,22 @@ public sealed class ClusterAdminTests
     });
 
     [Fact]
+    public Task Verify_does_not_wait_for_a_replica_that_has_restarted_after_the_check() => WithCluster(cluster =>
+    {
+        var simulation = cluster.Simulation;
+        simulation.Network.Drops = (_, message) => message is StatusReply { Status.Check: not null } m && m.Status.Node == Names[2];
+        var verify = cluster.Admin.VerifyAsync(Group);
+        simulation.RunFor(TimeSpan.FromSeconds(1));
+        cluster.Await(cluster.Admin.JoinAsync(Group, Names[3]));        // its entry makes the commit of the check durable
+        simulation.Node(Names[2]).Crash();
+        simulation.Node(Names[2]).Restart();
+        simulation.RunFor(Settled);
+
+        Assert.True(verify.IsCompleted);
+        Assert.Null(cluster.Await(verify).Replicas.Single(replica => replica.Node == Names[2]).Check);
+    });
+
+    [Fact]
     public Task A_failure_says_whether_the_request_was_refused_or_may_be_repeated() => WithCluster(cluster =>
     {
         cluster.Fails(Outcome.Failed, "n4", cluster.Admin.HandOverAsync(Group, Names[3]));

@@ -14,6 +14,7 @@ internal static class StatusLabels
     private const string Level = "actors.level";
     private const string HighestLevel = "actors.highest-level";
     private const string HighestMachineLevel = "actors.highest-machine-level";
+    private const string RecoveredRevision = "actors.recovered-revision";
 
     /// <summary>The labels of the node, followed by the fields.</summary>
     public static List<KeyValuePair<string, string>> Pack(ReplicaStatus status)
@@ -30,9 +31,10 @@ internal static class StatusLabels
         Add(Level, status.Level);
         Add(HighestLevel, status.HighestLevel);
         Add(HighestMachineLevel, status.HighestMachineLevel);
+        Add(RecoveredRevision, status.RecoveredRevision == 0 ? null : status.RecoveredRevision);
         return labels;
 
-        void Add(string name, int? value)
+        void Add(string name, long? value)
         {
             if (value is { } number)
                 labels.Add(new(name, number.ToString(CultureInfo.InvariantCulture)));
@@ -54,13 +56,16 @@ internal static class StatusLabels
             Level = Take(Level),
             HighestLevel = Take(HighestLevel) ?? status.HighestLevel,
             HighestMachineLevel = Take(HighestMachineLevel) ?? highestOfOutsider,
+            RecoveredRevision = TakeLong(RecoveredRevision) ?? 0,
             Labels = labels,
         };
 
-        int? Take(string name)
+        int? Take(string name) => TakeLong(name) is <= int.MaxValue and var number ? (int?)number : null;
+
+        long? TakeLong(string name)
         {
             labels.Remove(name, out var text);
-            return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+            return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
         }
     }
 

@@ -104,12 +104,15 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var all = await group.StatusAsync(TimeSpan.FromMilliseconds(500)).ConfigureAwait(false);
             List<ReplicaStatus> replicas = [.. all.Where(r => r.Role is not ReplicaRole.Outside)];
             var isComplete = replicas.SelectMany(r => r.Members.Concat(r.Learners)).All(node => replicas.Any(r => r.Node == node));
-            var haveLooked = replicas.All(r => r.Role is ReplicaRole.OutOfService or ReplicaRole.Joining || r.Check?.Index >= index);
+            var haveLooked = replicas.All(r => r.Check?.Index >= index || CannotCheck(r, index));
             var elapsed = Time.GetElapsedTime(start);
             if ((haveLooked && (isComplete || elapsed > AbsenceLimit)) || elapsed > timeout)
                 return await EndAlarmIfEqualAsync(new GroupCheck(index, replicas), cancellation).ConfigureAwait(false);
         }
     }
+
+    private static bool CannotCheck(ReplicaStatus replica, long index) =>
+        replica.Role is ReplicaRole.OutOfService or ReplicaRole.Joining || replica.RecoveredRevision >= index;
 
     // Running hashes stay different after the keys have been overwritten alike.
     private async Task<GroupCheck> EndAlarmIfEqualAsync(GroupCheck check, CancellationToken cancellation)

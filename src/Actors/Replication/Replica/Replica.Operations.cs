@@ -8,6 +8,7 @@ internal abstract partial class Replica
     private readonly List<Freeze> _freezes = [];    // requests for a state that wait until this replica has applied enough
     private CheckPoint? _checkPoint;                // a check that waits until the log is durable up to its position
     private ReplicaCheck? _check;                   // the result of the last check
+    private long _recoveredRevision;
 
     private void OnFreeze(Freeze m)
     {

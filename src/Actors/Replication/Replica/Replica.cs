@@ -218,6 +218,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _calls.AppliedIndex = _commit;
         InvariantViolation.Require(commit <= _log.Last.Index, $"entries up to {commit} were committed here, the log ends at {_log.Last}");
         CommitUpTo(commit);
+        _recoveredRevision = _applier.Revision;
         if (OwesCut)
             CutLog();
         EraseWhenDue();
@@ -434,6 +435,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         HighestMachineLevel = _wanted.MachineLevel,
         Execution = Execution,
         Check = _check,
+        RecoveredRevision = _recoveredRevision,
         Divergence = string.Join("; ", _divergences.Present.Select(each => each.Line)),
         LastEpoch = _log.Last.Epoch,
         Losses = _losses,

@@ -21,11 +21,11 @@ internal sealed class LotteryClients(Simulation simulation, string key)
     public int Answers => _confirmed.Count + _refused.Count;
 
     /// <param name="hasToken">True for a command that is submitted more than once.</param>
-    public async Task SubmitAsync(TypedGroup<int, Ticket> lottery, int id, bool hasToken)
+    public async Task SubmitAsync(TypedGroup<int, Ticket> lottery, int id, bool hasToken, TimeSpan? timeout = null)
     {
         try
         {
-            var ticket = await lottery.SubmitAsync(id, hasToken ? $"{id}" : null).ConfigureAwait(false);
+            var ticket = await lottery.SubmitAsync(id, hasToken ? $"{id}" : null, timeout).ConfigureAwait(false);
             var isNew = _confirmed.Add(ticket);
             if (!isNew && ticket.Receipt > 0)
                 simulation.Reached(Repeated);

@@ -100,6 +100,8 @@ internal sealed class RunOnceSwarm : WholeNodeSwarm
         Work(_switches ? Duration / 2 : Duration);
         Heal();
         AwaitWhole();
+        if (_shape is Shape.Group)
+            ReplaceEntriesOfLeader();
         Any(_cluster.Members).StartEmpty();
         if (_switches)
             _simulation.Reached(WipedAfterSwitch);
@@ -108,6 +110,25 @@ internal sealed class RunOnceSwarm : WholeNodeSwarm
         CheckLotteries();
         CheckReplicas();
         RequireNoThrow();
+    }
+
+    /// <summary>A leader loses some entries, and leads again. Under load, the real state would overtake its look-ahead by then.</summary>
+    private void ReplaceEntriesOfLeader()
+    {
+        if (ReplicaStatus.LeaderIn(Ask(node => node.Admin.StatusAsync(Group))) is not { Node: var name })
+            return;
+        var (leader, clients) = (_cluster[name.Value].Node, _clients[0]);
+        var isolation = _simulation.Network.Isolate(name);
+        for (var left = 2 + _random.Next(4); left > 0; left--)
+            leader.Jobs.Start("submit", _ => clients.SubmitAsync(LotteryAt(leader, clients), ++_ids, hasToken: false, Seconds(0.1, 0.5)));
+        _simulation.RunFor(Seconds(2, 3));
+        isolation.End();
+        AwaitWhole();
+        Start(node => node.Admin.HandOverAsync(Group, name));
+        _simulation.RunFor(Seconds(0.5, 1));
+        Submit();
+        _simulation.RunFor(Seconds(0.1, 0.5));
+        AwaitWhole();
     }
 
     private void AwaitWhole() => _cluster.Require("The Cluster Becomes Whole", new ClusterHealth(_cluster).Weakness);

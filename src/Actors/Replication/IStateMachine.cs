@@ -134,6 +134,9 @@ public abstract class ApplyContext
     /// <summary>Null while every replica runs the application.</summary>
     internal virtual CallRecord? Record => null;
 
+    /// <summary>True when the group's own state machine has not opted in to running once.</summary>
+    internal virtual bool RunsEverywhere => false;
+
     /// <summary>The number of messages in the group's backlog.</summary>
     internal virtual long WaitingMessages => 0;
 

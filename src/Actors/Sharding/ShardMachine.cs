@@ -200,6 +200,8 @@ internal sealed partial class ShardMachine(
 
         internal override CallRecord? Record => outer.Record;
 
+        internal override bool RunsEverywhere => outer.RunsEverywhere;
+
         internal override long WaitingMessages => outer.WaitingMessages;
 
         internal override UInt128 UniqueId => outer.UniqueId;

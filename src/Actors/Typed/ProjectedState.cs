@@ -70,7 +70,7 @@ internal static class ProjectedState
                 return offset;
             case ProjectStep.Commit:
                 slices.Put(slice, [.. Cells.BytesOf(number + 1), .. reader.Block().Span]);
-                var origin = CallGuard.Hash(row.AsSpan(fence.Length), slice[0]);        // each try begins at the same offset
+                var origin = CallGuard.Hash(row.AsSpan(fence.Length), slice[0]);        // only the offset is the same in each try
                 while (reader.Remaining > 0)
                     call.Run(origin, reader.Block().Span, apply);
                 return [];

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Json;
 using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Typed.Messaging;
@@ -47,6 +48,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         ArgumentNullException.ThrowIfNull(context);
+
+        // A refusal would split the replicas during a roll-out.
+        var isWrapped = RunsOnce && context.RunsEverywhere;
+        InvariantViolation.Require(!isWrapped, $"{GetType().Name} cannot run once inside another state machine: add the class itself");
         Call.Begin(context.State, context);
         reply.Write(Answer(command));
     }
@@ -115,6 +120,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         Apply(command);
     }
 
+    // A command's own constructor may throw. No roll-out cures that, so a class that runs once does not wait for one.
+    private bool MeansUnreadable(Exception e) =>
+        Call.IsRecorded && Call.Codec is LosslessJson ? e is JsonException or NotSupportedException : e is not OutOfMemoryException;
+
     private bool TryRead(ReadOnlySpan<byte> bytes, out TCommand command, out Exception? cause)
     {
         cause = null;
@@ -123,7 +132,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
             command = Call.Codec.Decode<TCommand>(bytes);
             return command is not null;
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (MeansUnreadable(e))
         {
             command = default!;
             cause = e;

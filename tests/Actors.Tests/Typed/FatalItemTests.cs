@@ -54,7 +54,7 @@ public sealed class FatalItemTests : DeskStory
     }
 
     [Fact]
-    public void The_batch_of_a_projection_is_blamed_although_each_try_has_another_fence()
+    public void The_batch_of_a_projection_is_blamed_although_each_try_has_another_fence_and_other_bytes()
     {
         _ = CommitAsync(1);
         Supervise();
@@ -71,7 +71,7 @@ public sealed class FatalItemTests : DeskStory
             var commit = ProjectedState.Begin(ProjectStep.Commit, fence);
             commit.Text($"offset{number}");
             commit.Text("\"harmless\"");
-            commit.Text("\"fatal\"");
+            commit.Text("\"fatal\"".PadRight(10 + (int)number));
             return Target("desk").SubmitAsync(commit.Memory);
         }
     }

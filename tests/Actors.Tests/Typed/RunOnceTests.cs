@@ -1,3 +1,4 @@
+using System.Buffers;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
@@ -181,7 +182,41 @@ public sealed class RunOnceTests : DeskStory
         Assert.Equal(7, Cluster.Await(waiting));
     }
 
+    [Fact]
+    public void A_command_that_its_own_constructor_refuses_does_not_wait()
+    {
+        Begin(_ => SettingsOf(() => new Echo<Amount>()));
+
+        var refusal = RefusalOf(new TypedGroup<Dictionary<string, int>, Amount>(Target("desk")).SubmitAsync(new() { ["Euros"] = -1 }));
+
+        Assert.Equal(Outcome.Failed, refusal.Outcome);
+        Assert.EndsWith("no debts", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_class_inside_another_state_machine_does_not_run_on_every_replica()
+    {
+        var group = new ShardingTests.AppliedGroup(new Wrapper(new Desk(Numbered)));
+
+        var fault = Assert.Throws<InvariantViolation>(() => { _ = group.SubmitAsync((byte[])[1, .. "\"x\""u8]); });
+
+        Assert.Equal("Desk cannot run once inside another state machine: add the class itself", fault.Message);
+    }
+
     private string Numbered(string word) => $"{word}{++_runs}";
+
+    private sealed record Amount(int Euros)
+    {
+        public int Euros { get; } = Euros >= 0 ? Euros : throw new ArithmeticException("no debts");
+    }
+
+    private sealed class Wrapper(IStateMachine inner) : IStateMachine
+    {
+        public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) =>
+            inner.Apply(command, context, reply);
+
+        public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply) => inner.Query(query, state, reply);
+    }
 
     private sealed class Echo<T> : StateMachine<T, T>
     {

@@ -68,6 +68,17 @@ public sealed class RunningCallsTests : IDisposable
     }
 
     [Fact]
+    public void Quick_calls_for_the_same_item_are_no_hang()
+    {
+        for (var tick = 0; tick < 5; tick++)
+        {
+            var slot = _calls.Enter(First, "first");
+            Assert.Null(_calls.FindHang(ticks: 1));
+            _calls.Exit(slot);
+        }
+    }
+
+    [Fact]
     public void Blame_needs_two_different_nodes_survives_a_restart_and_ends_after_an_hour()
     {
         var space = new StateSpace(new InMemoryStore(), Entries.Keys.State(0));

@@ -33,7 +33,7 @@ internal sealed class ReplicatedLog
 
     private readonly IStore _store;
     private readonly GroupKeys _keys;
-    private readonly Queue<(long Ticket, long UpTo)> _inFlight = new();
+    private readonly Queue<(long Ticket, long UpTo, long Base)> _inFlight = new();
     private WriteSet _writes = new();
 
     // The newest entries, oldest first. Entries that are not durable stay in the cache, because the store cannot return them yet.
@@ -61,10 +61,14 @@ internal sealed class ReplicatedLog
         BytesLimit = limitBytes;
         if (store.Get(Table.Meta, keys.Base) is { } start)
             Base = LogBase.Decode(start);
+        DurableBase = Base.Position.Index;
     }
 
     /// <summary>The entry before the first one.</summary>
     public LogBase Base { get; private set; }
+
+    /// <summary>No crash brings the entries up to this index back.</summary>
+    public long DurableBase { get; private set; }
 
     /// <summary>The position of the last entry.</summary>
     public LogPosition Last { get; private set; }
@@ -212,7 +216,7 @@ internal sealed class ReplicatedLog
     {
         var writes = _writes;
         _writes = new WriteSet(writes.Count);       // the next batch is usually as large
-        _inFlight.Enqueue((ticket, Last.Index));
+        _inFlight.Enqueue((ticket, Last.Index, Base.Position.Index));
         return writes;
     }
 
@@ -221,7 +225,7 @@ internal sealed class ReplicatedLog
     {
         while (_inFlight.TryPeek(out var write) && write.Ticket <= ticket)
         {
-            _inFlight.Dequeue();
+            DurableBase = _inFlight.Dequeue().Base;
             Durable = Math.Max(Durable, Math.Min(write.UpTo, Last.Index));
         }
 
@@ -376,8 +380,8 @@ internal sealed class ReplicatedLog
         // Writes that are on their way contain removed entries. Their completion does not make the new entries durable.
         for (var i = _inFlight.Count; i > 0; i--)
         {
-            var (ticket, upTo) = _inFlight.Dequeue();
-            _inFlight.Enqueue((ticket, Math.Min(upTo, before.Index)));
+            var (ticket, upTo, start) = _inFlight.Dequeue();
+            _inFlight.Enqueue((ticket, Math.Min(upTo, before.Index), start));
         }
     }
 

@@ -17,7 +17,7 @@ internal abstract partial class Replica
         {
             if (_applier.OnceFrom == 0)
                 return _lookAhead is null ? Execution.Everywhere : Execution.AwaitsSwitch;
-            return _log.Base.Position.Index < _applier.OnceFrom ? Execution.Switching : Execution.Once;
+            return _log.DurableBase < _applier.OnceFrom ? Execution.Switching : Execution.Once;
         }
     }
 

@@ -24,11 +24,11 @@ internal sealed class CallGuard(RunningCalls calls, Applier applier, Type machin
 
     public byte[] Run(in ApplicationCall call, ReadOnlySpan<byte> shardKey)
     {
-        var mark = new CallMark(_group, Hash(call.Input, Hash(shardKey, _build ^ (call.Origin ?? _request))));
+        var mark = new CallMark(_group, Hash(shardKey, _build ^ (call.Origin ?? _request)));
         if (applier.Strikes.VictimsOf(mark.Item, _timestamp) is { } nodes)
             throw new BlamedException($"it has killed or hung {nodes} in the state machine {machine.Name}: deploy corrected code");
         if (calls.WasFatal(mark))
-            throw new NotNowException("it was running when the leader's last process ended: try again in a few seconds");
+            throw new NotNowException("it was running when the leader's last process ended, and may have caused that");
         var slot = calls.Enter(mark, _caller);
         try
         {

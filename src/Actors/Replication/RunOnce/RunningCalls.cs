@@ -27,7 +27,7 @@ internal sealed class RunningCalls : IDisposable
 
     private readonly Lazy<MemoryMappedViewAccessor> _file;
     private readonly string?[] _callers = new string?[Slots];       // null for a free slot
-    private readonly (CallMark Mark, int Ticks)[] _seen = new (CallMark, int)[Slots];
+    private readonly int[] _ticks = new int[Slots];     // since the call began
     private readonly ConcurrentDictionary<CallMark, int> _fatal = [];       // with their slots
     private readonly HashSet<CallMark> _suspects = [];      // the last process ended in several calls, so these must run alone
     private readonly ReaderWriterLockSlim _isolation = new();
@@ -71,6 +71,7 @@ internal sealed class RunningCalls : IDisposable
         {
             if (Interlocked.CompareExchange(ref _callers[slot], caller, null) is not null)
                 continue;
+            Volatile.Write(ref _ticks[slot], 0);
             _file.Value.Write(slot * SlotBytes, ref mark);
             SetState(slot, SlotState.Running);
             return slot;
@@ -99,13 +100,11 @@ internal sealed class RunningCalls : IDisposable
         string? hung = null;
         for (var slot = 0; slot < Slots; slot++)
         {
-            var isRunning = StateOf(slot) is SlotState.Running;
-            var mark = isRunning ? MarkOf(slot) : default;
-            _seen[slot] = (mark, isRunning && mark == _seen[slot].Mark ? _seen[slot].Ticks + 1 : 0);
-            if (_seen[slot].Ticks < ticks)
+            var caller = Volatile.Read(ref _callers[slot]);
+            if (caller is null || StateOf(slot) is not SlotState.Running || Interlocked.Increment(ref _ticks[slot]) <= ticks)
                 continue;
             SetState(slot, SlotState.Hung);
-            hung ??= _callers[slot];
+            hung ??= caller;
         }
 
         return hung;

@@ -612,6 +612,8 @@ internal sealed class Applier
 
         internal override CallRecord? Record => applier.OnceFrom > 0 ? applier._record : null;
 
+        internal override bool RunsEverywhere => applier._machine is not IMayRunOnce { RunsOnce: true };
+
         internal override long WaitingMessages => applier.Backlog!.CountOf(BacklogList.Messages);
 
         internal override UInt128 UniqueId => applier.Hash ^ XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(applier.Group.Value), Index);

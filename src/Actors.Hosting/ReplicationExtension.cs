@@ -199,9 +199,11 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         Client = Settings.Client,
         Backups = Settings.Backups,
         ReplaceAfter = Settings.ReplaceAfter,
-        Environment = replicas => store is RocksDbStore files
-            ? replicas with { LevelBegins = files.LevelBegins, Reclaimer = files.Reclaimer, Labels = _labels, RunningCalls = calls }
-            : replicas with { Labels = _labels },
+        Environment = replicas =>
+        {
+            var hosted = replicas with { Labels = _labels, RunningCalls = calls, CallTimeout = Settings.CallTimeout };
+            return store is RocksDbStore files ? hosted with { LevelBegins = files.LevelBegins, Reclaimer = files.Reclaimer } : hosted;
+        },
     };
 
     // .NET cannot stop a thread, and an orderly stop would wait for it.

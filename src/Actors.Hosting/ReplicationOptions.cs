@@ -58,7 +58,7 @@ public sealed partial class ReplicationOptions
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The process ends when a state machine that runs once spends this long on one item. Default 30 s; at least 1 s.</summary>
-    public TimeSpan CallTimeout { get; set; } = TimeSpan.FromSeconds(30);
+    public TimeSpan CallTimeout { get; set; } = RunningCalls.DefaultTimeout;
 
     /// <summary>For trials on one machine: how long a message to a node in another region takes. Zero by default.</summary>
     public TimeSpan RegionDelay { get; set; }

@@ -48,6 +48,9 @@ public sealed record ReplicationEnvironment
 
     internal ReplicaCondition DiskCondition => DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
 
+    /// <summary>The longest call of a state machine that runs once.</summary>
+    internal TimeSpan CallTimeout { get; init; } = RunningCalls.DefaultTimeout;
+
     /// <summary>Null for a node without a process of its own.</summary>
     internal RunningCalls? RunningCalls { get; init; }
 

@@ -12,7 +12,7 @@ public sealed class KeepAliveTests
     {
         var clock = new HandClock();
         var timers = new Queue<Action>();
-        var keepAlive = new KeepAlive(clock, TimeSpan.FromSeconds(1), timers.Enqueue);
+        var keepAlive = new KeepAlive(clock, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), timers.Enqueue);
         for (var round = 0; round < 2; round++)
         {
             var signals = 0;

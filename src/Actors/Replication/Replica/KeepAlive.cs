@@ -7,12 +7,10 @@ namespace Actors.Replication;
 internal sealed record Busy(GroupId Group, Epoch Epoch, MemberId From) : ReplicaMessage(Group, Epoch, From);
 
 /// <summary>Sends signs of life from another thread, while one message keeps a replica from its heartbeats.</summary>
+/// <param name="limit">After so long the work may hang, and the group should go on without this replica.</param>
 /// <param name="schedule">Runs an action on another thread after <paramref name="interval"/>.</param>
-internal sealed class KeepAlive(IClock clock, TimeSpan interval, Action<Action> schedule)
+internal sealed class KeepAlive(IClock clock, TimeSpan interval, TimeSpan limit, Action<Action> schedule)
 {
-    /// <summary>After so long the work may hang, and the group should go on without this replica.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
-
     private readonly Lock _gate = new();
     private Action? _signal;
     private TimeSpan _beganAt;
@@ -55,7 +53,7 @@ internal sealed class KeepAlive(IClock clock, TimeSpan interval, Action<Action> 
         Action? signal;
         lock (_gate)
         {
-            _isScheduled = IsWorking && clock.Elapsed - _beganAt < Limit;
+            _isScheduled = IsWorking && clock.Elapsed - _beganAt < limit;
             if (!_isScheduled)
                 return;
             schedule(Tick);

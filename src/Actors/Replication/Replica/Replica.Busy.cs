@@ -9,6 +9,9 @@ internal abstract partial class Replica
 {
     private readonly KeepAlive? _keepAlive;
 
+    // A shorter time would let a slow item depose each leader without ever being blamed.
+    private TimeSpan LongestWork => _environment.CallTimeout + WatchdogTick.Interval;
+
     /// <summary>The replica that sends entries to this one is alive. Its log may have grown meanwhile.</summary>
     protected abstract void OnSourceBusy();
 
@@ -19,7 +22,7 @@ internal abstract partial class Replica
             return null;
         var scheduler = Context.System.Scheduler.Advanced;
         var interval = _settings.HeartbeatInterval;
-        return new KeepAlive(_environment.Clock, interval, tick => scheduler.ScheduleOnce(interval, tick));
+        return new KeepAlive(_environment.Clock, interval, LongestWork, tick => scheduler.ScheduleOnce(interval, tick));
     }
 
     /// <summary>The rest of the present message may take long.</summary>
@@ -38,6 +41,8 @@ internal abstract partial class Replica
         var view = View;
         return () =>
         {
+            if (_environment.DiskWatch is { IsStuck: true })
+                return;
             foreach (var node in view?.Nodes.Where(node => node != _environment.Node) ?? [])
                 _environment.Peers.Replica(node, _settings.Id).Tell(busy, ActorRefs.NoSender);
         };
@@ -63,5 +68,5 @@ internal abstract partial class Replica
     }
 
     private TimeSpan LongestPauseSince(TimeSpan time) =>
-        (2 * _settings.ElectionTimeout) + (_keepAlive?.HasWorkedLongSince(time) is true ? KeepAlive.Limit : TimeSpan.Zero);
+        (2 * _settings.ElectionTimeout) + (_keepAlive?.HasWorkedLongSince(time) is true ? LongestWork : TimeSpan.Zero);
 }

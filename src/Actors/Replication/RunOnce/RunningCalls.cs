@@ -21,6 +21,8 @@ internal sealed class RunningCalls : IDisposable
 {
     public const string FileName = "calls";
 
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+
     private const int Slots = 256;
     private const int SlotBytes = 32;
     private const int StateAt = 16;

@@ -29,6 +29,9 @@ internal static class Program
             case ["backed-up-shop", var file]:
                 await BackedUpShop.RunAsync(file);
                 return 0;
+            case ["fuse", .. var arguments]:
+                await FuseProgram.RunAsync(arguments);
+                return 0;
             case ["till", var release, .. var arguments]:
                 await TillProgram.RunAsync(Enum.Parse<TillRelease>(release), arguments);
                 return 0;

@@ -30,6 +30,27 @@ internal sealed class TemplateCluster(string settings) : IDisposable
             process.Start();
         }
 
+        await AwaitHealthAsync(nodes);
+    }
+
+    /// <summary>Starts each process again when it has ended. Returns the number of these starts.</summary>
+    public async Task<int> SuperviseAsync(Task until)
+    {
+        var restarts = 0;
+        for (; !until.IsCompleted; await Task.Delay(200))
+        {
+            foreach (var node in _nodes.Values.Where(node => !node.IsRunning))
+            {
+                node.Start();
+                restarts++;
+            }
+        }
+
+        return restarts;
+    }
+
+    public async Task AwaitHealthAsync(params int[] nodes)
+    {
         foreach (var node in nodes)
             await RealCluster.UntilAsync($"n{node} is healthy", () => TryAsync(UrlOf(node), HttpMethod.Get, "/healthz"));
     }

@@ -1,11 +1,6 @@
-using Actors.Hosting;
-using Actors.Hosting.Configuration;
-using Actors.Hosting.Http;
 using Actors.Typed;
-using Akka.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Actors.Cluster.Tests;
 
@@ -48,21 +43,11 @@ internal static class TillProgram
 {
     public static async Task RunAsync(TillRelease release, string[] arguments)
     {
-        var builder = WebApplication.CreateSlimBuilder(arguments);
-        builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.None)
-            .AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
-        builder.Services.AddHealthChecks();
-        builder.Services.AddReplication().AddAkka("shop", (akka, services) => akka
-            .WithHostLogging(services.GetRequiredService<ILoggerFactory>())
-            .WithReplicatedNode(ConfigFile.Load(builder.Configuration["ACTORS_CONFIG"]!), options =>
-            {
-                options.AddGroup<Till, int, Receipt>("main", () => new Till(release));
-                options.AddKeyspace<Till, int, Receipt>("branches", () => new Till(release), keyspace => keyspace with { Shards = 2 });
-            })
-            .WithReplicationApi());
-
-        await using var app = builder.Build();
-        app.MapHealthChecks("/healthz");
+        await using var app = WebProgram.Build(arguments, options =>
+        {
+            options.AddGroup<Till, int, Receipt>("main", () => new Till(release));
+            options.AddKeyspace<Till, int, Receipt>("branches", () => new Till(release), keyspace => keyspace with { Shards = 2 });
+        });
         app.MapPost("/tills/{name}", (string name) => TillOf(name).SubmitAsync(1));
         app.MapGet("/tills/{name}", (string name) => TillOf(name).QueryAsync(new AllReceipts()));
         await app.RunAsync();

@@ -95,6 +95,19 @@ public sealed class ProjectionTests : ProjectionNode
     }
 
     [Fact]
+    public async Task A_blamed_event_stops_its_slice_and_is_not_skipped()
+    {
+        More = akka => akka.WithProjection<Blamed>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
+        await StartAsync();
+        await WriteAsync("a", 1, 3);
+
+        var stopped = await SliceAsync(slice => slice.State is ProjectionState.Stopped);
+
+        Assert.EndsWith("or a later event of its batch, is parked: it has killed two nodes", stopped.Error, StringComparison.Ordinal);
+        Assert.Equal(0, stopped.Skipped);
+    }
+
+    [Fact]
     public async Task Refused_unreadable_and_oversized_events_are_skipped_but_one_above_the_level_waits()
     {
         More = akka => akka.WithProjection<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
@@ -198,6 +211,15 @@ public sealed class ProjectionTests : ProjectionNode
                 throw new CommandRejectedException("it is bad, or has come before");
             return texts.Count;
         }
+    }
+
+    private sealed class Blamed : StateMachine<string, long>, IProjection<string>
+    {
+        protected override bool RunsOnce => true;
+
+        public string? CommandOf(EventEnvelope envelope) => envelope.Event as string;
+
+        protected override long Apply(string command) => throw new BlamedException("it has killed two nodes");
     }
 
     private sealed class Inbox

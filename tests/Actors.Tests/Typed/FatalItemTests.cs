@@ -1,4 +1,3 @@
-using Actors.Clustering;
 using Actors.Replication;
 using Actors.Tests.ClusteringTests;
 using Actors.Tests.StorageTests;

@@ -1,0 +1,34 @@
+using Actors.Typed;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>A web application with timers that overflow the stack or hang. It counts all other commands.</summary>
+internal static class FuseProgram
+{
+    public static async Task RunAsync(string[] arguments)
+    {
+        await using var app = WebProgram.Build(arguments, options => options.AddKeyspace<Fuse, string, long>("fuses"));
+        app.MapPost("/{command}", (string command) =>
+            app.Services.GetRequiredService<TypedKeyspace<string, long>>().Of("f1").SubmitAsync(command));
+        await app.RunAsync();
+    }
+
+    private sealed class Fuse : MessagingStateMachine<string, long>
+    {
+        protected override bool RunsOnce => true;
+
+        protected override long Apply(string command)
+        {
+            switch (command.Split('-'))
+            {
+                case ["later", var bug]: Schedule(bug, TimeSpan.FromSeconds(2), bug); break;
+                case ["overflow"]: return Apply(command) + 1;
+                case ["hang"]: Thread.Sleep(Timeout.Infinite); break;
+            }
+
+            return Counter("commands").Add(1);
+        }
+    }
+}

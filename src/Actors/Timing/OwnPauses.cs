@@ -54,7 +54,7 @@ internal sealed class OwnPauses(TimeSpan interval)
     }
 
     // On a machine with little to do, timers also come a few milliseconds late. That is not a pause.
-    private TimeSpan Late(TimeSpan now) => _tickAt is { } last && now - last - interval is var late && late > interval / 2 ? late : TimeSpan.Zero;
+    public TimeSpan Late(TimeSpan now) => _tickAt is { } last && now - last - interval is var late && late > interval / 2 ? late : TimeSpan.Zero;
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

@@ -126,10 +126,10 @@ internal sealed class ReplicatedLog
             var entry = Decoded(frame, Last.Index + 1);
             Push(Undamaged(entry, LastHash));
             visit(entry);
+            Trim(CacheBytesLimit, Last.Index);      // a replaced state may be far behind its log
         }
 
         Durable = Last.Index;
-        Trim();
     }
 
     /// <summary>Appends a new entry after the last one.</summary>

@@ -6,7 +6,7 @@ namespace Actors.Replication;
 /// <summary>Replica → the others: it is alive, and works on a large change. This delays time-outs, and promises nothing.</summary>
 internal sealed record Busy(GroupId Group, Epoch Epoch, MemberId From) : ReplicaMessage(Group, Epoch, From);
 
-/// <summary>Sends signs of life from another thread, while one message keeps a replica from its heartbeats.</summary>
+/// <summary>Sends signs of life from another thread, while work keeps a replica from its heartbeats.</summary>
 /// <param name="limit">After so long the work may hang, and the group should go on without this replica.</param>
 /// <param name="schedule">Runs an action on another thread after <paramref name="interval"/>.</param>
 internal sealed class KeepAlive(IClock clock, TimeSpan interval, TimeSpan limit, Action<Action> schedule)
@@ -14,38 +14,41 @@ internal sealed class KeepAlive(IClock clock, TimeSpan interval, TimeSpan limit,
     private readonly Lock _gate = new();
     private Action? _signal;
     private TimeSpan _beganAt;
+    private TimeSpan _overdue;
     private TimeSpan _longWorkEndedAt = TimeSpan.MinValue;
     private bool _isScheduled;
 
     public bool IsWorking => _signal is not null;
 
-    private bool IsLong => IsWorking && clock.Elapsed - _beganAt >= interval;
+    private bool IsLong => IsWorking && clock.Elapsed - _beganAt + _overdue >= interval;
 
     public bool HasWorkedLongSince(TimeSpan time) => IsLong || _longWorkEndedAt > time;
 
-    public void Begin(Action signal)
+    /// <param name="overdue">How long the heartbeat has waited behind earlier messages.</param>
+    public void Begin(Action signal, TimeSpan overdue)
     {
         lock (_gate)
         {
             _signal = signal;
             _beganAt = clock.Elapsed;
+            _overdue = overdue;
             if (!_isScheduled)
                 schedule(Tick);
             _isScheduled = true;
         }
     }
 
-    /// <summary>True when the work has taken an interval or more.</summary>
-    public bool End()
+    /// <summary>Returns the time of the work if it has delayed a heartbeat, and otherwise null.</summary>
+    public TimeSpan? End()
     {
         if (!IsWorking)
-            return false;
+            return null;
         var wasLong = IsLong;
         if (wasLong)
             _longWorkEndedAt = clock.Elapsed;
         lock (_gate)
             _signal = null;
-        return wasLong;
+        return wasLong ? clock.Elapsed - _beganAt : null;
     }
 
     private void Tick()

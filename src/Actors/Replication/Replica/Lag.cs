@@ -30,6 +30,20 @@ internal sealed class Lag
         (_markedAt, _heldAt, _withinAt, _entries, _bytes) = (now, now, now, 0, 0);
     }
 
+    /// <summary>Makes all observations younger by this time.</summary>
+    public void Excuse(TimeSpan time, TimeSpan now)
+    {
+        _heldAt = Later(_heldAt);
+        _withinAt = Later(_withinAt);
+        for (var left = _marks.Count; left > 0; left--)
+        {
+            var (held, at) = _marks.Dequeue();
+            _marks.Enqueue((held, Later(at)));
+        }
+
+        TimeSpan Later(TimeSpan at) => at + time < now ? at + time : now;
+    }
+
     /// <summary>Notes that the member holds everything up to <paramref name="match"/>, and a majority everything up to <paramref name="held"/>. <paramref name="bytes"/> lie between the two.</summary>
     public void Observe(long match, long held, long bytes, TimeSpan now)
     {

@@ -182,12 +182,12 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>The heartbeats of the member's node show that it was alive at <paramref name="at"/>.</summary>
     public void Vouched(TimeSpan at) => HeardAt = at > HeardAt ? at : HeardAt;
 
-    /// <summary>The member's delay so far was caused by long work, here or there.</summary>
-    public void ExcuseDelay(TimeSpan now)
+    /// <summary>So much of the member's delay was caused by long work, here or there.</summary>
+    public void ExcuseDelay(TimeSpan time, TimeSpan now)
     {
         if (OwesSince < now)
-            OwesSince = now;
-        Lag.Restart(now);
+            OwesSince = OwesSince + time < now ? OwesSince + time : now;
+        Lag.Excuse(time, now);
     }
 
     private void Heard(long number, TimeSpan now)

@@ -31,7 +31,7 @@ internal abstract partial class Replica
         var allKnowBusy = _applier.OnceFrom > 0;
         var isRecovering = _table is null;
         if (_keepAlive is { IsWorking: false } && allKnowBusy && !isRecovering)
-            _keepAlive.Begin(NewBusySignal());
+            _keepAlive.Begin(NewBusySignal(), _pauses.Late(Now));
     }
 
     // The signal runs on another thread, so it reads no field that changes.
@@ -51,10 +51,10 @@ internal abstract partial class Replica
     // The followers' answers have waited in the mailbox.
     private void EndWork()
     {
-        if (_keepAlive?.End() is not true || View is not { } view)
+        if (_keepAlive?.End() is not { } took || View is not { } view)
             return;
         foreach (var id in view.Members.Concat(view.Learners))
-            ProgressOf(id)?.ExcuseDelay(Now);
+            ProgressOf(id)?.ExcuseDelay(took, Now);
     }
 
     private void OnBusy(Busy m)
@@ -64,7 +64,7 @@ internal abstract partial class Replica
         if (ProgressOf(m.From) is not { } follower)
             return;
         follower.Vouched(Now);
-        follower.ExcuseDelay(Now);
+        follower.ExcuseDelay(_settings.ElectionTimeout, Now);
     }
 
     private TimeSpan LongestPauseSince(TimeSpan time) =>

@@ -361,14 +361,14 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _applier.Flushed();
         CutLog();
         EraseWhenDue();
-        if (_applier.NeedsFlush || Execution is Execution.Switching)
+        if (_applier.NeedsFlush || OwesCut)
             FlushLater();
     }
 
-    // A state transfer may delay the cut of the switch. A quiet group has no later flush that would make up for it.
+    // A state transfer may delay a cut. A quiet group has no later flush that would make up for it.
     private void OnFlushTick()
     {
-        if (Execution is Execution.Switching)
+        if (OwesCut)
         {
             CutLog();
             FlushLater();

@@ -20,9 +20,14 @@ internal static class NodeRole
     /// <summary>Adds the role, if the builder has its clustering already. Otherwise the list would hide the application's roles.</summary>
     public static void AddTo(AkkaConfigurationBuilder builder)
     {
-        var config = builder.Configuration.GetOrElse(Config.Empty);
-        if (!config.IsEmpty && (config.HasPath(Roles) || config.HasPath(SignOfClustering)))
+        if (HasClustering(builder))
             Add(builder, Name);
+    }
+
+    public static bool HasClustering(AkkaConfigurationBuilder builder)
+    {
+        var config = builder.Configuration.GetOrElse(Config.Empty);
+        return !config.IsEmpty && (config.HasPath(Roles) || config.HasPath(SignOfClustering));
     }
 
     /// <summary>Adds any role to those that the builder has.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.Storage;
 using Actors.Wire;
@@ -12,6 +13,7 @@ namespace Actors.Persistence;
 /// At the second level, a new journal keeps plugin ids apart, no offset is used twice after a restore or an accepted loss, deletions are
 /// counted in <see cref="Removals"/>, parts that nothing refers to are removed early, and events can get <see cref="SkipMarks"/>.
 /// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
+/// At the fourth level, a group can hold the <see cref="Roster"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -19,6 +21,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 {
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;
+    public const int FourthLevel = 4;
 
     /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
     public const long RestoredFrom = 1_000_000_000_000_000;
@@ -40,7 +43,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
     private static readonly SnapshotRange Any = new(0, long.MaxValue, DateTime.MinValue, DateTime.MaxValue);
 
-    public byte HighestLevel => ThirdLevel;
+    private readonly Attendance _attendance = new();
+
+    public byte HighestLevel => FourthLevel;
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
@@ -64,6 +69,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
             case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
             case JournalRequest.Mark: SkipMarks.Apply(ref reader, context, answer); break;
+            case JournalRequest.Motion when context.State.Level >= FourthLevel: Roster.Apply(Motion.Read(ref reader), context); break;
+            case JournalRequest.Motion: throw new CommandRejectedException($"{request:D} is not a command of this version");
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
 
@@ -86,7 +93,11 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             case JournalRequest.ReadSnapshot: ReadSnapshot(ref reader, state, answer); break;
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
-            case JournalRequest.ReadGroups: ReadLayout(state, answer); break;
+            case JournalRequest.ReadGroups:
+                ReadLayout(state, answer);
+                if (reader.Remaining > 0 && state.Level >= FourthLevel)
+                    _attendance.Answer(RosterQuery.Read(ref reader), state).Write(answer);
+                break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
             case JournalRequest.ListSnapshots: Listings.Snapshots(ref reader, state, answer); break;
             default: throw new CommandRejectedException($"{request} {UnknownQuery}");
@@ -103,6 +114,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         var microseconds = (context.Timestamp - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
         if (context.State.Level >= SecondLevel)
             context.ContinueFrom(Math.Max(microseconds, context.Index + LeastJump));
+        if (context.State.Level >= FourthLevel)
+            Roster.OnAcceptedLoss(context);
     }
 
     /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>

@@ -28,6 +28,9 @@ internal enum JournalRequest : byte
     /// <summary>Several writes, each with its own answer. From the third level on.</summary>
     WriteMany = 10,
 
+    /// <summary>Changes the roster of fast failover. From the fourth level on.</summary>
+    Motion = 11,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,

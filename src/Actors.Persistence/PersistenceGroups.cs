@@ -61,6 +61,13 @@ internal sealed class PersistenceGroups : IExtension
             _ = DataOf(id);
     }
 
+    /// <summary>The first group of the plugin <c>replicated</c>.</summary>
+    public IReplicatedGroup FirstOfDefaultJournal()
+    {
+        var name = Settings.GroupOf(PluginSettings.DefaultJournal);
+        return GroupOf(name, name);
+    }
+
     /// <summary>What the actor of a plugin needs. Akka names that actor by the plugin's id.</summary>
     public (PluginData Data, PayloadCodec Codec) Open(IActorRef plugin, Config config)
         => (DataOf(plugin.Path.Name), new PayloadCodec(_system, Settings.SerializerOf(plugin.Path.Name, config)));

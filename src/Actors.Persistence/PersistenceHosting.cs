@@ -1,5 +1,7 @@
 using Actors.Hosting.Journals;
+using Actors.Persistence.Failover;
 using Actors.Replication;
+using Actors.Timing;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.Event;
@@ -65,6 +67,25 @@ public static class PersistenceHosting
             .AddHocon(Defaults, HoconAddMode.Append)
             .AddSetup(new GroupSetup<LeaseMachine>(group))
             .WithActors((system, registry) => _ = PersistenceGroups.Of(system).Leases);
+    }
+
+    /// <summary>
+    /// Lets the journal decide which members are alive, so that the entities and singletons of a dead member answer again within seconds.
+    /// Each member holds a lease, and its entities and singletons pause without it. Adds the health check <c>failover</c>.
+    /// </summary>
+    /// <remarks>An evicted process needs a restart. The application's resolver acts only while a member lacks this call.</remarks>
+    /// <param name="builder">The builder, after its clustering and <see cref="WithReplicatedPersistence"/>.</param>
+    /// <exception cref="ConfigurationException">The call comes too early, or the application has its own default mailbox.</exception>
+    public static AkkaConfigurationBuilder WithFastFailover(this AkkaConfigurationBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (builder.Setups.OfType<Gates>().Any())
+            return builder;
+        FailoverSettings.AddTo(builder);
+        return builder
+            .AddSetup(new Gates(SystemClock.Instance))
+            .WithActors((system, registry) => _ = FastFailover.Of(system))
+            .WithHealthCheck("failover", (system, _, _) => Task.FromResult(FastFailover.Of(system).Health), tags: ["replication"]);
     }
 
     /// <summary>True when the application has set where sharding remembers entities. Akka.Hosting adds Akka's defaults to the same configuration, and they do not count.</summary>

@@ -14,6 +14,8 @@ internal sealed class PluginSettings(Config config)
     /// <summary>The group of the default plugins. It also stores whether the other plugin ids share it.</summary>
     public const string FirstGroup = "persistence";
 
+    public const string DefaultJournal = Journals + Default;
+
     private const string Journals = "akka.persistence.journal.";
     private const string SnapshotStores = "akka.persistence.snapshot-store.";
     private const string Default = "replicated";

@@ -113,6 +113,12 @@ internal sealed class ClusterNode : IGroupHost
     /// <summary>The client of any group, also of one that is not in the settings of this node.</summary>
     public GroupHandle ClientOf(GroupId group) => HandleOf(() => group);
 
+    public SeparateClient SeparateClientOf(GroupId group, string purpose) => new(group, purpose, _parts, () =>
+    {
+        List<NodeId> nodes = [.. (Root?.Local.HoldersOf(group) ?? []).Union(Nodes).DefaultIfEmpty(_parts.Node)];
+        return Clients?.NodesFor(group) ?? new NodesChanged(nodes, nodes);
+    });
+
     /// <summary>The settings of a group, with its present mode as far as this node knows it. Null for an unknown group.</summary>
     public GroupSettings? SettingsOf(GroupId group) =>
         _settings.TryGetValue(group.Name, out var settings) ? _modes.GetValueOrDefault(settings.Id)?.ApplyTo(settings) ?? settings : null;

@@ -18,6 +18,9 @@ public sealed record ClientSettings
     /// <summary>The shortest time after which a request is sent again, even when round trips are shorter. Default 50 ms; above 0.</summary>
     public TimeSpan MinRetransmit { get; init; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Limits the growing time after which a request is sent again; null for the usual limit.</summary>
+    internal TimeSpan? MaxRetransmit { get; init; }
+
     internal const int MaxWindow = 1024;
 
     /// <summary>Checks every value.</summary>

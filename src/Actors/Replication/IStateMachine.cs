@@ -90,6 +90,9 @@ public interface IStateReader
     /// <summary>Empty in a group that is no shard.</summary>
     internal ReadOnlySpan<byte> ShardKey => default;
 
+    /// <summary>One value beside the keys. It is replicated, but backups and restores pass it by. Read it only behind a barrier.</summary>
+    internal byte[]? Annex => throw new NotSupportedException();
+
     /// <summary>The value under <paramref name="key"/>, or null. The array belongs to the space: do not change it.</summary>
     byte[]? Get(ReadOnlySpan<byte> key);
 
@@ -108,6 +111,9 @@ public interface IStateSpace : IStateReader
 
     /// <summary>As <see cref="Put"/>, for a key that does not exist. The store never sees it if it is deleted soon.</summary>
     internal void Add(byte[] key, byte[] value) => Put(key, value);
+
+    /// <summary>Replaces <see cref="IStateReader.Annex"/>.</summary>
+    internal void SetAnnex(byte[] value) => throw new NotSupportedException();
 
     /// <summary>Removes the keys that <see cref="IStateReader.Scan"/> finds.</summary>
     internal void DeleteRange(byte[] from, byte[] to) => Scan(from, to).Select(pair => pair.Key).ToList().ForEach(Delete);

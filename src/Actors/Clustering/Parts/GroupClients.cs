@@ -36,6 +36,9 @@ internal sealed class GroupClients(NodeParts parts)
             Of(watch.Group).Tell(watch.Message, ActorRefs.NoSender);
     }
 
+    /// <summary>Null with a fixed list of nodes.</summary>
+    public NodesChanged? NodesFor(GroupId group) => _view?.NodesFor(group);
+
     /// <summary>Tells each client where its group is now.</summary>
     public void Follow(ClientView view)
     {
@@ -61,7 +64,7 @@ internal sealed class GroupClients(NodeParts parts)
 
     private IActorRef Start(GroupId group)
     {
-        var known = _view?.NodesFor(group);
+        var known = NodesFor(group);
         var client = parts.ActorOf(
             GroupClient.Props(group, known?.Nodes ?? parts.Nodes, default, parts.Peers, parts.Clock, parts.Client),
             known is null ? $"c-{group}" : ReplicationNode.ClientNodePrefix + group);

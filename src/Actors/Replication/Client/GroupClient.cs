@@ -77,7 +77,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         _peers = peers;
         _clock = clock;
         _settings = settings.Validated();
-        _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit);
+        _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit, settings.MaxRetransmit);
         _target = home.IsNone ? nodes[0] : home;
         _address = peers.AddressOf(Self);
         _downloads = new AnswerDownloads(group, _address, peers, read => BeginRead(read.Kind, read.Payload, read.Deadline, read.Complete));

@@ -21,6 +21,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public const byte BacklogSpace = 5;
     public const byte MachineSpace = 16;
 
+    private static readonly byte[] AnnexKey = [CoreSpace, 13];
+
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
     private readonly HashSet<byte[]> _unstored = new(BytesComparer.Instance);      // changed keys that the store is known to lack
     private Dictionary<byte[], byte[]?> _changes = new(BytesComparer.Instance);
@@ -73,6 +75,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public void Put(byte[] key, byte[] value) => SetRow(key, value);
 
     public void Delete(byte[] key) => SetRow(key, null);
+
+    public byte[]? Annex => GetFull(AnnexKey);
+
+    public void SetAnnex(byte[] value) => Set(AnnexKey, value);
 
     public void Add(byte[] key, byte[] value)
     {

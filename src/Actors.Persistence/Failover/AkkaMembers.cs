@@ -1,0 +1,119 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Remote;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>The members of the Akka cluster, from its events.</summary>
+/// <remarks>
+/// It has no mailbox, so it runs on the thread of Akka's publisher. Akka removes a member only after all others have seen it down, or
+/// exiting and unreachable. So <see cref="Dropped"/> has returned before a coordinator or singleton of this process hears of the removal.
+/// </remarks>
+internal sealed class AkkaMembers(ExtendedActorSystem system, PortProbes probes) : MinimalActorRef, IMembers
+{
+    /// <summary>The role of the members that take a lease.</summary>
+    public const string Role = "actors-fast-failover";
+
+    private readonly Cluster _cluster = Cluster.Get(system);
+    private readonly HashSet<UniqueAddress> _unreachable = [];
+    private volatile ImmutableDictionary<string, Member> _members = ImmutableDictionary<string, Member>.Empty;
+    private volatile Dictionary<string, SeenMember> _all = [];
+
+    /// <summary>See <see cref="Warden.OnDropped"/>.</summary>
+    public event Action<string, bool>? Dropped;
+
+    public event Action<object>? Published;
+
+    public override ActorPath Path { get; } = system.Provider.TempPath();
+
+    public override IActorRefProvider Provider => system.Provider;
+
+    public string Self { get; } = RunOf(Cluster.Get(system).SelfUniqueAddress);
+
+    public IReadOnlyDictionary<string, SeenMember> All => _all;
+
+    public TimeSpan Margin => ((RosterDowning)_cluster.DowningProvider).Resolver.DownRemovalMargin;
+
+    public static Address AddressOf(string run) => Address.Parse(run[..run.LastIndexOf('#')]);
+
+    public Member? Find(string run) => _members.GetValueOrDefault(run);
+
+    public bool IsUnheard(string run) => Find(run) is { } member && !_cluster.FailureDetector.IsAvailable(member.Address);
+
+    public TimeSpan? RefusesSince(string run)
+    {
+        if (Find(run) is { } member)
+            return probes.RefusesSince(member.Address);
+        var address = AddressOf(run);
+        var isReplaced = _members.Values.Any(other => other.Address == address);
+        return isReplaced ? TimeSpan.Zero : probes.RefusesSince(address);
+    }
+
+    public void Subscribe()
+    {
+        _cluster.Subscribe(this, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
+        foreach (var type in new[] { typeof(DisassociatedEvent), typeof(AssociationErrorEvent), typeof(ThisActorSystemQuarantinedEvent) })
+            system.EventStream.Subscribe(this, type);
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        switch (message)
+        {
+            case AssociationEvent failure:
+                probes.Start(failure.RemoteAddress);
+                return;
+            case ClusterEvent.CurrentClusterState state:
+                _unreachable.UnionWith(state.Unreachable.Select(member => member.UniqueAddress));
+                Update(state.Members);
+                break;
+            case ClusterEvent.IMemberEvent change:
+                Update([change.Member]);
+                break;
+            case ClusterEvent.UnreachableMember change:
+                _unreachable.Add(change.Member.UniqueAddress);
+                ReportIfDropped(change.Member);
+                break;
+            case ClusterEvent.ReachableMember change:
+                _unreachable.Remove(change.Member.UniqueAddress);
+                break;
+        }
+
+        Published?.Invoke(message);
+    }
+
+    private static string RunOf(UniqueAddress member) => FormattableString.Invariant($"{member.Address}#{member.Uid}");
+
+    private void Update(IEnumerable<Member> changed)
+    {
+        foreach (var member in changed)
+        {
+            ReportIfDropped(member);
+            var (run, isRemoved) = (RunOf(member.UniqueAddress), member.Status is MemberStatus.Removed);
+            _members = isRemoved ? _members.Remove(run) : _members.Remove(run).Add(run, member);      // members of any status are equal
+            if (isRemoved)
+                _unreachable.Remove(member.UniqueAddress);
+        }
+
+        _all = _members.ToDictionary(
+            pair => pair.Key, pair => new SeenMember(pair.Value.HasRole(Role), pair.Value.Status is MemberStatus.Joining));
+    }
+
+    private void ReportIfDropped(Member member)
+    {
+        // When the cluster of this process shuts down, Akka reports all members as removed.
+        if (_cluster.IsTerminated)
+            return;
+        var (run, hasCall) = (RunOf(member.UniqueAddress), member.HasRole(Role));
+        var isDropped = member.Status switch
+        {
+            MemberStatus.Down => true,
+            MemberStatus.Exiting => hasCall && run != Self && _unreachable.Contains(member.UniqueAddress),
+            MemberStatus.Removed => Find(run)?.Status is MemberStatus.Down || (hasCall && Find(run)?.Status is MemberStatus.Exiting),
+            _ => false,
+        };
+        if (isDropped)
+            Dropped?.Invoke(run, hasCall);
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text.Json;
+using Actors.Hosting;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.SBR;
+using Akka.Configuration;
+using Akka.Dispatch;
+using Akka.Hosting;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>The settings that fast failover changes and needs.</summary>
+internal static class FailoverSettings
+{
+    private const string Timeout = "akka.cluster.fast-failover.timeout";
+    private const string Provider = "akka.cluster.downing-provider-class";
+    private const string Identification = "akka.cluster.singleton-proxy.singleton-identification-interval";
+    private const string Order = "call WithFastFailover() after the clustering, WithReplicatedPersistence() and your own HOCON";
+
+    private static readonly (string Key, Type Akkas, Type Gated)[] Mailboxes =
+    [
+        ("akka.actor.default-mailbox.mailbox-type", typeof(UnboundedMailbox), typeof(GatedMailbox)),
+        ("akka.actor.mailbox.unbounded-queue-based.mailbox-type", typeof(UnboundedMailbox), typeof(GatedMailbox)),
+        ("akka.actor.mailbox.unbounded-deque-based.mailbox-type", typeof(UnboundedDequeBasedMailbox), typeof(GatedDequeMailbox)),
+    ];
+
+    public static void AddTo(AkkaConfigurationBuilder builder)
+    {
+        if (!NodeRole.HasClustering(builder) || !builder.Setups.OfType<GroupSetup<JournalMachine>>().Any())
+            throw new ConfigurationException(Order);
+        var config = builder.Configuration.Value;
+        foreach (var (key, akkas, gated) in Mailboxes)
+        {
+            if (config.GetString(key) is { } own && own.Split(',')[0].Trim() != akkas.FullName)
+                throw new ConfigurationException($"{key} = {own} is refused: WithFastFailover() needs Akka's default here");
+            Set(key, NameOf(gated));
+        }
+
+        Set(RosterDowning.ResolverKey, config.HasPath(Provider) ? config.GetString(Provider) : NameOf(typeof(SplitBrainResolverProvider)));
+        Set(Provider, NameOf(typeof(RosterDowning)));
+        if (config.GetString(Identification, "1s") == "1s")     // this timer runs only while a proxy looks for its singleton
+            Set(Identification, "200ms");
+        NodeRole.Add(builder, AkkaMembers.Role);
+
+        void Set(string key, string? value) => builder.AddHocon($"{key} = {JsonSerializer.Serialize(value ?? "")}", HoconAddMode.Prepend);
+    }
+
+    /// <exception cref="ConfigurationException">The time-out is not valid, or a later call has replaced a setting.</exception>
+    public static TimeSpan CheckedTimeout(ActorSystem system)
+    {
+        var config = system.Settings.Config;
+        foreach (var (key, type) in Mailboxes.Select(mailbox => (mailbox.Key, mailbox.Gated)).Append((Provider, typeof(RosterDowning))))
+        {
+            if (config.GetString(key) != NameOf(type))
+                throw new ConfigurationException($"{key} was replaced: {Order}");
+        }
+
+        if (!Cluster.Get(system).SelfRoles.Contains(AkkaMembers.Role))
+            throw new ConfigurationException($"akka.cluster.roles was replaced: {Order}");
+        return DurationIn(config) is { TotalSeconds: >= 2 and <= 600 } timeout
+            ? timeout
+            : throw new ConfigurationException($"{Timeout} = {config.GetString(Timeout)} is refused: write a time from 2 s to 600 s");
+    }
+
+    private static TimeSpan? DurationIn(Config config)
+    {
+        try
+        {
+            return config.GetTimeSpan(Timeout);
+        }
+        catch (Exception e) when (e is FormatException or OverflowException)
+        {
+            return null;
+        }
+    }
+
+    private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
+}

@@ -1,0 +1,64 @@
+using Actors.Replication;
+using Actors.Timing;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Sharding;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>Lets Akka's timers for gossip, removals and sharding's retries tick quickly, but only for a moment after a verdict.</summary>
+/// <remarks>
+/// Short intervals in the settings would cost processor time at rest, congest a busy cluster, and hurry the orderly hand-overs too.
+/// Akka's ticks are not public. If a later Akka lacks one, a failover takes some seconds longer, and is as safe.
+/// </remarks>
+internal sealed class Haste
+{
+    private const int TicksPerRetry = 4;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1.5);
+    private static readonly object? Gossip = InstanceOf(typeof(Cluster), "InternalClusterAction+GossipTick");
+    private static readonly object? LeaderActions = InstanceOf(typeof(Cluster), "InternalClusterAction+LeaderActionsTick");
+    private static readonly object? Retry = InstanceOf(typeof(ShardRegion), "ShardRegion+Retry");
+
+    private readonly ExtendedActorSystem _system;
+    private readonly Action _start;
+    private long _until;
+
+    public Haste(ExtendedActorSystem system, Jobs jobs) => (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
+
+    public static bool IsPossible => Gossip is not null && LeaderActions is not null && Retry is not null;
+
+    public void Begin()
+    {
+        Volatile.Write(ref _until, (SystemClock.Instance.Elapsed + Duration).Ticks);
+        if (IsPossible)
+            _start();
+    }
+
+    private static object? InstanceOf(Type neighbour, string name)
+    {
+        var type = neighbour.Assembly.GetType($"{neighbour.Namespace}.{name}");
+        return type?.GetProperty("Instance")?.GetValue(null) ?? type?.GetField("Instance")?.GetValue(null);
+    }
+
+    private async Task TickAsync(CancellationToken stop)
+    {
+        var daemon = _system.ActorSelection("/system/cluster/core/daemon");
+        for (var tick = 1; SystemClock.Instance.Elapsed.Ticks < Volatile.Read(ref _until) && !Cluster.Get(_system).IsTerminated; tick++)
+        {
+            daemon.Tell(LeaderActions, ActorRefs.NoSender);
+            daemon.Tell(Gossip, ActorRefs.NoSender);
+            foreach (var region in tick % TicksPerRetry == 0 ? Regions() : [])
+                region.Tell(Retry, ActorRefs.NoSender);
+            await Task.Delay(Interval, stop).ConfigureAwait(false);
+        }
+    }
+
+    private IEnumerable<IActorRef> Regions()
+    {
+        var name = _system.Settings.Config.GetString("akka.cluster.sharding.guardian-name", "sharding");
+        var children = (_system.SystemGuardian.GetChild([name]) as ActorRefWithCell)?.Children ?? [];
+        return children.Where(child => GatedQueue.TypeOf(child) == typeof(ShardRegion));
+    }
+}

@@ -1,0 +1,142 @@
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>A run that has no verdict yet.</summary>
+/// <param name="Suspicion">The version of the roster in which its renewals stopped, or 0.</param>
+internal sealed record RosterRow(Terms Terms, long Suspicion = 0, bool IsCondemned = false)
+{
+    public static readonly RosterRow None = new(Terms.Unknown);
+
+    public bool IsEnrolled => Terms.Number > 0;
+}
+
+/// <summary>A run that has no lease, and never gets one again.</summary>
+/// <param name="IsOrderly">True when it has stopped by its own choice.</param>
+internal sealed record Verdict(string Run, bool IsOrderly);
+
+/// <summary>The runs that may have entities and singletons. It is a part of the journal's first group, and shares its quorum.</summary>
+/// <remarks>It is the annex of the state, because the runs mean nothing in a backup. A calm cluster writes nothing.</remarks>
+internal sealed class Roster
+{
+    private const int KeptVerdicts = 64;
+
+    private readonly OrderedDictionary<string, RosterRow> _rows = [];
+    private readonly List<Verdict> _verdicts = [];
+
+    public long Version { get; private set; }
+
+    /// <summary>The log time of the last accepted loss in ticks, or 0.</summary>
+    public long LostAt { get; private set; }
+
+    /// <summary>The oldest row is the first.</summary>
+    public IReadOnlyDictionary<string, RosterRow> Rows => _rows;
+
+    public IReadOnlyList<Verdict> Verdicts => _verdicts;
+
+    public static long VersionOf(byte[]? stored) => stored is null ? 0 : new ByteReader(stored).Int64();
+
+    public static Roster Read(ReadOnlyMemory<byte> stored)
+    {
+        if (stored.IsEmpty)
+            return new Roster();
+        var reader = new ByteReader(stored);
+        var roster = new Roster { Version = reader.Int64(), LostAt = reader.Int64() };
+        foreach (var run in Runs.Read(ref reader))
+            roster._rows[run] = new RosterRow(Terms.Read(ref reader), reader.Int64(), reader.Bool());
+        foreach (var run in Runs.Read(ref reader))
+            roster._verdicts.Add(new Verdict(run, reader.Bool()));
+        return roster;
+    }
+
+    public static void Apply(Motion motion, ApplyContext context)
+    {
+        if (motion is { Verb: Verb.Condemn, Basis: > 0 } && motion.Basis != VersionOf(context.State.Annex))
+            return;
+        var roster = Next(context);
+        var mayLackLeases = roster.LostAt > 0 && context.Timestamp.UtcTicks - roster.LostAt <= Pace.WaitFor(Pace.LongestLease).Ticks;
+        if (!mayLackLeases && roster.TryApply(motion))
+            roster.Save(context.State);
+    }
+
+    /// <summary>Enrolments and longer leases may be among the lost entries. So nothing changes until each earlier lease is over.</summary>
+    public static void OnAcceptedLoss(ApplyContext context)
+    {
+        var roster = Next(context);
+        roster.LostAt = Math.Max(roster.LostAt + 1, context.Timestamp.UtcTicks);
+        roster.Save(context.State);
+    }
+
+    public RosterRow RowOf(string run) => _rows.GetValueOrDefault(run, RosterRow.None);
+
+    public Verdict? VerdictOn(string run) => _verdicts.Find(verdict => verdict.Run == run);
+
+    /// <summary>The enrolled runs of an actor system with the name of <paramref name="run"/>'s. Others only share the journal.</summary>
+    public IEnumerable<string> EnrolledBeside(string run) =>
+        _rows.Where(row => row.Value.IsEnrolled && SystemOf(row.Key).SequenceEqual(SystemOf(run))).Select(row => row.Key);
+
+    private static ReadOnlySpan<char> SystemOf(string run) => run.AsSpan(0, run.IndexOf('@', StringComparison.Ordinal) + 1);
+
+    // Revisions jump at a loss, so no version is used twice.
+    private static Roster Next(ApplyContext context)
+    {
+        var roster = Read(context.State.Annex);
+        roster.Version = Math.Max(roster.Version + 1, context.Index);
+        return roster;
+    }
+
+    private bool TryApply(Motion motion)
+    {
+        var row = RowOf(motion.Of);
+        var hasNoVoice = VerdictOn(motion.By) is not null || (RowOf(motion.By).IsCondemned && motion.Verb is not Verb.Resign);
+        if (hasNoVoice || VerdictOn(motion.Of) is not null)
+            return false;
+        switch (motion.Verb)
+        {
+            case Verb.Announce when Accepts(motion, row):
+                _rows[motion.Of] = new RosterRow(motion.Terms);
+                return true;
+            case Verb.Suspect when row.Suspicion == 0:
+                _rows[motion.Of] = row with { Suspicion = Version };
+                return true;
+            case Verb.Condemn when !row.IsCondemned:
+                _rows[motion.Of] = row with { Suspicion = row.Suspicion > 0 ? row.Suspicion : Version, IsCondemned = true };
+                return true;
+            case Verb.Evict when row.Suspicion == motion.Basis:
+            case Verb.Resign:
+                _rows.Remove(motion.Of);
+                _verdicts.Add(new Verdict(motion.Of, IsOrderly: motion.Verb is Verb.Resign && !row.IsCondemned));
+                _verdicts.RemoveRange(0, Math.Max(0, _verdicts.Count - KeptVerdicts));
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private bool Accepts(Motion announcement, RosterRow row)
+    {
+        if (!row.IsEnrolled)        // a second Akka cluster must get no leases
+            return !EnrolledBeside(announcement.By).Except(announcement.Members).Any();
+        var isAnswer = row.Suspicion > 0 && announcement.Terms.Number == row.Terms.Number;
+        return isAnswer || announcement.Terms.Number > row.Terms.Number;
+    }
+
+    private void Save(IStateSpace state)
+    {
+        var writer = new ByteWriter();
+        writer.Int64(Version);
+        writer.Int64(LostAt);
+        Runs.Write(writer, _rows.Keys);
+        foreach (var row in _rows.Values)
+        {
+            row.Terms.Write(writer);
+            writer.Int64(row.Suspicion);
+            writer.Bool(row.IsCondemned);
+        }
+
+        Runs.Write(writer, _verdicts.ConvertAll(verdict => verdict.Run));
+        _verdicts.ForEach(verdict => writer.Bool(verdict.IsOrderly));
+        state.SetAnnex(writer.ToArray());
+    }
+}

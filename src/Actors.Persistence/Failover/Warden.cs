@@ -1,0 +1,185 @@
+using Actors.Timing;
+
+namespace Actors.Persistence.Failover;
+
+/// <summary>Keeps the lease of one member, and decides what the member moves. Its owner does the reads and submits. Thread-safe.</summary>
+internal sealed class Warden
+{
+    private static readonly TimeSpan TrialInterval = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(1);
+
+    private readonly IMembers _members;
+    private readonly Gates _gates;
+    private readonly IClock _clock;
+    private readonly Judge _judge;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, (bool HasCall, TimeSpan At)> _dropped = [];
+    private readonly HashSet<(Verb Verb, string Of)> _moved = [];
+    private TimeSpan _movedSince;
+    private RosterQuery _query;
+    private TimeSpan _askedAt;
+    private Terms? _terms;      // the last ones that were sent
+
+    public Warden(IMembers members, Gates gates, IClock clock, TimeSpan timeout)
+    {
+        (_members, _gates, _clock) = (members, gates, clock);
+        Pace = new Pace(clock, timeout);
+        _judge = new Judge(members, Pace);
+        _query = new RosterQuery(RosterQuery.KeyOf(Self), Answers: 0, Version: -1, Since: default);
+    }
+
+    public Pace Pace { get; }
+
+    /// <summary>Null before the first answer, and while the journal's level has no roster.</summary>
+    public Roster? Roster { get; private set; }
+
+    public bool HasAnswer => _query.Answers > 0;
+
+    /// <summary>True when this member has given up its lease for ever.</summary>
+    public bool HasEnded { get; private set; }
+
+    /// <summary>False while the application's resolver must decide. The two would otherwise end different sides of a partition.</summary>
+    public bool RosterDecides => (Roster is not null || !HasAnswer) && _members.All.Values.All(member => member.HasCall);
+
+    /// <summary>The enrolled runs that this member's Akka cluster lacks. They may have the same entities and singletons.</summary>
+    public IEnumerable<string> Strangers => Roster?.EnrolledBeside(Self).Except(_members.All.Keys) ?? [];
+
+    /// <summary>The time until the next read.</summary>
+    public TimeSpan Pause
+    {
+        get
+        {
+            var awaitsVerdict = Pace.Lease == Pace.ShortestLease && _judge.HasSuspect;
+            return new TimeSpan(Math.Max(0, (_askedAt + (awaitsVerdict ? TrialInterval : Pace.Interval) - _clock.Elapsed).Ticks));
+        }
+    }
+
+    private string Self => _members.Self;
+
+    /// <summary>The next query. It needs a barrier, so that all members ask one replica. Only one may be under way.</summary>
+    public byte[] Ask()
+    {
+        _askedAt = _clock.Elapsed;
+        return _query.ToArray();
+    }
+
+    /// <summary>Takes the answer to the last query, and returns the commands to submit.</summary>
+    public List<Motion> OnAnswer(ReadOnlyMemory<byte> reply)
+    {
+        lock (_lock)
+        {
+            var passed = Pace.OnAnswer(_askedAt, _clock.Elapsed);
+            var answer = RosterAnswer.Read(reply);
+            Learn(answer);
+            if (HasEnded)
+                return [];
+            if (Roster is not { } roster)
+            {
+                OpenGates(Pace.Lease);
+                return [];
+            }
+
+            _judge.Observe(roster, Judged(roster), answer!.Present, _askedAt, passed);
+            List<Motion> motions = Renew(roster.RowOf(Self)) is { } announcement ? [announcement] : [];
+            var uncondemned = DroppedHolders().Where(run => !roster.RowOf(run).IsCondemned);
+            motions.AddRange(uncondemned.Select(run => new Motion(Verb.Condemn, Self, run)));
+            motions.AddRange(_judge.Motions(roster));
+            return motions.FindAll(motion => _moved.Add((motion.Verb, motion.Of)));
+        }
+    }
+
+    /// <summary>Akka has given up a run, or has removed it. Call this before Akka can start its successors on this member.</summary>
+    public void OnDropped(string run, bool hasCall)
+    {
+        lock (_lock)
+        {
+            if (Roster?.VerdictOn(run) is not null)
+                return;
+            _dropped[run] = (hasCall, _clock.Elapsed);
+            _gates.Singletons.Close();
+        }
+    }
+
+    /// <summary>Gives up the lease for ever. The motion spares the others their wait.</summary>
+    public Motion End()
+    {
+        lock (_lock)
+        {
+            HasEnded = true;
+            _gates.Close();
+            return new Motion(Verb.Resign, Self, Self);
+        }
+    }
+
+    private void Learn(RosterAnswer? answer)
+    {
+        var (before, now) = (Roster, Pace.AnsweredAt);
+        Roster = answer is null ? null : answer.Roster is { } stored ? Roster.Read(stored) : before;
+        _query = new RosterQuery(_query.Key, _query.Answers + 1, Roster?.Version ?? -1, answer?.Mark ?? default);
+        if (Roster != before || now - _movedSince > RepeatAfter)
+        {
+            _moved.Clear();
+            _movedSince = now;
+        }
+
+        foreach (var (run, drop) in _dropped)
+        {
+            var isMarginOver = !_members.All.ContainsKey(run) && now - drop.At >= _members.Margin;
+            if (drop.HasCall && Roster is not null ? Roster.VerdictOn(run) is not null : isMarginOver)
+                _dropped.Remove(run);
+        }
+
+        if (Roster is not null && IsOusted(Roster, before))
+            End();
+    }
+
+    // The roster forgets old verdicts, so a row that has vanished counts as one. After a loss, the member enrols again instead.
+    private bool IsOusted(Roster roster, Roster? before)
+    {
+        var row = roster.RowOf(Self);
+        var hasVanished = !row.IsEnrolled && before?.LostAt == roster.LostAt && before.RowOf(Self).IsEnrolled;
+        return hasVanished || row.IsCondemned || roster.VerdictOn(Self) is not null;
+    }
+
+    private IEnumerable<string> DroppedHolders() => _dropped.Where(drop => drop.Value.HasCall).Select(drop => drop.Key);
+
+    // A process that has not joined would take all others for strangers.
+    private IEnumerable<string> Judged(Roster roster) => _members.All.Count == 0 ? [] : Strangers
+        .Union(DroppedHolders())
+        .Union(RosterDecides ? _members.All.Keys : [])
+        .Where(run => run != Self && roster.VerdictOn(run) is null);
+
+    private Motion? Renew(RosterRow row)
+    {
+        if (!row.IsEnrolled)
+        {
+            _gates.Close();
+            var mayEnrol = _members.All.TryGetValue(Self, out var self) && !self.IsJoining && !Strangers.Any();
+            return mayEnrol ? Announcement() with { Members = [.. _members.All.Keys] } : null;
+        }
+
+        if (row.Suspicion > 0)
+            return Announcement();
+
+        // Only one change of the terms is under way. It may commit at any time, so the shorter of the two leases counts.
+        var terms = _terms!;
+        var hasChanged = (terms.Lease, terms.Timeout) != (Pace.Lease, Pace.Timeout) || !terms.Misses.SequenceEqual(_judge.Misses);
+        if (hasChanged && terms.Number == row.Terms.Number)
+            _terms = terms = new Terms(terms.Number + 1, Pace.Lease, Pace.Timeout, _judge.Misses);
+        OpenGates(terms.Lease < row.Terms.Lease ? terms.Lease : row.Terms.Lease);
+        return terms.Number == row.Terms.Number ? null : Announcement();
+    }
+
+    private Motion Announcement() => new(Verb.Announce, Self, Self) { Terms = _terms ??= new Terms(1, Pace.Lease, Pace.Timeout, []) };
+
+    // The coordinators of sharding are singletons. While they pause, no shard of a run that may still work gets a second home.
+    private void OpenGates(TimeSpan lease)
+    {
+        var end = _askedAt + lease;
+        _gates.Entities.OpenUntil(end);
+        if (_dropped.Count > 0 || Strangers.Any())
+            _gates.Singletons.Close();
+        else
+            _gates.Singletons.OpenUntil(end);
+    }
+}

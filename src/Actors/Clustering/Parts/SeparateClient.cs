@@ -1,0 +1,44 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Client;
+using Akka.Actor;
+
+namespace Actors.Clustering;
+
+/// <summary>A client for one reader. In the node's own client, its reads would wait behind the application's writes.</summary>
+internal sealed class SeparateClient
+{
+    /// <summary>One small read is no load. With a longer backoff, the reader would find a new primary seconds after others.</summary>
+    private static readonly ClientSettings Eager = new() { MaxRetransmit = TimeSpan.FromMilliseconds(250) };
+
+    private readonly Func<NodesChanged> _locate;
+    private readonly IActorRef _client;
+    private readonly GroupHandle _handle;
+    private NodesChanged? _told;
+
+    /// <param name="locate">Says where the group is now.</param>
+    public SeparateClient(GroupId group, string purpose, NodeParts parts, Func<NodesChanged> locate)
+    {
+        _locate = locate;
+        var props = GroupClient.Props(group, locate().Nodes, default, parts.Peers, parts.Clock, Eager);
+        _client = parts.ActorOf(props, $"{ReplicationNode.ClientNodePrefix}{group}+{purpose}");
+        _handle = new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations };
+    }
+
+    /// <summary>A read behind a barrier.</summary>
+    public Task<GroupReply> ReadAsync(byte[] query, TimeSpan timeout)
+    {
+        Follow();
+        return _handle.QueryAsync(query, ReadMode.Barrier, timeout);
+    }
+
+    /// <summary>Looks where the group is now. Call it now and then while a read waits.</summary>
+    public void Follow()
+    {
+        var where = _locate();
+        if (_told is null || _told.WhyWaits != where.WhyWaits || !_told.Nodes.SequenceEqual(where.Nodes))
+            Tell(_told = where);
+    }
+
+    private void Tell(object message) => _client.Tell(message, ActorRefs.NoSender);
+}

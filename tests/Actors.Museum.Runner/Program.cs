@@ -9,11 +9,12 @@ var mistake = new StrongBox<string?>();
 AppContext.SetData(Job.SwitchName, mistake);
 var answers = Console.Out;
 Console.SetOut(Console.Error);      // Akka may log to the console
+Swarm[] swarms = [.. NetworkSwarm.WithOthers, ProjectionSwarm.Swarm, FailoverSwarm.Swarm];
 while (Console.ReadLine() is { } line)
 {
     var job = JsonSerializer.Deserialize<Job>(line)!;
     mistake.Value = job.Mistake;
-    var swarm = NetworkSwarm.WithOthers.Append(ProjectionSwarm.Swarm).FirstOrDefault(known => known.Protocol == job.Protocol)
+    var swarm = swarms.FirstOrDefault(known => known.Protocol == job.Protocol)
         ?? throw new ArgumentException($"there is no protocol '{job.Protocol}'");
     var sweep = new SwarmSweep(job.From, job.To) { Swarm = swarm, Threads = 1, StopsAtFirst = true, TimeLimit = TimeSpan.FromMinutes(5) };
     await sweep.RunAsync();

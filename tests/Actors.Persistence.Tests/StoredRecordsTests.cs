@@ -1,4 +1,5 @@
 using Actors.Hosting.Projections;
+using Actors.Persistence.Failover;
 using Actors.Persistence.Projections;
 using Actors.Tests.ShardingTests;
 using Actors.Typed;
@@ -23,6 +24,7 @@ public sealed class StoredRecordsTests
             [
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
+                .. await RosterAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -59,6 +61,19 @@ public sealed class StoredRecordsTests
         await HeldGroup.TogetherAsync(
             group, "abcd", (journal, id) => journal.WriteAsync($"{id}", 1, [(Bytes(3), ["tag"]), (Bytes(4), [])]));
         return Records("journal at level 3", group);
+    }
+
+    private static async Task<IEnumerable<string>> RosterAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.FourthLevel);
+        var terms = new Terms(1, new TimeSpan(2), new TimeSpan(3), ["b"]);
+        await group.SubmitAsync(new Motion(Verb.Announce, "a", "a") { Terms = terms, Members = ["a"] }.ToCommand());
+        await group.SubmitAsync(new Motion(Verb.Resign, "b", "b").ToCommand());
+        var query = new RosterQuery(Key: 1, Answers: 2, Version: 0, new AttendanceMark(3, 0)).ToArray();
+        var answer = await group.QueryAsync(query);
+
+        return [.. Records("roster", group), Line("roster, query", query), Line("roster, answer", answer.Payload.Span)];
     }
 
     private static async Task<IEnumerable<string>> MarksAsync()

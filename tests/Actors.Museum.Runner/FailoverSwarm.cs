@@ -1,0 +1,136 @@
+using Actors.Persistence.Failover;
+using Actors.TestKit;
+
+namespace Actors.Museum;
+
+/// <summary>Runs leases and evictions under faults. Every fourth seed has only faults that must evict nobody.</summary>
+internal sealed class FailoverSwarm
+{
+    private const string Calm = "No False Eviction";
+
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Duration = 45 * Second, Limit = 300 * Second;
+
+    private readonly Simulation _simulation;
+    private readonly SimRoster _roster;
+    private readonly SeededRandom _random;
+
+    private FailoverSwarm(Simulation simulation)
+    {
+        (_simulation, _roster, _random) = (simulation, new SimRoster(simulation), simulation.RandomFor("swarm"));
+        var first = SimRoster.Nodes[0];
+        simulation.Sometimes("a living member was evicted", () => _roster[first].Warden.HasEnded);
+        simulation.Sometimes("a lease grew", () => _roster[first].Warden.Pace.Lease > Pace.ShortestLease);
+        simulation.Sometimes("only singletons paused", () => _roster[first] is { HasLease: true, Gates.Singletons.IsOpen: false });
+    }
+
+    public static Swarm Swarm { get; } = new("failover", Run) { HasMembers = false };
+
+    private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions trace)
+    {
+        using var simulation = new Simulation(seed, new SimGroupOptions().Apply(trace));
+        var swarm = new FailoverSwarm(simulation);
+        var kinds = Enum.GetValues<FaultKind>()     // a lease needs a clock that goes on
+            .Where(kind => kind is < FaultKind.HandOver and not (FaultKind.Suspend or FaultKind.Wipe or FaultKind.BitRot));
+        var mix = new FaultMix { Nodes = SimRoster.Nodes, Duration = Duration, Kinds = [.. kinds] };
+        plan ??= options.Change(mix.Draw(simulation.RandomFor("plan")));
+        try
+        {
+            swarm.Run(seed % 4 == 0 ? null : plan);
+            return SwarmRun.Of(simulation, swarm._roster.Evicted.Count, null, plan);
+        }
+        catch (SimulationFailedException e)
+        {
+            return SwarmRun.Of(simulation, swarm._roster.Evicted.Count, e, plan);
+        }
+    }
+
+    private void Run(FaultPlan? plan)
+    {
+        _simulation.RunUntil(_roster.AllServe, Limit);
+        foreach (var node in _simulation.Nodes)
+            node.Clock.Rate = _random.Chance(0.5) ? 0.99 : 1.01;
+        if (plan is null)
+            _simulation.Always(Calm, () => _roster.Evicted.FirstOrDefault());
+        else
+            _simulation.Execute(plan);
+        for (var end = _simulation.Now + Duration; _simulation.Now < end; _simulation.RunFor(Second + UpTo(2)))
+        {
+            var node = _simulation.Node(_random.Chance(0.3) ? _roster.Primary : SimRoster.Nodes[_random.Next(SimRoster.Nodes.Length)]);
+            if (plan is null)
+                Disturb(node);
+            else if (node is { IsUp: true, IsPaused: false })
+                Strike(node);
+        }
+
+        _simulation.Heal();
+        _simulation.RunUntil(_roster.AllServe, Limit);
+    }
+
+    private void Disturb(SimNode node)
+    {
+        switch (_random.Next(8))
+        {
+            case 0:
+                foreach (var each in SimRoster.Nodes)
+                    _simulation.After((4 * Second) + UpTo(5), _simulation.Network.Isolate(each).End);
+                _simulation.RunFor(9 * Second);
+                break;
+            case 1:
+                SlowDown(node);
+                _simulation.RunFor(5 * Second);
+                break;
+            case 2 or 3:
+                _roster.ForgeRefusals(node.Id, 3 * Second);
+                _simulation.RunFor(3 * Second);
+                break;
+            default:
+                node.Pause(2 * Second);
+                _simulation.RunFor(2 * Second);
+                break;
+        }
+    }
+
+    private void Strike(SimNode node)
+    {
+        switch (_random.Next(8))
+        {
+            case 0 or 1:
+                SlowDown(node);
+                _simulation.After(UpTo(5), () => _roster.Remove(_roster[node.Id].Self));
+                break;
+            case 2:
+                _roster.Remove(_roster[node.Id].Self);
+                _simulation.After(UpTo(4), _simulation.Network.Isolate(node.Id).End);
+                break;
+            case 3:
+                _roster.Loners.Add(node.Id);
+                _roster.Restart(node.Id);
+                _simulation.RunFor(UpTo(4));
+                _roster.Restart(node.Id);
+                break;
+            default:
+                _roster.ForgeRefusals(node.Id, UpTo(4));
+                node.Pause(UpTo(1.5));
+                if (_random.Chance(0.5))
+                    SlowDown(_simulation.Nodes[_random.Next(SimRoster.Nodes.Length)]);
+                break;
+        }
+    }
+
+    private void SlowDown(SimNode node)
+    {
+        Set(new LinkFaults { MaxDelay = (Second / 10) + UpTo(0.4) });
+        _simulation.After(5 * Second, () => Set(null));
+
+        void Set(LinkFaults? faults)
+        {
+            foreach (var other in SimRoster.Nodes.Where(other => other != node.Id))
+            {
+                _simulation.Network.SetFaults(node.Id, other, faults);
+                _simulation.Network.SetFaults(other, node.Id, faults);
+            }
+        }
+    }
+
+    private TimeSpan UpTo(double seconds) => _random.NextDouble() * seconds * Second;
+}

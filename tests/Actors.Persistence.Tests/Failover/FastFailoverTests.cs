@@ -1,0 +1,100 @@
+using Actors.Persistence.Failover;
+using Actors.TestKit;
+using Actors.Timing;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Actors.Persistence.Tests;
+
+public sealed class FastFailoverTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public void This_version_of_Akka_has_the_ticks_that_hasten_a_failover() => Assert.True(Haste.IsPossible);
+
+    [Fact]
+    public async Task An_entity_answers_on_one_node_and_again_after_a_restart()
+    {
+        await using var fixture = await JournalFixture.StartAsync(akka => WithEchoes(akka.WithFastFailover()));
+        await Find<ShardRegion>(fixture).Ask<IActorRef>("self", Patience);
+
+        await fixture.RestartSystemAsync();
+
+        await Find<ShardRegion>(fixture).Ask<IActorRef>("self", Patience);
+        await Eventually.TrueAsync("the check is healthy", () => FastFailover.Of(fixture.System).Health.Status is HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task Entities_singletons_and_their_children_keep_their_messages_without_a_lease_and_other_actors_work()
+    {
+        var gates = new Gates(SystemClock.Instance);
+        Open();
+        await using var fixture = await JournalFixture.StartAsync(akka => FailoverSettings.AddTo(WithEchoes(akka.AddSetup(gates))));
+        var (region, proxy) = (Find<ShardRegion>(fixture), Find<Echo>(fixture));
+        var actors = await Task.WhenAll(Ask(region, "self"), Ask(region, "child"), Ask(proxy, "self"), Ask(proxy, "child"));
+
+        gates.Close();
+        var answers = Array.ConvertAll(actors, actor => Ask(actor, "self"));
+        await Ask(await Ask(fixture.ActorOf(Props.Create<Echo>()), "child"), "self");
+
+        Assert.All(actors, actor => Assert.Equal(1, ((ActorRefWithCell)actor).Underlying.NumberOfMessages));
+        Open();
+        Assert.Equal(actors, await Task.WhenAll(answers));
+
+        void Open() => Array.ForEach([gates.Entities, gates.Singletons], gate => gate.OpenUntil(TimeSpan.MaxValue));
+
+        static Task<IActorRef> Ask(IActorRef actor, string what) => actor.Ask<IActorRef>(what, Patience);
+    }
+
+    [Theory]
+    [InlineData("akka.cluster.fast-failover.timeout = 1 s", "akka.cluster.fast-failover.timeout = 1 s is refused: write a time from 2 s")]
+    [InlineData("akka.cluster.fast-failover.timeout = soon", "akka.cluster.fast-failover.timeout = soon is refused")]
+    [InlineData("akka.cluster.downing-provider-class = \"\"", "downing-provider-class was replaced: call WithFastFailover() after")]
+    [InlineData("akka.cluster.roles = [web]", "akka.cluster.roles was replaced")]
+    public async Task A_setting_that_does_not_fit_fails_the_start_in_one_line(string hocon, string line)
+    {
+        var start = JournalFixture.StartAsync(akka => akka.WithFastFailover().AddHocon(hocon, HoconAddMode.Prepend));
+
+        Assert.Contains(line, (await Assert.ThrowsAsync<ConfigurationException>(() => start)).Message);
+    }
+
+    [Fact]
+    public void The_call_keeps_the_resolver_and_the_roles_of_the_application()
+    {
+        var builder = Builder().WithClustering(new ClusterOptions { Roles = ["web"] }).WithReplicatedPersistence();
+
+        var config = builder.AddHocon("akka.cluster.downing-provider-class = \"\"", HoconAddMode.Prepend).WithFastFailover().Configuration;
+
+        Assert.True(string.IsNullOrEmpty(config.Value.GetString(RosterDowning.ResolverKey)));
+        Assert.Equal(["web", AkkaMembers.Role], config.Value.GetStringList("akka.cluster.roles"));
+    }
+
+    [Fact]
+    public void The_call_is_refused_before_the_clustering_or_the_journal_and_beside_another_default_mailbox()
+    {
+        var own = Builder().AddHocon("akka.actor.default-mailbox.mailbox-type = Mine", HoconAddMode.Prepend).WithClustering();
+
+        Assert.Throws<ConfigurationException>(Builder().WithReplicatedPersistence().WithFastFailover);
+        Assert.Throws<ConfigurationException>(Builder().WithClustering().WithFastFailover);
+        Assert.Contains("= Mine is", Assert.Throws<ConfigurationException>(own.WithReplicatedPersistence().WithFastFailover).Message);
+    }
+
+    private static AkkaConfigurationBuilder Builder() => new(new ServiceCollection(), "test");
+
+    private static IActorRef Find<TKey>(JournalFixture fixture) => ActorRegistry.For(fixture.System).Get<TKey>();
+
+    private static AkkaConfigurationBuilder WithEchoes(AkkaConfigurationBuilder akka) => akka
+        .WithShardRegion<ShardRegion>("echoes", _ => Props.Create<Echo>(), HashCodeMessageExtractor.Create(2, _ => "1"), new ShardOptions())
+        .WithSingleton<Echo>("echo", Props.Create<Echo>());
+
+    public sealed class Echo : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(message is "child" ? Context.ActorOf<Echo>() : Self);
+    }
+}

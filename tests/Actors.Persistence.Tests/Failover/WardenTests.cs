@@ -1,0 +1,162 @@
+using Actors.Persistence.Failover;
+using Actors.Replication;
+using Actors.Tests.ShardingTests;
+using Actors.Timing;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>One warden and the journal's state machine, step by step.</summary>
+public sealed class WardenTests
+{
+    private const string Self = "akka.tcp://shop@a:1#1", Other = "akka.tcp://shop@b:1#2";
+
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly Surroundings _world = new();
+    private readonly Gates _gates;
+    private readonly Warden _warden;
+    private AppliedGroup _journal = JournalAt(JournalMachine.FourthLevel);
+
+    public WardenTests()
+    {
+        _gates = new Gates(_world);
+        _warden = new Warden(_world, _gates, _world, 3 * Second);
+    }
+
+    [Fact]
+    public async Task Below_the_level_of_the_roster_a_member_serves_and_the_resolver_decides()
+    {
+        _journal = JournalAt(JournalMachine.ThirdLevel);
+        await RunAsync(Second);
+        Assert.Equal((true, false), (_gates.Singletons.IsOpen, _warden.RosterDecides));
+        Assert.Contains("11 is not a command of this version", (await EnrolAsync(Other)).Error);
+
+        _journal.RaiseLevel(JournalMachine.FourthLevel);
+        await RunAsync(Second);
+
+        Assert.Equal((true, true), (_gates.Singletons.IsOpen, _warden.RosterDecides));
+        Assert.Empty(_journal.State);       // so a backup can still be restored
+    }
+
+    [Fact]
+    public async Task A_member_without_the_call_is_left_to_the_resolver_and_singletons_wait_for_its_margin()
+    {
+        _world.Members[Other] = new SeenMember(HasCall: false, IsJoining: false);
+        await RunAsync(60 * Second);
+        Assert.False(_warden.RosterDecides);
+        Assert.Empty(_warden.Roster!.Verdicts);
+
+        _warden.OnDropped(Other, hasCall: false);
+        _world.Members.Remove(Other);
+        await RunAsync(_world.Margin - Second);
+        Assert.Equal((true, false), (_gates.Entities.IsOpen, _gates.Singletons.IsOpen));
+        await RunAsync(2 * Second);
+
+        Assert.True(_gates.Singletons.IsOpen);
+    }
+
+    [Theory]
+    [InlineData(Other, false)]
+    [InlineData("akka.tcp://billing@b:1#2", true)]
+    public async Task Another_Akka_cluster_shares_the_journal_only_under_another_name(string other, bool serves)
+    {
+        await EnrolAsync(other);
+
+        await RunAsync(Second);
+
+        Assert.Equal(serves, _gates.Entities.IsOpen);
+    }
+
+    [Fact]
+    public async Task A_member_ends_when_its_verdict_is_so_old_that_the_roster_has_forgotten_it()
+    {
+        await RunAsync(Second);
+        foreach (var run in Enumerable.Range(10, 100).Select(uid => $"akka.tcp://shop@c:1#{uid}").Prepend(Self))
+            await _journal.SubmitAsync(new Motion(Verb.Resign, run, run).ToCommand());
+
+        await RunAsync(Second);
+
+        Assert.Null(_warden.Roster!.VerdictOn(Self));
+        Assert.Equal((true, false), (_warden.HasEnded, _gates.Entities.IsOpen));
+    }
+
+    [Fact]
+    public async Task After_the_loss_of_its_enrolment_a_member_waits_for_the_longest_lease_and_enrols_again()
+    {
+        await RunAsync(Second);
+        _journal = JournalAt(JournalMachine.FourthLevel);
+        _journal.AcceptLoss();
+        _journal.Step = Second;     // the warden repeats its announcement about that often
+
+        await RunAsync(4 * Second);
+        Assert.False(_gates.Entities.IsOpen);
+        await RunAsync(6 * Second);
+
+        Assert.True(_gates.Entities.IsOpen);
+    }
+
+    [Fact]
+    public async Task A_member_shortens_its_own_lease_before_its_judges_can_learn_of_that()
+    {
+        await RunAsync(10 * Second, delay: Second);
+        Assert.Equal(Pace.LongestLease, _warden.Roster!.RowOf(Self).Terms.Lease);
+        while (_warden.Pace.Lease > Pace.ShortestLease)
+            await RunAsync(Pace.Interval);
+
+        _world.Elapsed += Pace.ShortestLease;
+
+        Assert.False(_gates.Entities.IsOpen);
+    }
+
+    [Fact]
+    public async Task No_motion_that_is_cut_short_changes_the_roster()
+    {
+        var command = new Motion(Verb.Resign, Other, Other) { Members = [Self] }.ToCommand();
+        for (var length = 1; length < command.Length; length++)
+            Assert.Equal(Outcome.Failed, (await _journal.SubmitAsync(command.AsMemory(0, length))).Outcome);
+
+        await RunAsync(Second);
+
+        Assert.Empty(_warden.Roster!.Verdicts);
+    }
+
+    private static AppliedGroup JournalAt(int level)
+    {
+        var journal = new AppliedGroup(new JournalMachine());
+        journal.RaiseLevel(level);
+        return journal;
+    }
+
+    private Task<GroupReply> EnrolAsync(string run) =>
+        _journal.SubmitAsync(new Motion(Verb.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []) }.ToCommand());
+
+    private async Task RunAsync(TimeSpan duration, TimeSpan delay = default)
+    {
+        for (var end = _world.Elapsed + duration; _world.Elapsed < end; _world.Elapsed += Pace.Interval)
+        {
+            var reply = await _journal.QueryAsync(_warden.Ask());
+            _world.Elapsed += delay;
+            foreach (var motion in _warden.OnAnswer(reply.EnsureSuccess().Payload))
+                (await _journal.SubmitAsync(motion.ToCommand())).EnsureSuccess();
+        }
+    }
+
+    private sealed class Surroundings : IMembers, IClock
+    {
+        public Dictionary<string, SeenMember> Members { get; } = new() { [Self] = new SeenMember(HasCall: true, IsJoining: false) };
+
+        public IReadOnlyDictionary<string, SeenMember> All => Members;
+
+        public TimeSpan Margin => 7 * Second;
+
+        public TimeSpan Elapsed { get; set; }
+
+        public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch;
+
+        string IMembers.Self => Self;
+
+        public bool IsUnheard(string run) => false;
+
+        public TimeSpan? RefusesSince(string run) => null;
+    }
+}

@@ -74,6 +74,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/keyspaces.md")]
     [InlineData("docs/persistence.md", "Actors.TestKit Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
+    [InlineData("docs/requests.md", "Akka.Persistence")]
     [InlineData("docs/reliable-links.md", "Actors.Delivery")]
     [InlineData("docs/simulator.md", "Actors.TestKit")]
     [InlineData("docs/state-machines.md")]

@@ -40,10 +40,12 @@ app.UseExceptionHandler(new ExceptionHandlerOptions
 });
 app.MapHealthChecks("/healthz");
 app.MapGet("/", () => "Try PUT /carts/ann/apples, GET /carts/ann and GET /demand/apples\n");
+
+// AskRepeating may deliver a command twice. A command that is not idempotent needs a RequestMemory in its entity.
 app.MapPut("/carts/{id:maxlength(64)}/{item:maxlength(64)}", (string id, string item, IRequiredActor<Cart> carts, CancellationToken stop) =>
-    carts.ActorRef.Ask<CartItems>(new AddItem(id, item), stop));
+    carts.ActorRef.AskRepeating<CartItems>(new AddItem(id, item), stop));
 app.MapGet("/carts/{id:maxlength(64)}", (string id, IRequiredActor<Cart> carts, CancellationToken stop) =>
-    carts.ActorRef.Ask<CartItems>(new GetItems(id), stop));
+    carts.ActorRef.AskRepeating<CartItems>(new GetItems(id), stop));
 app.MapGet("/demand/{item:maxlength(64)}", async (string item, TypedGroup<ItemAdded, long> demand, CancellationToken stop) =>
     new { Carts = await demand.QueryAsync(new CartsWith(item), stop) });
 app.Run();

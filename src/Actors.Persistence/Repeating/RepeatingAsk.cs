@@ -1,0 +1,58 @@
+using Akka.Actor;
+
+namespace Actors.Persistence;
+
+/// <summary>An <c>Ask</c> that gets its reply although the entity moves to another node.</summary>
+public static class RepeatingAsk
+{
+    /// <summary>Sends a message, and sends it again after a member's removal or a silence. The first reply to any attempt counts.</summary>
+    /// <remarks>
+    /// The message may arrive several times. So it must be idempotent, or have an id that the entity gives to a
+    /// <see cref="RequestMemory"/>. The default time-out is <c>akka.actor.ask-timeout</c>, or one minute if that is infinite.
+    /// </remarks>
+    /// <param name="recipient">A shard region, or the proxy of a region or singleton.</param>
+    /// <param name="message">The request.</param>
+    /// <param name="cancellationToken">Ends the wait and the repetitions.</param>
+    /// <exception cref="AskTimeoutException">No reply has come in time. The request may still take effect.</exception>
+    public static Task<T> AskRepeating<T>(this IActorRef recipient, object message, CancellationToken cancellationToken = default)
+    {
+        var timeout = SystemOf(recipient).Settings.AskTimeout;
+        return recipient.AskRepeating<T>(message, timeout > TimeSpan.Zero ? timeout : AskRepeater.Window, cancellationToken);
+    }
+
+    /// <inheritdoc cref="AskRepeating{T}(IActorRef, object, CancellationToken)"/>
+    /// <param name="recipient">A shard region, or the proxy of a region or singleton.</param>
+    /// <param name="message">The request.</param>
+    /// <param name="timeout">How long to wait for a reply, over all attempts. Only the first minute has repetitions.</param>
+    /// <param name="cancellationToken">Ends the wait and the repetitions.</param>
+    public static Task<T> AskRepeating<T>(
+        this IActorRef recipient, object message, TimeSpan timeout, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (timeout != Timeout.InfiniteTimeSpan)
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
+        if (cancellationToken.IsCancellationRequested)
+            return Task.FromCanceled<T>(cancellationToken);
+
+        // All attempts have the same sender, so a late reply to an earlier one counts.
+        var repeater = AskRepeater.Of(SystemOf(recipient));
+        IActorRef? sender = null;
+        var reply = recipient.Ask<T>(FirstAttempt, timeout, cancellationToken);
+        repeater.Add(reply, () => recipient.Tell(message, sender));
+        return reply;
+
+        object FirstAttempt(IActorRef replyTo)
+        {
+            sender = replyTo;
+            return message;
+        }
+    }
+
+    private static ActorSystem SystemOf(IActorRef recipient)
+    {
+        ArgumentNullException.ThrowIfNull(recipient);
+        return recipient is IInternalActorRef actor and not Nobody
+            ? actor.Provider.Guardian.Underlying.System
+            : throw new ArgumentException($"{recipient} belongs to no actor system: ask a shard region or a proxy", nameof(recipient));
+    }
+}

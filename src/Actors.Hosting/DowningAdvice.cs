@@ -9,6 +9,7 @@ namespace Actors.Hosting;
 internal static class DowningAdvice
 {
     private const string Off = "Replication needs no resolver: without singletons and sharding, set akka.cluster.downing-provider-class = \"\"";
+    private const string Cure = "WithFastFailover() of Actors.Persistence keeps the side with the journal's quorum";
 
     public static void Log(ExtendedActorSystem system, NodeSettings settings)
     {
@@ -22,7 +23,11 @@ internal static class DowningAdvice
     {
         var resolver = $"the split brain resolver ({strategy})";
         if (strategy is not ("keep-majority" or "lease-majority" or "static-quorum"))
-            return (LogLevel.WarningLevel, $"{resolver} may end the majority that the groups need: keep-majority and lease-majority fit them. {Off}");
+        {
+            const string Better = "keep-majority and lease-majority fit groups that are on all nodes";
+            return (LogLevel.WarningLevel, $"{resolver} may end the majority that the groups need: {Better}. {Cure}. {Off}");
+        }
+
         var inMinority = settings.Groups
             .Where(group => !ReservedGroups.Contains(group.Id))
             .Where(group => group.Placing is Placing.Copies
@@ -30,8 +35,9 @@ internal static class DowningAdvice
             .Select(group => group.Id.Value)
             .Concat(settings.Keyspaces.Select(keyspace => keyspace.Name))
             .ToList();
+        var names = string.Join(", ", inMinority);
         return inMinority.Count > 0
-            ? (LogLevel.WarningLevel, $"{resolver} ends the nodes of a minority, even if they could still serve {string.Join(", ", inMinority)}. {Off}")
+            ? (LogLevel.WarningLevel, $"{resolver} ends the nodes of a minority, even if they could still serve {names}. {Cure}. {Off}")
             : (LogLevel.InfoLevel, $"{resolver} fits groups that need a majority of all nodes. It ends this process when most nodes are gone, so a service manager must start it again. {Off}");
     }
 }

@@ -75,7 +75,7 @@ public static class ReliableLinksHosting
             return sender with { Settings = settings, To = Target(sender, to) };
         });
         return builder
-            .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
+            .WithHostedDefaults()
             .WithActors((system, registry) =>
             {
                 var links = receivers.Select(receiver => (receiver.Name, receiver.Settings)).Concat(senders.Select(sender => (sender.Name, sender.Settings)));

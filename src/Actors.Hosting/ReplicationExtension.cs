@@ -30,6 +30,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
     private readonly ConcurrentDictionary<string, string> _labels;
     private readonly TaskCompletionSource<string> _refusal = new();
+    private readonly ConcurrentQueue<GroupSettings> _featureGroups = [];
 
     /// <exception cref="ConfigurationException">The system was started without replication, or listens on another address than its node's.</exception>
     public ReplicationExtension(ExtendedActorSystem system)
@@ -140,12 +141,15 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     {
         if (Settings.Groups.Any(group => group.Id == id))
             throw new ConfigurationException($"actors.groups.{id}: the name is taken by a group of the application itself: choose another name for yours");
-        return Node.AddDeclaredGroup(Settings.LaterGroup(id, make, with));
+        var added = Settings.LaterGroup(id, make, with);
+        _featureGroups.Enqueue(added);
+        return Node.AddDeclaredGroup(added);
     }
 
     /// <summary>Called when all features have added their groups and projections. From then on, the node reports what it lacks.</summary>
-    public void EndStart()
+    public void EndStart(ActorSystem system)
     {
+        DowningAdvice.Log((ExtendedActorSystem)system, Settings with { Groups = [.. Settings.Groups, .. _featureGroups] });
         Node.Root?.Absences.Start(Node.Jobs);
         Projections?.Start(Node.Jobs);
     }
@@ -155,7 +159,6 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         ClusterAddresses.RequireMember(system, Settings);
         Listening.RequireListening(system, Settings);
         NodeRole.RequireIfCounted(system);
-        DowningAdvice.Log(system, Settings);
         RefusedPeers.Survive(system);
         OutOfMemory.Watch();
         if (Settings.Warning is { } warning)

@@ -68,7 +68,7 @@ public static class ReplicationHosting
     // The Akka cluster may be that of the nodes, so Akka.Remote gets the same TLS.
     private static AkkaConfigurationBuilder WithClientNode(this AkkaConfigurationBuilder builder, ClientSetup setup) => builder
         .WithTransport(setup.Tls)
-        .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
+        .WithHostedDefaults()
         .AddSetup(setup)
         .WithActors((system, registry) => _ = ClientExtension.Of(system))
         .WithHealthCheck("replication", (system, _, _) => ClientHealth.Ready(system), tags: ReadyTags)
@@ -104,11 +104,11 @@ public static class ReplicationHosting
         }
 
         return builder
-            .AddHocon(ActorsConfig.Default, HoconAddMode.Append)
+            .WithHostedDefaults()
             .AddHocon(StoreStatePhase.Hocon, HoconAddMode.Append)
             .AddSetup(setup)
             .WithActors((system, registry) => registry.Register<IReplication>(ReplicationExtension.Of(system).Node.Replicas))
-            .AddStartup((system, _) => ReplicationExtension.Of(system).EndStart())      // after every WithActors
+            .AddStartup((system, _) => ReplicationExtension.Of(system).EndStart(system))      // after every WithActors
             .WithHealthCheck("replication", (system, _, _) => ReplicationHealth.Ready(system), tags: ReadyTags)
             .WithHealthCheck("replication-live", (system, _, _) => ReplicationHealth.Live(system), tags: LiveTags);
     }

@@ -19,7 +19,7 @@ internal sealed class DirectConnections : IExtension
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
-    private static readonly Config Serializer = ConfigurationFactory.ParseString($$"""
+    public static readonly Config Serializer = ConfigurationFactory.ParseString($$"""
         akka.actor {
           serializers.actors-connections = "{{typeof(KeeperSerializer).FullName}}, Actors.Hosting"
           serialization-bindings."{{typeof(KeeperMessage).FullName}}, Actors.Hosting" = actors-connections

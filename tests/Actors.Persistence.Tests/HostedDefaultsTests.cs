@@ -1,0 +1,116 @@
+using Actors.Hosting;
+using Actors.Hosting.Connections;
+using Actors.Tests;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Hosting;
+using Akka.Remote.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>What an application with its own <c>AddAkka</c> gets without a setting.</summary>
+public sealed class HostedDefaultsTests : IDisposable
+{
+    private const string Hook = "akka.coordinated-shutdown.run-by-clr-shutdown-hook";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-hosted-").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("node")]
+    [InlineData("client")]
+    [InlineData("development")]
+    [InlineData("links")]
+    public async Task Akka_leaves_the_signal_to_the_host(string kind)
+    {
+        await using var app = Build(akka => Add(akka, kind));
+
+        Assert.False(SystemOf(app).Settings.Config.GetBoolean(Hook, true));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_application_can_keep_the_shutdown_hook(bool isSetFirst)
+    {
+        await using var app = Build(akka => _ = isSetFirst
+            ? Add(akka.AddHocon($"{Hook} = on", HoconAddMode.Append), "node")
+            : Add(akka, "node").AddHocon($"{Hook} = on", HoconAddMode.Prepend));
+
+        Assert.True(SystemOf(app).Settings.Config.GetBoolean(Hook));
+    }
+
+    [Fact]
+    public async Task The_web_server_has_stopped_when_Akka_begins_to_stop()
+    {
+        await using var app = Build(akka => Add(akka, "development"));
+        app.Urls.Add("http://127.0.0.1:0");
+        app.MapGet("/", () => "open");
+        await app.StartAsync();
+        using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
+        Assert.Equal("open", await http.GetStringAsync("/"));
+        Exception? refusal = null;
+        CoordinatedShutdown.Get(SystemOf(app)).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "ask", async () =>
+        {
+            refusal = await Record.ExceptionAsync(() => http.GetStringAsync("/"));
+            return Akka.Done.Instance;
+        });
+
+        await app.StopAsync();
+
+        Assert.IsType<HttpRequestException>(refusal);
+    }
+
+    [Theory]
+    [InlineData("node")]
+    [InlineData("client")]
+    public async Task A_node_can_read_the_messages_of_its_peers_before_replication_has_started(string kind)
+    {
+        await using var app = Build(akka => Add(akka, kind));
+        var system = SystemOf(app);
+        var (peer, question) = (new KeeperSerializer(system), new PortQuestion(7));
+
+        Assert.False(system.HasExtension<DirectConnections>());
+        Assert.Equal(question, system.Serialization.Deserialize(peer.ToBinary(question), peer.Identifier, peer.Manifest(question)));
+    }
+
+    [Fact]
+    public async Task A_node_warns_that_the_resolver_may_end_the_quorum_of_the_journal()
+    {
+        await using var app = Build(akka => Add(akka, "node").WithReplicatedPersistence().WithReplicatedLease());
+        app.Urls.Add("http://127.0.0.1:0");
+        await app.StartAsync();
+
+        var advice = Warnings.Of(SystemOf(app)).Where(line => line.Contains("split brain resolver"));
+        await Eventually.TrueAsync("the node warns", advice.Any);
+        Assert.Contains("persistence, leases. WithFastFailover()", Assert.Single(advice));
+        await app.StopAsync();
+    }
+
+    private static ExtendedActorSystem SystemOf(WebApplication app) => (ExtendedActorSystem)app.Services.GetRequiredService<ActorSystem>();
+
+    private static WebApplication Build(Action<AkkaConfigurationBuilder> configure)
+    {
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = Environments.Development });
+        builder.Logging.ClearProviders();
+        builder.Services.AddReplication().AddAkka("shop", akka => configure(akka.AddHocon(Warnings.Settings, HoconAddMode.Prepend)));
+        var app = builder.Build();
+        _ = app.Services.GetRequiredService<SetupCloser>();     // frees the folder of a host that never starts
+        return app;
+    }
+
+    private AkkaConfigurationBuilder Add(AkkaConfigurationBuilder akka, string kind) => kind switch
+    {
+        "development" => akka.WithDevelopmentNode(options => options.DataDirectory = _folder),
+        "links" => akka.WithReliableLinks(_ => { }),
+        "client" => akka.WithRemoting("127.0.0.1", 0).WithClustering()
+            .WithReplication(new ReplicationOptions { Cluster = "shop", InitialNodes = ["n1"] }),
+        _ => akka.WithRemoting("127.0.0.1", Ports.Free()).WithClustering()
+            .WithReplication(new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] }),
+    };
+}

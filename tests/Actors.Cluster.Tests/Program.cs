@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Bank;
 using Actors.Carts;
+using Actors.Cluster.Tests.Failover;
 using Actors.Cluster.Tests.Soak;
 
 namespace Actors.Cluster.Tests;
@@ -29,6 +30,8 @@ internal static class Program
             case ["backed-up-shop", var file]:
                 await BackedUpShop.RunAsync(file);
                 return 0;
+            case ["accounts", var file]:
+                return await AccountsProgram.RunAsync(file);
             case ["fuse", .. var arguments]:
                 await FuseProgram.RunAsync(arguments);
                 return 0;

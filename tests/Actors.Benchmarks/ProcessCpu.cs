@@ -41,7 +41,26 @@ internal static class ProcessCpu
     }
 
     /// <summary>The process and all that it started, directly or not.</summary>
-    public static IReadOnlyList<int> TreeOf(int pid) => [pid, .. Process.GetProcesses().Where(child => ParentOf(child) == pid).SelectMany(child => TreeOf(child.Id))];
+    public static IReadOnlyList<int> TreeOf(int pid)
+    {
+        var children = Process.GetProcesses().ToLookup(ParentOf, process => process.Id);
+        return Below(pid);
+
+        int[] Below(int parent) => [parent, .. children[parent].SelectMany(Below)];
+    }
+
+    /// <summary>The <see cref="Seconds"/> of a process and all that it started, running or ended.</summary>
+    public static double SecondsOfTree(int pid)
+    {
+        try
+        {
+            return TreeOf(pid).Sum(Seconds);
+        }
+        catch (BenchmarkException) when (Directory.Exists($"/proc/{pid}"))
+        {
+            return SecondsOfTree(pid);      // a child has just ended, and its parent has its time now
+        }
+    }
 
     /// <summary>The fourth field; 0 if the process has just ended.</summary>
     private static int ParentOf(Process process)

@@ -14,6 +14,7 @@ using Actors.Benchmarks.Moves;
 using Actors.Benchmarks.Nodes;
 using Actors.Benchmarks.Once;
 using Actors.Benchmarks.Page;
+using Actors.Benchmarks.Shops;
 using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks;
@@ -30,6 +31,7 @@ internal static class Program
         {
             ThroughputCommand("writes", "Throughput, latency and server CPU of acknowledged writes", Operation.Write, args),
             ThroughputCommand("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),
+            ApplicationCommand(args),
             NewKeysCommand(args),
             HttpCommand(args),
             YcsbCommand(args),
@@ -71,6 +73,8 @@ internal static class Program
             Hidden<OnceOrder, List<string[]>>(OnceApplication.Command, OnceApplication.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
             Hidden<LawOrder, LawResult>(LawProbe.Command, LawProbe.RunAsync),
+            Hidden<ShopOrder, RoundResult>(ShopRound.Command, ShopRound.RunAsync),
+            Hidden<ShopOrder, TrialResults>(ShopFaults.Command, ShopFaults.RunAsync),
             AkkaNodeCommand(),
             DeliveryReceiverCommand(),
             BroadcastMemberCommand(),
@@ -109,6 +113,46 @@ internal static class Program
                     parsed.GetRequiredValue(seconds), parsed.GetValue(warmup), parsed.GetRequiredValue(valueBytes),
                     parsed.GetValue(hotKey)),
                 report, cancellation));
+    }
+
+    private static Command ApplicationCommand(string[] args)
+    {
+        var systems = new Option<string>("--systems")
+        {
+            Description = "The systems, separated by commas. Each ratio is the value of the first, divided by that of another",
+            DefaultValueFactory = _ => "actors,actors-resolver,akka-sql,orleans",
+        };
+        var known = Enum.GetValues<ShopPart>().ToDictionary(part => part.Name(), part => (ShopPart?)part);
+        var all = string.Join(',', known.Keys);
+        var parts = List("--parts", $"What is measured: {all}", all, text => known.GetValueOrDefault(text));
+        var rounds = Number("--rounds", "How often the parts rates and idle are measured", 3);
+        var seconds = Number("--seconds", "Length of each of their measurements in seconds", 10);
+        var warmup = WarmupOption();
+        var outstanding = Number("--outstanding", "Requests in flight for the rates", 64);
+        var strikes = Number("--strikes", "The number of strikes of each kind", 10);
+        var restarts = Number("--restarts", "The number of rolling restarts", 1);
+        var settle = Number("--settle", "The longest wait until the nodes have their usual time-outs, in seconds", 45, least: 0);
+        var minutes = Number("--minutes", "A system begins no further strike or restart after this many minutes of them", 60);
+        var orleans = new Option<string?>("--orleans") { Description = "A clone of dotnet/orleans, which has the SQL scripts of Orleans" };
+        var logs = new Option<string>("--logs")
+        {
+            Description = "The folder for the logs of the nodes, which are kept",
+            DefaultValueFactory = _ => "artifacts/application",
+        };
+        var noBuild = new Option<bool>("--no-build") { Description = "Uses the applications as an earlier run has built them" };
+        const string Description = "Rates and failovers of sharded carts behind HTTP, beside Akka.Persistence.Sql and Orleans; needs root";
+        var command = new Command("application", Description)
+        {
+            systems, parts, rounds, seconds, warmup, outstanding, strikes, restarts, settle, minutes, orleans, logs, noBuild,
+        };
+        return Run(command, args, (parsed, report, cancellation) => ShopRun.RunAsync(
+            [.. parsed.GetRequiredValue(systems).Split(',').Select(name => ShopSystem.Named(name, parsed.GetValue(orleans)))],
+            new ShopRun.Options(
+                parsed.GetRequiredValue(parts), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seconds), parsed.GetValue(warmup),
+                parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(strikes), parsed.GetRequiredValue(restarts),
+                parsed.GetRequiredValue(settle), parsed.GetRequiredValue(minutes), parsed.GetRequiredValue(logs),
+                Builds: !parsed.GetValue(noBuild)),
+            report, cancellation));
     }
 
     private static Command NewKeysCommand(string[] args)

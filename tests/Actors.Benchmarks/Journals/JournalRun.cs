@@ -77,19 +77,9 @@ internal static class JournalRun
 
     public static async Task<T> OnPostgresAsync<T>(JournalOrder order, Report report, CancellationToken cancellation)
     {
-        const string Versions = "/usr/lib/postgresql";
-        var programs = Directory.Exists(Versions) ? $"{Directory.GetDirectories(Versions).Max()}/bin" : throw new BenchmarkException("PostgreSQL is missing: apt-get install postgresql");
-        string[] asUser = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : [];      // PostgreSQL refuses to run as root
-        var env = new Tool("env", "coreutils");
-        if (Environment.IsPrivilegedProcess)
-            env.Run("chown", "nobody", order.Folder);
-        env.Run([.. asUser, $"{programs}/initdb", "--no-sync", "--no-locale", "--encoding=UTF8", "--auth=trust", "--username=bench", order.Folder]);
-        report.Measured(env.Run($"{programs}/postgres", "--version").Trim());
-        using var server = new ServerProcess("postgres", [.. asUser, $"{programs}/postgres", "-D", order.Folder, "-h", "127.0.0.1", "-p", $"{order.Ports[1]}", "-k", "", "-N", "200"]);
-        server.Start();
-        await Wait.ForAsync("PostgreSQL: not ready", [server], () => Task.FromResult(server.Tail.Contains("ready to accept", StringComparison.Ordinal) ? server : null), cancellation);
-        var result = await MeasureAsync<T>(order with { Provider = "PostgreSQL.15", Connection = $"Host=127.0.0.1;Port={order.Ports[1]};Username=bench;Database=postgres" }, cancellation);
-        server.Stop();
-        return result;
+        using var server = new PostgresServer(order.Folder, Machine.Loopback.Address, order.Ports[1], connections: 200);
+        report.Measured(server.Version);
+        await server.ReadyAsync(cancellation);
+        return await MeasureAsync<T>(order with { Provider = "PostgreSQL.15", Connection = server.Connection }, cancellation);
     }
 }

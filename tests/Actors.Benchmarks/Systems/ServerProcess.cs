@@ -45,11 +45,20 @@ internal sealed class ServerProcess(string name, IReadOnlyList<string> commandLi
 
     /// <summary>Asks the process to end, and waits until it has ended.</summary>
     /// <exception cref="BenchmarkException">The process has not ended within 60 s.</exception>
-    public void Stop()
+    public void Stop() => StopBy("TERM");
+
+    /// <inheritdoc cref="Stop"/>
+    public void StopBy(string signal)
     {
-        using var kill = Process.Start("kill", ["-TERM", $"{Pid}"]);
+        Signal(signal);
         if (!_process!.WaitForExit(StopLimit))
             throw new BenchmarkException($"{name} does not end: {Tail}");
+    }
+
+    public void Signal(string signal)
+    {
+        using var kill = Process.Start("kill", [$"-{signal}", $"{Pid}"]);
+        kill.WaitForExit();
     }
 
     public void Dispose()

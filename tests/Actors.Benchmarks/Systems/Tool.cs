@@ -43,7 +43,7 @@ internal sealed partial record Tool(string Executable, string Package, string In
         process.WaitForExit();
         return process.ExitCode == 0
             ? output
-            : throw new BenchmarkException($"'{Executable} {string.Join(' ', arguments)}' failed: {error.Result.Trim()}");
+            : throw new BenchmarkException($"'{Executable} {string.Join(' ', arguments)}' failed: {(error.Result + output).Trim()}");
     }
 
     [GeneratedRegex(@"\d+(\.\d+)+")]

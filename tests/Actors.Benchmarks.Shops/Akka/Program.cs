@@ -1,0 +1,75 @@
+using System.Text.Json;
+using Actors.Benchmarks.Shops;
+using Actors.Hosting;
+using Actors.Persistence;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Akka.Persistence.Sql;
+using Akka.Remote.Hosting;
+using AppNamespace;
+using Npgsql;
+
+// The quick rebalancing gives a restarted node its third of the shards soon. It has no part in a failover.
+const string Common = """
+    akka.actor.ask-timeout = 10s
+    akka.cluster.split-brain-resolver.stable-after = 7s
+    akka.cluster.sharding {
+      rebalance-interval = 1s
+      least-shard-allocation-strategy { rebalance-absolute-limit = 50, rebalance-relative-limit = 1.0 }
+    }
+    """;
+
+var builder = Shop.CreateBuilder(args);
+var seeds = builder.Setting("hosts").Split(',').Select(host => $"{host}:{Shop.ClusterPort}").ToList();
+var usesSql = builder.Setting("system") == "akka-sql";
+builder.Services.AddSingleton<IShop<CartItems>, AkkaShop>().AddHealthChecks();
+if (!usesSql)
+    builder.Services.AddReplication();
+builder.Services.AddAkka("app", (akka, services) =>
+{
+    akka.AddHocon(Common, HoconAddMode.Prepend).WithHostLogging(services.GetRequiredService<ILoggerFactory>());
+    if (usesSql)
+        UseSql(akka, builder.Setting("database"));
+    else
+        UseReplication(akka);
+
+    var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
+    akka.WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), Cart.Extractor, sharding).WithAkkaClusterReadinessCheck();
+});
+Shop.Run<CartItems>(builder);
+
+void UseReplication(AkkaConfigurationBuilder akka)
+{
+    var config = $$"""
+        actors {
+          cluster = app, node = {{builder.Setting("node")}}, address = "{{builder.Setting("host")}}:{{Shop.ClusterPort}}", insecure = on
+          seeds = {{JsonSerializer.Serialize(seeds)}}, initial-nodes = [n1, n2, n3]
+          data-directory = {{JsonSerializer.Serialize(builder.Setting("data"))}}
+        }
+        """;
+    akka.WithReplicatedNode(config).WithReplicatedPersistence();
+    if (builder.Setting("system") == "actors")
+        akka.WithFastFailover();
+}
+
+void UseSql(AkkaConfigurationBuilder akka, string database)
+{
+    var sql = $$"""sql { provider-name = "PostgreSQL.15", connection-string = "{{database}}" }""";
+    foreach (var plugin in (string[])["akka.persistence.journal", "akka.persistence.snapshot-store"])
+        akka.AddHocon($"{plugin} {{ plugin = {plugin}.sql, {sql} }}", HoconAddMode.Prepend);
+    akka.AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append)
+        .AddHocon("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off", HoconAddMode.Prepend)
+        .WithRemoting(builder.Setting("host"), Shop.ClusterPort)
+        .WithClustering(new ClusterOptions { SeedNodes = [.. seeds.Select(seed => $"akka.tcp://app@{seed}")] })
+        .WithActors(async (system, _) =>
+        {
+            // The plugins create their tables at the first recovery. The lock keeps two nodes from doing that at once.
+            await using var connection = new NpgsqlConnection($"{database};Pooling=false");
+            await connection.OpenAsync();
+            await using var takeLock = new NpgsqlCommand("SELECT pg_advisory_lock(1)", connection);
+            await takeLock.ExecuteNonQueryAsync();
+            await system.ActorOf(Props.Create(() => new Cart("first"))).Ask<CartItems>(new GetItems("first"), TimeSpan.FromMinutes(1));
+        });
+}

@@ -1,0 +1,12 @@
+using System.Net;
+using Actors.Benchmarks.Shops;
+
+var builder = Shop.CreateBuilder(args);
+var database = builder.Setting("database");
+builder.Logging.AddFilter("Polly", LogLevel.None);       // otherwise Orleans logs two lines for each placement, and each retry
+builder.Services.AddSingleton<IShop<CartItems>, OrleansShop>();
+builder.UseOrleans(silo => silo
+    .ConfigureEndpoints(IPAddress.Parse(builder.Setting("host")), Shop.ClusterPort, gatewayPort: 0)
+    .UseAdoNetClustering(options => (options.Invariant, options.ConnectionString) = ("Npgsql", database))
+    .AddAdoNetGrainStorageAsDefault(options => (options.Invariant, options.ConnectionString) = ("Npgsql", database)));
+Shop.Run<CartItems>(builder);

@@ -1,0 +1,46 @@
+using System.Reflection;
+using Actors.Benchmarks.Systems;
+
+namespace Actors.Benchmarks.Shops;
+
+/// <summary>A system of the benchmark <c>application</c>.</summary>
+/// <param name="Project">Its folder in <c>Actors.Benchmarks.Shops</c>.</param>
+internal sealed record ShopSystem(string Name, string Project, bool UsesPostgres)
+{
+    /// <summary>The SQL files that create its tables.</summary>
+    public IReadOnlyList<string> Scripts { get; init; } = [];
+
+    public string Program => Path.Combine(Metadata("Shops"), Project, Metadata("ShopOutput"), $"{Project}Shop.dll");
+
+    public static ShopSystem Named(string name, string? orleansClone) => name switch
+    {
+        "actors" or "actors-resolver" => new(name, "Akka", UsesPostgres: false),
+        "akka-sql" => new(name, "Akka", UsesPostgres: true),
+        "orleans" => new(name, "Orleans", UsesPostgres: true) { Scripts = OrleansScripts(orleansClone) },
+        _ => throw new BenchmarkException($"--systems: '{name}' is not a system: write actors, actors-resolver, akka-sql or orleans"),
+    };
+
+    public void Build()
+    {
+        Report.Progress($"building {Project}Shop");
+        var configuration = typeof(ShopSystem).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
+        new Tool("dotnet", "dotnet-sdk-10.0").Run("build", Path.Combine(Metadata("Shops"), Project), "-c", configuration, "-v", "q");
+    }
+
+    private static string[] OrleansScripts(string? clone)
+    {
+        string[] names =
+        [
+            "Shared/PostgreSQL-Main.sql",
+            "Orleans.Clustering.AdoNet/PostgreSQL-Clustering.sql",
+            "Orleans.Persistence.AdoNet/PostgreSQL-Persistence.sql",
+        ];
+        var files = names.Select(name => Path.GetFullPath(Path.Combine(clone ?? "", "src/AdoNet", name))).ToArray();
+        return files.All(File.Exists)
+            ? files
+            : throw new BenchmarkException("--orleans must name a clone of dotnet/orleans, for the SQL scripts in its src/AdoNet");
+    }
+
+    private static string Metadata(string key) =>
+        typeof(ShopSystem).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(entry => entry.Key == key).Value!;
+}

@@ -1,0 +1,82 @@
+using Actors.Benchmarks.Load;
+
+namespace Actors.Benchmarks.Shops;
+
+/// <summary>The tables of <c>application</c>. A ratio is the median of the first system, divided by that of the row.</summary>
+internal static class ShopTables
+{
+    public static void Print(IReadOnlyList<RoundResult> rounds)
+    {
+        if (rounds is [{ Writes: not null }, ..])
+        {
+            PrintRates("writes", rounds.ToLookup(round => round.System, round => round.Writes!));
+            PrintRates("reads", rounds.ToLookup(round => round.System, round => round.Reads!));
+        }
+
+        if (rounds is [{ IdlePercent: not null }, ..])
+            PrintIdle(rounds.ToLookup(round => round.System, round => round.IdlePercent!.Value));
+    }
+
+    public static void Print(IReadOnlyList<Trial> trials)
+    {
+        string[] columns = ["part", "system", "times", "median, s", "worst, s", "lost writes", "not calm", "no result"];
+        var series = trials.OrderBy(trial => trial.Part).GroupBy(trial => (trial.Part, trial.System)).ToList();
+        var strikes = series.FindAll(each => each.Key.Part is not ShopPart.Restart);
+        var restarts = series.FindAll(each => each.Key.Part is ShopPart.Restart);
+        if (strikes.Count > 0)
+            Report.Table("Until each shard of the struck node answers a write", columns, strikes.Select(each => Row([.. each])));
+        if (restarts.Count > 0)
+        {
+            Report.Table(
+                "The longest confirmed write in a rolling restart", [.. columns, "worst in a stop, s", "failed writes"],
+                restarts.Select(each => RestartRow([.. each])));
+        }
+    }
+
+    private static void PrintRates(string name, ILookup<string, DriveResult> systems)
+    {
+        var first = systems.First();
+        var ratio = $"{first.Key} ÷ this";
+        Report.Table(
+            $"HTTP {name} of carts",
+            ["system", "rounds", $"{name}/s", ratio, "p99, ms", ratio, "server CPU, µs", "client CPU, µs", "other programs", "failed"],
+            systems.Select(runs => new[]
+            {
+                runs.Key, $"{runs.Count()}",
+                $"{Median(runs, run => run.PerSecond):n0}", Ratio(runs, run => run.PerSecond),
+                $"{Median(runs, run => run.P99Ms):f1}", Ratio(runs, run => run.P99Ms),
+                $"{Median(runs, run => run.ServerMicrosPerOperation):f0}", $"{Median(runs, run => run.ClientMicrosPerOperation):f0}",
+                $"{runs.Max(run => run.OtherPercentOfMachine):f0} %", $"{runs.Sum(run => run.Errors)}",
+            }));
+
+        string Ratio(IEnumerable<DriveResult> runs, Func<DriveResult, double> value) => $"{Median(first, value) / Median(runs, value):f2}";
+
+        static double Median(IEnumerable<DriveResult> runs, Func<DriveResult, double> value) => Statistics.Median(runs.Select(value));
+    }
+
+    private static void PrintIdle(ILookup<string, double> systems) => Report.Table(
+        "Processor time of all servers at rest",
+        ["system", "rounds", "% of a core", $"{systems.First().Key} ÷ this"],
+        systems.Select(runs => new[]
+        {
+            runs.Key, $"{runs.Count()}", $"{Statistics.Median(runs):f1}",
+            $"{Statistics.Median(systems.First()) / Statistics.Median(runs):f2}",
+        }));
+
+    private static string[] Row(List<Trial> trials)
+    {
+        var seconds = trials.Select(trial => trial.Seconds).OfType<double>().ToList();
+        return
+        [
+            trials[0].Part.Name(), trials[0].System, $"{seconds.Count}",
+            seconds.Count == 0 ? "" : $"{Statistics.Median(seconds):f2}", $"{trials.Max(trial => trial.Seconds):f2}",
+            $"{trials.Sum(trial => trial.Lost)}", $"{trials.Count(trial => !trial.WasCalm)}", $"{trials.Count - seconds.Count}",
+        ];
+    }
+
+    private static string[] RestartRow(List<Trial> trials) =>
+    [
+        .. Row(trials), $"{trials.Max(trial => trial.Writes?.LongestInStop):f2}",
+        $"{trials.Sum(trial => trial.Writes?.Failed)} of {trials.Sum(trial => trial.Writes?.Sent):n0}",
+    ];
+}

@@ -48,6 +48,9 @@ internal sealed class PersistenceGroups : IExtension
         }
     }
 
+    /// <summary>The first group of the plugin <c>replicated</c>.</summary>
+    public GroupId DefaultJournal => new(Settings.GroupOf(PluginSettings.DefaultJournal));
+
     public Jobs Jobs => IHostedNode.Of(_system).Node.Jobs;
 
     private PluginSettings Settings => _settings.Value;
@@ -59,13 +62,6 @@ internal sealed class PersistenceGroups : IExtension
     {
         foreach (var id in Settings.Ids)
             _ = DataOf(id);
-    }
-
-    /// <summary>The first group of the plugin <c>replicated</c>.</summary>
-    public IReplicatedGroup FirstOfDefaultJournal()
-    {
-        var name = Settings.GroupOf(PluginSettings.DefaultJournal);
-        return GroupOf(name, name);
     }
 
     /// <summary>What the actor of a plugin needs. Akka names that actor by the plugin's id.</summary>

@@ -52,6 +52,8 @@ public static class PersistenceHosting
             .WithActors((system, registry) =>
             {
                 PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas
+                if (system.Settings.Setup.Get<FastFailover.Wanted>().HasValue)
+                    _ = FastFailover.Of(system);        // now, because the next callback may wait for an entity
                 if (remembers)
                     system.Log.Info("{0}.{1} = eventsourced: sharding remembers entities in the replicated journal, also while all nodes are down", Sharding, Store);
             });
@@ -79,12 +81,12 @@ public static class PersistenceHosting
     public static AkkaConfigurationBuilder WithFastFailover(this AkkaConfigurationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (builder.Setups.OfType<Gates>().Any())
+        if (builder.Setups.OfType<FastFailover.Wanted>().Any())
             return builder;
         FailoverSettings.AddTo(builder);
         return builder
+            .AddSetup(new FastFailover.Wanted())
             .AddSetup(new Gates(SystemClock.Instance))
-            .WithActors((system, registry) => _ = FastFailover.Of(system))
             .WithHealthCheck("failover", (system, _, _) => Task.FromResult(FastFailover.Of(system).Health), tags: ["replication"]);
     }
 

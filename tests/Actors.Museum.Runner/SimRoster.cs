@@ -108,12 +108,14 @@ internal sealed class SimRoster
 
     private async Task KeepLeaseAsync(SimRun run, ClusterNode node, SimNodeContext context)
     {
-        var (warden, reader, time) = (run.Warden, node.SeparateClientOf(Journal, "roster"), new SimTime(context));
+        var (warden, time) = (run.Warden, new SimTime(context));
+        var reader = node.SeparateClientOf(Journal, "roster", warden.Pace.Client);
+        var writer = node.SeparateClientOf(Journal, "motions", warden.Pace.Client);
         for (; !warden.HasEnded; await Task.Delay(warden.Pause, time).ConfigureAwait(false))
         {
             var reply = await reader.ReadAsync(warden.Ask(), Pace.LongestLease).ConfigureAwait(false);
             foreach (var motion in reply.Outcome is Outcome.Ok ? warden.OnAnswer(reply.Payload) : [])
-                _ = node.ClientOf(Journal).SubmitAsync(motion.ToCommand(), timeout: Pace.LongestLease);
+                _ = writer.SubmitAsync(motion.ToCommand(), Pace.LongestLease);
             foreach (var verdict in warden.Roster?.Verdicts ?? [])
                 Remove(verdict.Run);
         }
@@ -148,6 +150,8 @@ internal sealed class SimRoster
         public required IReadOnlyDictionary<string, SeenMember> All { get; set; }
 
         public TimeSpan Margin => TimeSpan.FromSeconds(7);
+
+        public bool HoldsJournal => All.Keys.Select(NodeOf).Intersect(Nodes[..3]).Count() > 1;
 
         public bool IsAlive => _context.Node.CurrentLife?.Number == _context.Life;
 

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Actors.Hosting;
+using Actors.Membership;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Remote;
@@ -10,7 +12,7 @@ namespace Actors.Persistence.Failover;
 /// It has no mailbox, so it runs on the thread of Akka's publisher. Akka removes a member only after all others have seen it down, or
 /// exiting and unreachable. So <see cref="Dropped"/> has returned before a coordinator or singleton of this process hears of the removal.
 /// </remarks>
-internal sealed class AkkaMembers(ExtendedActorSystem system, PortProbes probes) : MinimalActorRef, IMembers
+internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, PortProbes probes) : MinimalActorRef, IMembers
 {
     /// <summary>The role of the members that take a lease.</summary>
     public const string Role = "actors-fast-failover";
@@ -21,7 +23,7 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, PortProbes probes)
     private volatile Dictionary<string, SeenMember> _all = [];
 
     /// <summary>See <see cref="Warden.OnDropped"/>.</summary>
-    public event Action<string, bool>? Dropped;
+    public event Action<string, bool, bool>? Dropped;
 
     public event Action<object>? Published;
 
@@ -34,6 +36,16 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, PortProbes probes)
     public IReadOnlyDictionary<string, SeenMember> All => _all;
 
     public TimeSpan Margin => ((RosterDowning)_cluster.DowningProvider).Resolver.DownRemovalMargin;
+
+    public bool HoldsJournal
+    {
+        get
+        {
+            if (IHostedNode.Of(system) is not ReplicationExtension host || host.Node.Root?.Local.HoldersOf(journal) is not { } holders)
+                return false;
+            return 2 * _members.Values.Select(member => host.Peers.NodeAt(member.Address)).Intersect(holders).Count() > holders.Count;
+        }
+    }
 
     public static Address AddressOf(string run) => Address.Parse(run[..run.LastIndexOf('#')]);
 
@@ -105,15 +117,11 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, PortProbes probes)
         // When the cluster of this process shuts down, Akka reports all members as removed.
         if (_cluster.IsTerminated)
             return;
-        var (run, hasCall) = (RunOf(member.UniqueAddress), member.HasRole(Role));
-        var isDropped = member.Status switch
-        {
-            MemberStatus.Down => true,
-            MemberStatus.Exiting => hasCall && run != Self && _unreachable.Contains(member.UniqueAddress),
-            MemberStatus.Removed => Find(run)?.Status is MemberStatus.Down || (hasCall && Find(run)?.Status is MemberStatus.Exiting),
-            _ => false,
-        };
-        if (isDropped)
-            Dropped?.Invoke(run, hasCall);
+        var (run, isRemoved) = (RunOf(member.UniqueAddress), member.Status is MemberStatus.Removed);
+        var status = isRemoved ? Find(run)?.Status : member.Status;
+        var isExiting = status is MemberStatus.Exiting && run != Self;
+        var isGivenUp = status is MemberStatus.Down || (isExiting && _unreachable.Contains(member.UniqueAddress));
+        if (isGivenUp || (isExiting && isRemoved))
+            Dropped?.Invoke(run, member.HasRole(Role), !isGivenUp);
     }
 }

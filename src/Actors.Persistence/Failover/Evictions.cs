@@ -33,6 +33,17 @@ internal sealed class Evictions(ActorSystem system, AkkaMembers members, Haste h
         }
     }
 
+    /// <summary>Called after a long outage. A restarted node may have to join Akka before it can restore the quorum.</summary>
+    /// <remarks>Akka has downed its earlier run, but removes that only when no other member is unreachable.</remarks>
+    public void AdmitRestartedNodes(Roster? roster)
+    {
+        var cluster = Cluster.Get(system);
+        if (!members.All.Keys.Any(run => members.Find(run)?.Status is MemberStatus.Down && roster?.VerdictOn(run) is null))
+            return;
+        foreach (var member in cluster.State.Unreachable.Where(member => member.Status is not MemberStatus.Down))
+            cluster.Down(member.Address);
+    }
+
     private bool LeavesByItself(Verdict verdict, Member member)
     {
         var isGone = members.IsUnheard(verdict.Run) || members.RefusesSince(verdict.Run) is not null;

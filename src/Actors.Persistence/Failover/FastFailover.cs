@@ -6,6 +6,7 @@ using Actors.Replication;
 using Actors.Timing;
 using Akka;
 using Akka.Actor;
+using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Event;
 using Akka.Remote;
@@ -22,8 +23,7 @@ internal sealed class FastFailover : IExtension
     private readonly ExtendedActorSystem _system;
     private readonly Cluster _cluster;
     private readonly ILoggingAdapter _log;
-    private readonly IReplicatedGroup _writer;
-    private readonly SeparateClient _reader;
+    private readonly SeparateClient _reader, _writer;       // in one client, a read would wait for a write
     private readonly PortProbes _probes;
     private readonly AkkaMembers _members;
     private readonly Warden _warden;
@@ -40,11 +40,12 @@ internal sealed class FastFailover : IExtension
         var timeout = FailoverSettings.CheckedTimeout(system);
         var (node, gates) = (IHostedNode.Of(system).Node, system.Settings.Setup.Get<Gates>().Value);
         (_system, _cluster, _log) = (system, Cluster.Get(system), Logging.GetLogger(system, typeof(FastFailover)));
-        _writer = PersistenceGroups.Of(system).FirstOfDefaultJournal();
-        _reader = node.SeparateClientOf(_writer.Id, "roster");
+        var journal = PersistenceGroups.Of(system).DefaultJournal;
         _probes = new PortProbes(node.Jobs, Matters, () => _wake.Set());
-        _members = new AkkaMembers(system, _probes);
+        _members = new AkkaMembers(system, journal, _probes);
         _warden = new Warden(_members, gates, SystemClock.Instance, timeout);
+        _reader = node.SeparateClientOf(journal, "roster", _warden.Pace.Client);
+        _writer = node.SeparateClientOf(journal, "motions", _warden.Pace.Client);
         _haste = new Haste(system, node.Jobs);
         _evictions = new Evictions(system, _members, _haste, _log);
         _health = new FailoverHealth(_warden, gates, _members, _log);
@@ -63,7 +64,9 @@ internal sealed class FastFailover : IExtension
 
     private bool IsStopping => CoordinatedShutdown.Get(_system).ShutdownReason is not null;
 
-    private bool IsCutOff => SystemClock.Instance.Elapsed - _warden.Pace.AnsweredAt > _warden.Pace.CalmTimeout;
+    private TimeSpan Outage => SystemClock.Instance.Elapsed - _warden.Pace.AnsweredAt;
+
+    private bool IsCutOff => Outage > _warden.Pace.CalmTimeout;
 
     private bool IsOver => _warden.HasEnded || _cluster.IsTerminated;
 
@@ -71,17 +74,17 @@ internal sealed class FastFailover : IExtension
 
     private bool Matters(Address address) => _members.All.Keys.Concat(_warden.Strangers).Select(AkkaMembers.AddressOf).Contains(address);
 
-    private void OnDropped(string run, bool hasCall)
+    private void OnDropped(string run, bool hasCall, bool isOrderly)
     {
         if (run == _members.Self)
             _warden.End();
         else
-            _warden.OnDropped(run, hasCall);
+            _warden.OnDropped(run, hasCall, isOrderly);
     }
 
     private void OnPublished(object news)
     {
-        if (news is ThisActorSystemQuarantinedEvent)
+        if (news is ThisActorSystemQuarantinedEvent quarantine && Matters(quarantine.RemoteAddress))
             _isQuarantined = true;
         else if (news is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down })
             _haste.Begin();
@@ -114,7 +117,7 @@ internal sealed class FastFailover : IExtension
         if (IsOver)
             return;
         if (read.Result.IsLossy)
-            throw new NotSupportedException($"WithFastFailover() needs a journal that loses nothing, but group '{_writer.Id}' is lossy");
+            throw new NotSupportedException("WithFastFailover() is refused with a lossy journal: give its group durability = fsync");
         if (read.Result.Outcome is Outcome.Ok)
             OnAnswer(read.Result.Payload);
         Review();
@@ -126,7 +129,7 @@ internal sealed class FastFailover : IExtension
         foreach (var motion in _warden.OnAnswer(answer))
         {
             _log.Debug("{0} {1}", motion.Verb, motion.Of);
-            _writer.SubmitAsync(motion.ToCommand(), timeout: Pace.LongestLease).ContinueWith(_ => _wake.Set(), TaskScheduler.Default);
+            _writer.SubmitAsync(motion.ToCommand(), Pace.LongestLease).ContinueWith(_ => _wake.Set(), TaskScheduler.Default);
         }
 
         if (IsOver || _warden.Roster is not { } roster || _members.All.Count == 0)
@@ -148,6 +151,8 @@ internal sealed class FastFailover : IExtension
         if (IsOver)
             return;
         ((RosterDowning)_cluster.DowningProvider).RunResolver(!_warden.RosterDecides);
+        if (_warden.RosterDecides && Outage > Judge.TimeoutsOfBrokenLink * _warden.Pace.CalmTimeout)
+            _evictions.AdmitRestartedNodes(_warden.Roster);
         _health.LogChanges();
     }
 
@@ -169,9 +174,12 @@ internal sealed class FastFailover : IExtension
         _hasResigned = true;
         var resignation = _warden.End();
         if (!IsCutOff && _warden.Roster is { } roster && roster.VerdictOn(_members.Self) is null)
-            await _writer.SubmitAsync(resignation.ToCommand(), timeout: StopLimit).ConfigureAwait(false);
+            await _writer.SubmitAsync(resignation.ToCommand(), StopLimit).ConfigureAwait(false);
         return Done.Instance;
     }
+
+    /// <summary>Tells the start of the journal that the application has made the call.</summary>
+    internal sealed class Wanted : Setup;
 
     private sealed class Id : ExtensionIdProvider<FastFailover>
     {

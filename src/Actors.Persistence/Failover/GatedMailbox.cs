@@ -43,8 +43,8 @@ internal sealed class GatedQueue(IActorRef actor, Gate gate) : IMessageQueue, IU
         {
             if (TypeOf(parent) == typeof(ClusterSingletonManager))
                 return TypeOf(child)?.Assembly == typeof(ClusterSingletonManager).Assembly ? null : new GatedQueue(owner, gates.Singletons);
-            if (TypeOf(parent.Parent) == typeof(ShardRegion))
-                return new GatedQueue(owner, gates.Entities);
+            if (TypeOf(parent.Parent) == typeof(ShardRegion))       // a shard fails when its store of remembered entities pauses
+                return TypeOf(owner)?.Assembly == typeof(ShardRegion).Assembly ? null : new GatedQueue(owner, gates.Entities);
         }
 
         return null;

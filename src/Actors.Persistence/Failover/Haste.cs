@@ -1,5 +1,4 @@
 using Actors.Replication;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
@@ -13,17 +12,19 @@ namespace Actors.Persistence.Failover;
 /// </remarks>
 internal sealed class Haste
 {
-    private const int TicksPerRetry = 4;
+    private const int Ticks = 50;
+
+    /// <summary>A region warns from its fifth retry on.</summary>
+    private static readonly int[] RetryTicks = [4, 10, 24, 40];
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(30);
-    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1.5);
     private static readonly object? Gossip = InstanceOf(typeof(Cluster), "InternalClusterAction+GossipTick");
     private static readonly object? LeaderActions = InstanceOf(typeof(Cluster), "InternalClusterAction+LeaderActionsTick");
     private static readonly object? Retry = InstanceOf(typeof(ShardRegion), "ShardRegion+Retry");
 
     private readonly ExtendedActorSystem _system;
     private readonly Action _start;
-    private long _until;
+    private int _tick;
 
     public Haste(ExtendedActorSystem system, Jobs jobs) => (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
 
@@ -31,7 +32,7 @@ internal sealed class Haste
 
     public void Begin()
     {
-        Volatile.Write(ref _until, (SystemClock.Instance.Elapsed + Duration).Ticks);
+        Volatile.Write(ref _tick, 0);
         if (IsPossible)
             _start();
     }
@@ -45,11 +46,11 @@ internal sealed class Haste
     private async Task TickAsync(CancellationToken stop)
     {
         var daemon = _system.ActorSelection("/system/cluster/core/daemon");
-        for (var tick = 1; SystemClock.Instance.Elapsed.Ticks < Volatile.Read(ref _until) && !Cluster.Get(_system).IsTerminated; tick++)
+        while (Interlocked.Increment(ref _tick) is var tick and <= Ticks && !Cluster.Get(_system).IsTerminated)
         {
             daemon.Tell(LeaderActions, ActorRefs.NoSender);
             daemon.Tell(Gossip, ActorRefs.NoSender);
-            foreach (var region in tick % TicksPerRetry == 0 ? Regions() : [])
+            foreach (var region in RetryTicks.Contains(tick) ? Regions() : [])
                 region.Tell(Retry, ActorRefs.NoSender);
             await Task.Delay(Interval, stop).ConfigureAwait(false);
         }

@@ -16,6 +16,9 @@ internal interface IMembers
     /// <summary>How long a downed member without a lease may still work after its removal.</summary>
     TimeSpan Margin { get; }
 
+    /// <summary>True when this member knows that most nodes of the journal are in its Akka cluster.</summary>
+    bool HoldsJournal { get; }
+
     /// <summary>True when Akka's heartbeats of a member do not arrive here.</summary>
     bool IsUnheard(string run);
 

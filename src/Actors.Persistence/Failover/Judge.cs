@@ -8,7 +8,7 @@ namespace Actors.Persistence.Failover;
 internal sealed class Judge(IMembers members, Pace pace)
 {
     /// <summary>Akka's heartbeats wait behind the application's messages, so a link counts as broken only after many time-outs.</summary>
-    private const int TimeoutsOfBrokenLink = 8;
+    public const int TimeoutsOfBrokenLink = 8;
 
     private Dictionary<string, Watch> _watches = [];
     private TimeSpan _askedAt;
@@ -58,8 +58,13 @@ internal sealed class Judge(IMembers members, Pace pace)
                 yield return new Motion(Verb.Evict, members.Self, run, row.Suspicion);
         }
 
-        if (MissedFor(TimeoutsOfBrokenLink).Any() && WorstLinked(roster) is { } worst)
-            yield return new Motion(Verb.Condemn, members.Self, worst, roster.Version);
+        // After a crash of the journal's nodes, a client node may live on in their old Akka cluster. It would keep the new one out.
+        var missed = MissedFor(TimeoutsOfBrokenLink).ToList();
+        var loser = missed.Count == 0 ? null
+            : roster.RowOf(members.Self).IsEnrolled ? WorstLinked(roster)
+            : missed.Find(run => !members.All.ContainsKey(run) && !roster.RowOf(run).IsCondemned && members.HoldsJournal);
+        if (loser is not null)
+            yield return new Motion(Verb.Condemn, members.Self, loser, roster.Version);
     }
 
     private IEnumerable<string> MissedFor(int timeouts) =>
@@ -68,10 +73,9 @@ internal sealed class Judge(IMembers members, Pace pace)
     // Akka admits and removes nobody while a link is broken. So the run with most broken links must go, and of equals the youngest.
     private string? WorstLinked(Roster roster)
     {
-        var enrolled = roster.EnrolledBeside(members.Self).ToList();
-        if (!enrolled.Contains(members.Self) || _watches.Keys.Any(run => roster.RowOf(run).IsCondemned))
+        if (_watches.Keys.Any(run => roster.RowOf(run).IsCondemned))
             return null;
-        var runs = enrolled.Union(_watches.Keys).ToList();
+        var runs = roster.EnrolledBeside(members.Self).Union(_watches.Keys).ToList();
         return runs.Where(run => BrokenLinksOf(run) > 0).OrderBy(BrokenLinksOf).LastOrDefault();
 
         int BrokenLinksOf(string run) => runs.Count(other => Lacks(run, other) || Lacks(other, run));

@@ -1,3 +1,4 @@
+using Actors.Replication;
 using Actors.Timing;
 
 namespace Actors.Persistence.Failover;
@@ -35,6 +36,9 @@ internal sealed class Pace(IClock clock, TimeSpan calmTimeout)
     public TimeSpan Timeout => (AnsweredAt < _waryUntil ? MaxStretch : _stretch) * calmTimeout;
 
     public TimeSpan AnsweredAt { get; private set; } = clock.Elapsed;
+
+    /// <summary>With the usual backoff, a member would find a new primary seconds after its judges.</summary>
+    public ClientSettings Client => new() { MaxRetransmit = () => 0.4 * Lease };
 
     /// <summary>How long a judge must wait, by its own clock, until a lease is over.</summary>
     public static TimeSpan WaitFor(TimeSpan lease) => Timing.Lease.PromiseFor(lease, MaxDrift);

@@ -89,11 +89,13 @@ internal sealed class Warden
     }
 
     /// <summary>Akka has given up a run, or has removed it. Call this before Akka can start its successors on this member.</summary>
-    public void OnDropped(string run, bool hasCall)
+    /// <param name="isOrderly">True when the run has confirmed its exit, so that it needs no margin.</param>
+    public void OnDropped(string run, bool hasCall, bool isOrderly = false)
     {
         lock (_lock)
         {
-            if (Roster?.VerdictOn(run) is not null)
+            var getsVerdict = hasCall && Roster is not null;
+            if (getsVerdict ? Roster!.VerdictOn(run) is not null : isOrderly)
                 return;
             _dropped[run] = (hasCall, _clock.Elapsed);
             _gates.Singletons.Close();

@@ -113,7 +113,7 @@ internal sealed class ClusterNode : IGroupHost
     /// <summary>The client of any group, also of one that is not in the settings of this node.</summary>
     public GroupHandle ClientOf(GroupId group) => HandleOf(() => group);
 
-    public SeparateClient SeparateClientOf(GroupId group, string purpose) => new(group, purpose, _parts, () =>
+    public SeparateClient SeparateClientOf(GroupId group, string use, ClientSettings settings) => new(group, use, settings, _parts, () =>
     {
         List<NodeId> nodes = [.. (Root?.Local.HoldersOf(group) ?? []).Union(Nodes).DefaultIfEmpty(_parts.Node)];
         return Clients?.NodesFor(group) ?? new NodesChanged(nodes, nodes);

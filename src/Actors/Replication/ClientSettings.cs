@@ -19,7 +19,7 @@ public sealed record ClientSettings
     public TimeSpan MinRetransmit { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Limits the growing time after which a request is sent again; null for the usual limit.</summary>
-    internal TimeSpan? MaxRetransmit { get; init; }
+    internal Func<TimeSpan>? MaxRetransmit { get; init; }
 
     internal const int MaxWindow = 1024;
 

@@ -28,6 +28,7 @@ public sealed class WardenTests
     {
         _journal = JournalAt(JournalMachine.ThirdLevel);
         await RunAsync(Second);
+        _warden.OnDropped(Other, hasCall: true, isOrderly: true);
         Assert.Equal((true, false), (_gates.Singletons.IsOpen, _warden.RosterDecides));
         Assert.Contains("11 is not a command of this version", (await EnrolAsync(Other)).Error);
 
@@ -65,6 +66,23 @@ public sealed class WardenTests
         await RunAsync(Second);
 
         Assert.Equal(serves, _gates.Entities.IsOpen);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_living_member_of_an_old_Akka_cluster_yields_only_to_the_nodes_of_the_journal(bool holdsJournal)
+    {
+        _world.HoldsJournal = holdsJournal;
+        await EnrolAsync(Other);
+
+        for (var answers = 0; answers < 30; answers++)
+        {
+            await _journal.QueryAsync(new RosterQuery(RosterQuery.KeyOf(Other), answers, Version: 0, Since: default).ToArray());
+            await RunAsync(Second);
+        }
+
+        Assert.Equal(holdsJournal, _gates.Singletons.IsOpen);
     }
 
     [Fact]
@@ -148,6 +166,8 @@ public sealed class WardenTests
         public IReadOnlyDictionary<string, SeenMember> All => Members;
 
         public TimeSpan Margin => 7 * Second;
+
+        public bool HoldsJournal { get; set; }
 
         public TimeSpan Elapsed { get; set; }
 

@@ -5,22 +5,19 @@ using Akka.Actor;
 
 namespace Actors.Clustering;
 
-/// <summary>A client for one reader. In the node's own client, its reads would wait behind the application's writes.</summary>
+/// <summary>A client for one caller. In the node's own client, its requests would wait behind the application's writes.</summary>
 internal sealed class SeparateClient
 {
-    /// <summary>One small read is no load. With a longer backoff, the reader would find a new primary seconds after others.</summary>
-    private static readonly ClientSettings Eager = new() { MaxRetransmit = TimeSpan.FromMilliseconds(250) };
-
     private readonly Func<NodesChanged> _locate;
     private readonly IActorRef _client;
     private readonly GroupHandle _handle;
     private NodesChanged? _told;
 
     /// <param name="locate">Says where the group is now.</param>
-    public SeparateClient(GroupId group, string purpose, NodeParts parts, Func<NodesChanged> locate)
+    public SeparateClient(GroupId group, string purpose, ClientSettings settings, NodeParts parts, Func<NodesChanged> locate)
     {
         _locate = locate;
-        var props = GroupClient.Props(group, locate().Nodes, default, parts.Peers, parts.Clock, Eager);
+        var props = GroupClient.Props(group, locate().Nodes, default, parts.Peers, parts.Clock, settings);
         _client = parts.ActorOf(props, $"{ReplicationNode.ClientNodePrefix}{group}+{purpose}");
         _handle = new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations };
     }
@@ -32,7 +29,13 @@ internal sealed class SeparateClient
         return _handle.QueryAsync(query, ReadMode.Barrier, timeout);
     }
 
-    /// <summary>Looks where the group is now. Call it now and then while a read waits.</summary>
+    public Task<GroupReply> SubmitAsync(byte[] command, TimeSpan timeout)
+    {
+        Follow();
+        return _handle.SubmitAsync(command, timeout: timeout);
+    }
+
+    /// <summary>Looks where the group is now. Call it now and then while a request waits.</summary>
     public void Follow()
     {
         var where = _locate();

@@ -77,7 +77,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         _peers = peers;
         _clock = clock;
         _settings = settings.Validated();
-        _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit, settings.MaxRetransmit);
+        _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit);
         _target = home.IsNone ? nodes[0] : home;
         _address = peers.AddressOf(Self);
         _downloads = new AnswerDownloads(group, _address, peers, read => BeginRead(read.Kind, read.Payload, read.Deadline, read.Complete));
@@ -86,6 +86,9 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => _clock.Elapsed;
+
+    private TimeSpan RetransmitAfter =>
+        _settings.MaxRetransmit?.Invoke() is { } limit && limit < _roundTrip.Timeout ? limit : _roundTrip.Timeout;
 
     public static Props Props(GroupId group, IReadOnlyList<NodeId> nodes, NodeId home, IPeers peers, IClock clock, ClientSettings settings)
         => Akka.Actor.Props.Create(() => new GroupClient(group, nodes, home, peers, clock, settings)).WithDispatcher(ActorsConfig.RelayDispatcher);
@@ -298,7 +301,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
             var items = new Request[to - from];
             List<Traced>? traces = null;
-            var (now, timeout) = (Now, _roundTrip.Timeout);
+            var (now, timeout) = (Now, RetransmitAfter);
             _number++;
             for (var i = 0; i < items.Length; i++)
             {

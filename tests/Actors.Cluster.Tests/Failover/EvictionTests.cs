@@ -10,8 +10,7 @@ namespace Actors.Cluster.Tests.Failover;
 public sealed class EvictionTests(ITestOutputHelper output)
 {
     [LongFact]
-    public Task Entities_stay_linearizable_through_a_cut_a_freeze_a_downing_by_hand_and_a_kill() =>
-        AccountsCluster.WithAsync(output, new() { ClientNodes = 1 }, async cluster =>
+    public Task Entities_stay_linearizable_through_a_cut_and_a_freeze() => AccountsCluster.WithAsync(output, new(), async cluster =>
     {
         var oldest = cluster.Oldest;
         await CutAsync(cluster, oldest, downsByHand: false);
@@ -19,11 +18,18 @@ public sealed class EvictionTests(ITestOutputHelper output)
 
         await FreezeAndThawAsync(cluster, cluster.Oldest);
 
+        await cluster.RequireSafetyAsync();
+    });
+
+    [LongFact]
+    public Task Entities_stay_linearizable_through_a_client_node_that_is_downed_by_hand_and_a_kill() =>
+        AccountsCluster.WithAsync(output, new() { ClientNodes = 1 }, async cluster =>
+    {
         var clientNode = cluster.Nodes[^1];
         await CutAsync(cluster, clientNode, downsByHand: true);
         await HealAsync(cluster, clientNode);
 
-        oldest = cluster.Oldest;
+        var oldest = cluster.Oldest;
         await StrikeAsync(cluster, oldest, "kill", oldest.Kill);
         await cluster.RestartOnFailureAsync(oldest);
 

@@ -15,9 +15,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddProblemDetails().AddHealthChecks();
 builder.Services.AddReplication().AddAkka("app", (akka, services) =>
 {
-    // The carts of a dead node wait for about twice this time. Raise it for more than five nodes.
-    akka.AddHocon("akka.cluster.split-brain-resolver.stable-after = 7s", HoconAddMode.Prepend)
-        .AddHocon("akka.actor.ask-timeout = 10s", HoconAddMode.Prepend)
+    akka.AddHocon("akka.actor.ask-timeout = 10s", HoconAddMode.Prepend)
         .WithHostLogging(services.GetRequiredService<ILoggerFactory>());
 
     // The page and the commands get a port of their own. Beyond loopback, it needs TLS and a token.
@@ -28,6 +26,7 @@ builder.Services.AddReplication().AddAkka("app", (akka, services) =>
 
     var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
     akka.WithReplicatedPersistence()
+        .WithFastFailover()     // a node that stands still for 3 s loses its carts, and needs a restart
         .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), Cart.Extractor, sharding)
         .WithProjection<Demand>("demand", Source.All)
         .WithAkkaClusterReadinessCheck();

@@ -44,6 +44,14 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
     /// <summary>Takes the steps together. A later plan repeats those that fail.</summary>
     public Task TakeAsync(IEnumerable<PlacementStep> steps) => Task.WhenAll(steps.Select(TakeAsync));
 
+    // A release may switch to running once without a new level.
+    private static bool IsOutdated(ReplicaStatus node, ReplicaStatus leader)
+    {
+        var knowsProgram = node.HighestMachineLevel < byte.MaxValue;
+        var lacksSwitch = knowsProgram && node.Execution is Execution.Everywhere && leader.Execution is not Execution.Everywhere;
+        return lacksSwitch || node.HighestLevel < leader.Level || node.HighestMachineLevel < leader.MachineLevel;
+    }
+
     private GroupSurvey SurveyOf(GroupId id, IReadOnlyList<ReplicaStatus> replicas, List<ReplicaStatus> programs)
     {
         List<NodeId> answered = [.. replicas.Where(replica => !replica.HasAny(ReplicaCondition.DiskStuck)).Select(replica => replica.Node)];
@@ -57,7 +65,7 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
             return new GroupSurvey(new PlacedGroup(id, default, [], [], isJoining), answered);
 
         List<NodeId> learners = isJoining ? [.. leader.Learners.Union([join.Node])] : [.. leader.Learners];
-        var outdated = programs.Where(node => node.HighestLevel < leader.Level || node.HighestMachineLevel < leader.MachineLevel);
+        var outdated = programs.Where(node => IsOutdated(node, leader));
         var placed = new PlacedGroup(id, leader.Node, members, leader.Nodes.Count > 0 ? leader.Nodes : members, learners.Count > 0)
         {
             EntriesPerSecond = leader.EntriesPerSecond,

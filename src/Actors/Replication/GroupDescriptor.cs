@@ -28,6 +28,9 @@ internal sealed record GroupDescriptor(GroupKind Kind, string Owner, MachineName
     /// <summary>See <see cref="IStateMachine.HighestLevel"/>; 0 when the descriptor comes from a name.</summary>
     public int HighestLevel { get; private init; }
 
+    /// <summary>See <see cref="IMayRunOnce"/>; false when the descriptor comes from a name.</summary>
+    public bool RunsOnce { get; private init; }
+
     /// <inheritdoc cref="IBackupAware.RestoreWarning"/>
     public string RestoreWarning { get; private init; } = "";
 
@@ -46,6 +49,7 @@ internal sealed record GroupDescriptor(GroupKind Kind, string Owner, MachineName
         {
             MachineType = MachineNames.TypeOf(machine),
             HighestLevel = machine.HighestLevel,
+            RunsOnce = machine is IMayRunOnce { RunsOnce: true },
             RestoreWarning = (machine as IBackupAware)?.RestoreWarning ?? "",
         };
     }

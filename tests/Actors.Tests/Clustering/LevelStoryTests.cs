@@ -75,6 +75,24 @@ public sealed class LevelStoryTests
         int Shards() => cluster.Await(cluster["n3"].Node.Balancers[0].Keyspace.Table!.ReadAsync()).Shards.Count;
     }
 
+    [Fact]
+    public void A_shard_that_runs_once_gets_no_copy_on_a_node_of_the_earlier_release_although_the_levels_are_equal()
+    {
+        using var cluster = new SimCluster(1, Of(AppRelease.Everywhere)).Begin();
+        Upgrade(cluster, "n2", Of(AppRelease.OptedIn));
+
+        cluster.Await(cluster["n3"].Admin.DrainAsync("n2"));
+        cluster.Wait(30);
+        Assert.Equal("n2", cluster.NodesOf("orders.s2"));
+
+        Upgrade(cluster, "n3", Of(AppRelease.OptedIn));
+        cluster.Wait(30);
+        Assert.Equal("n3", cluster.NodesOf("orders.s2"));
+
+        static SimSettings Of(AppRelease release) => Release(1, isOfMachine: true, shards: 2, copies: 1)
+            .WithMachine(() => new BankAccount(outboxLimit: 1, new MachineCode(release, 0, SeededRandom.For(1, "unused")), _ => { }));
+    }
+
     private static SimSettings Release(byte number, bool isOfMachine, int shards, int copies)
     {
         var settings = SimSettings.Of(3).WithKeyspace("orders", shards);

@@ -8,6 +8,7 @@ namespace Actors.Tests.SimulationTests;
 public sealed class FailedSeedsTests
 {
     [Theory]
+    [InlineData("bank", 6000152)]           // a shard that ran once got a copy on a node with the release before the switch
     [InlineData("broadcast", 50)]           // a cut dropped waiting messages without a word
     [InlineData("broadcast", 80)]           // a member gave up its state while the givers were only behind
     [InlineData("broadcast", 6610192)]      // each acknowledgement checked all waiting messages, so a busy group got slower and slower

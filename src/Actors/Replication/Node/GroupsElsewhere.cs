@@ -9,7 +9,7 @@ namespace Actors.Replication;
 /// When an operator takes the node in, the group's leader sends it a message, and the node starts a replica. That message can get lost, and an idle group does not repeat it. So the node
 /// also asks these groups, one after the other, whether it belongs to them by now.
 /// </remarks>
-internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<GroupId, int> machineLevel)
+internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<GroupId, (int Level, bool RunsOnce)> machineOf)
 {
     /// <summary>No group is asked more often.</summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(10);
@@ -65,8 +65,9 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<G
         {
             Conditions = environment.DiskCondition,
             HighestLevel = environment.LevelKnown,
-            HighestMachineLevel = machineLevel(group),
-            MachineLevel = machineLevel(group),
+            HighestMachineLevel = machineOf(group).Level,
+            MachineLevel = machineOf(group).Level,
+            Execution = machineOf(group).RunsOnce ? Execution.AwaitsSwitch : Execution.Everywhere,
             WallClock = environment.Clock.UtcNow,
             Purge = new PurgeStatus(0, "", HasData: environment.Store.Get(Table.Meta, new GroupKeys(group).Genesis) is not null, 0),
         };

@@ -15,7 +15,7 @@ internal sealed record DeleteCopy(GroupId Group, byte[] Membership, LogPosition 
 public sealed partial class ReplicationNode
 {
     private readonly HashSet<GroupId> _barred = [];
-    private readonly Dictionary<GroupId, int> _machineLevels = [];
+    private readonly Dictionary<GroupId, (int Level, bool RunsOnce)> _machineLevels = [];
 
     private bool HasRoot => _environment.Root is { BeginsGroups: true };
 
@@ -86,22 +86,23 @@ public sealed partial class ReplicationNode
         return _clients[group];
     }
 
-    private int MachineLevelOf(GroupId group) =>
-        _environment.Root is null ? byte.MaxValue
+    private (int Level, bool RunsOnce) MachineLevelOf(GroupId group) =>
+        _environment.Root is null ? (byte.MaxValue, false)
         : _machineLevels.TryGetValue(group, out var level) ? level
         : _machineLevels[group] = HighestLevelOf(_groups[group]);
 
     // The factory is the application's code. A node on which it fails gets no copy.
-    private int HighestLevelOf(GroupSettings group)
+    private (int Level, bool RunsOnce) HighestLevelOf(GroupSettings group)
     {
         try
         {
-            return GroupDescriptor.Of(group.Id, group.StateMachine).HighestLevel;
+            var machine = GroupDescriptor.Of(group.Id, group.StateMachine);
+            return (machine.HighestLevel, machine.RunsOnce);
         }
         catch (Exception e)
         {
             _logger.Error(e, "[{0}] the state machine cannot be made, so {1} gets no copy", group.Id, _environment.Node);
-            return 0;
+            return default;
         }
     }
 

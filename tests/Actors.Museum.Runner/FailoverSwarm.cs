@@ -80,7 +80,7 @@ internal sealed class FailoverSwarm
                 _simulation.RunFor(5 * Second);
                 break;
             case 2 or 3:
-                _roster.ForgeRefusals(node.Id, 3 * Second);
+                _roster.ForgeRefusals(node.Id, SimRoster.Nodes, 3 * Second);
                 _simulation.RunFor(3 * Second);
                 break;
             default:
@@ -109,10 +109,11 @@ internal sealed class FailoverSwarm
                 _roster.Restart(node.Id);
                 break;
             default:
-                _roster.ForgeRefusals(node.Id, UpTo(4));
-                node.Pause(UpTo(1.5));
-                if (_random.Chance(0.5))
-                    SlowDown(_simulation.Nodes[_random.Next(SimRoster.Nodes.Length)]);
+                // The verdict of a slow judge races with the suspect's answer.
+                var judge = _simulation.Nodes[_random.Next(SimRoster.Nodes.Length)];
+                _roster.ForgeRefusals(node.Id, _random.Chance(0.3) ? SimRoster.Nodes : [judge.Id], Second + UpTo(3));
+                node.Pause((Second / 2) + UpTo(1));
+                _simulation.After(UpTo(1), () => SlowDown(judge));
                 break;
         }
     }

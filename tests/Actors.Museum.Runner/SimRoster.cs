@@ -20,7 +20,7 @@ internal sealed class SimRoster
     private readonly Simulation _simulation;
     private readonly Dictionary<NodeId, SimRun> _runs = [];     // the latest of each node
     private readonly Dictionary<string, SeenMember> _cluster = [];
-    private readonly Dictionary<NodeId, TimeSpan> _forged = [];     // until when a port seems to refuse
+    private readonly Dictionary<(NodeId Port, NodeId Judge), TimeSpan> _forged = [];     // until when a port seems to refuse
 
     public SimRoster(Simulation simulation)
     {
@@ -46,7 +46,8 @@ internal sealed class SimRoster
 
     public bool AllServe() => _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Warden.Roster is not null);
 
-    public void ForgeRefusals(NodeId node, TimeSpan duration) => _forged[node] = _simulation.Now + duration;
+    public void ForgeRefusals(NodeId node, NodeId[] judges, TimeSpan duration) =>
+        Array.ForEach(judges, judge => _forged[(node, judge)] = _simulation.Now + duration);
 
     public void Restart(NodeId id)
     {
@@ -163,7 +164,7 @@ internal sealed class SimRoster
         {
             var node = NodeOf(run);
             var isDead = _roster[node].Self != run || !_roster[node].IsAlive;
-            if ((isDead && Reaches(node)) || _roster._simulation.Now < _roster._forged.GetValueOrDefault(node))
+            if ((isDead && Reaches(node)) || _roster._simulation.Now < _roster._forged.GetValueOrDefault((node, _context.Id)))
                 return _refusals[run] = _refusals.GetValueOrDefault(run, _context.Clock.Elapsed);
             _refusals.Remove(run);
             return null;

@@ -110,7 +110,7 @@ internal sealed class FastFailover : IExtension
         var read = _reader.ReadAsync(_warden.Ask(), Pace.LongestLease);
         while (!read.Wait(Pace.Interval) && !IsOver)
         {
-            _reader.Follow();
+            _reader.Tick();
             Review();
         }
 

@@ -35,8 +35,14 @@ internal sealed class SeparateClient
         return _handle.SubmitAsync(command, timeout: timeout);
     }
 
-    /// <summary>Looks where the group is now. Call it now and then while a request waits.</summary>
-    public void Follow()
+    /// <summary>Call it now and then while a request waits. The client's own timer needs the thread pool, which may be blocked.</summary>
+    public void Tick()
+    {
+        Follow();
+        Tell(GroupClient.ClientTick.Instance);
+    }
+
+    private void Follow()
     {
         var where = _locate();
         if (_told is null || _told.WhyWaits != where.WhyWaits || !_told.Nodes.SequenceEqual(where.Nodes))

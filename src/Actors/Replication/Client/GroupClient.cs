@@ -340,7 +340,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         public static readonly Pump Instance = new();
     }
 
-    private sealed class ClientTick : INoSerializationVerificationNeeded
+    internal sealed class ClientTick : INoSerializationVerificationNeeded
     {
         public static readonly ClientTick Instance = new();
     }

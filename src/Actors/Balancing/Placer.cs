@@ -44,8 +44,8 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
     /// <summary>Takes the steps together. A later plan repeats those that fail.</summary>
     public Task TakeAsync(IEnumerable<PlacementStep> steps) => Task.WhenAll(steps.Select(TakeAsync));
 
-    // A release may switch to running once without a new level.
-    private static bool IsOutdated(ReplicaStatus node, ReplicaStatus leader)
+    /// <summary>True when a node cannot run a group. Levels alone do not tell, because a release may switch without a new one.</summary>
+    public static bool IsOutdated(ReplicaStatus node, ReplicaStatus leader)
     {
         var knowsProgram = node.HighestMachineLevel < byte.MaxValue;
         var lacksSwitch = knowsProgram && node.Execution is Execution.Everywhere && leader.Execution is not Execution.Everywhere;

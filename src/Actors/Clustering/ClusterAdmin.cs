@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Balancing;
 using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication;
@@ -125,14 +126,21 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     public async Task MoveAsync(GroupId shard, NodeId source, NodeId target, CancellationToken cancellation = default)
     {
         _ = BalancerOf(shard, cancellation);
-        var members = await MembersAsync(shard, cancellation).ConfigureAwait(false)
-            ?? throw new OperationFailedException(Outcome.Unavailable, $"{shard} has no primary now");
+        var survey = Groups.Find(shard).StatusAsync(ILocalGroups.StatusTimeout, asksAll: true);
+        var replicas = await survey.WaitAsync(cancellation).ConfigureAwait(false);
+        var primary = PrimaryIn(replicas) ?? throw new OperationFailedException(Outcome.Unavailable, $"{shard} has no primary now");
+        var members = primary.Members;
         if (!members.Contains(source))
             throw Misuse($"{source} has no copy of {shard}: {string.Join(", ", members)} have");
         if (members.Contains(target))
             throw Misuse($"{target} has a copy of {shard} already");
         if ((await GetBalanceAsync(cancellation).ConfigureAwait(false)).IsOn)
             throw Misuse("the copies of shards move by themselves now, and may move back: run 'actors balance off' first");
+        var answer = replicas.FirstOrDefault(replica => replica.Node == target);
+        if (answer is null && primary.Execution is not Execution.Everywhere)
+            throw new OperationFailedException(Outcome.Unavailable, $"{target} does not say whether it can run {shard}: start it first");
+        if (answer is not null && Placer.IsOutdated(answer, primary))
+            throw Refused($"{target} runs a version that is too old for {shard}: upgrade it first");
         await JoinAsync(shard, target, cancellation).ConfigureAwait(false);
         await UntilAsync(
             async () => (await MembersAsync(shard, cancellation).ConfigureAwait(false))?.Contains(target) is true,
@@ -254,8 +262,10 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
 
     /// <summary>The members in the view of the primary; null without a primary.</summary>
     private async Task<IReadOnlyList<NodeId>?> MembersAsync(GroupId shard, CancellationToken cancellation) =>
-        (await StatusAsync(shard, cancellation).ConfigureAwait(false))
-            .Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch)?.Members;
+        PrimaryIn(await StatusAsync(shard, cancellation).ConfigureAwait(false))?.Members;
+
+    private static ReplicaStatus? PrimaryIn(IEnumerable<ReplicaStatus> replicas) =>
+        replicas.Where(replica => replica.Role is ReplicaRole.Primary).MaxBy(replica => replica.Epoch);
 
     private async Task UntilAsync(Func<Task<bool>> condition, TimeSpan limit, string late, CancellationToken cancellation)
     {

@@ -81,7 +81,13 @@ public sealed class LevelStoryTests
         using var cluster = new SimCluster(1, Of(AppRelease.Everywhere)).Begin();
         Upgrade(cluster, "n2", Of(AppRelease.OptedIn));
 
-        cluster.Await(cluster["n3"].Admin.DrainAsync("n2"));
+        var admin = cluster["n1"].Admin;
+        cluster.Await(admin.SetBalanceAsync(false));
+        Assert.Equal(
+            "n3 runs a version that is too old for orders.s2: upgrade it first",
+            Assert.Throws<OperationFailedException>(() => cluster.Await(admin.MoveAsync("orders.s2", "n2", "n3"))).Message);
+        cluster.Await(admin.SetBalanceAsync(true));
+        cluster.Await(admin.DrainAsync("n2"));
         cluster.Wait(30);
         Assert.Equal("n2", cluster.NodesOf("orders.s2"));
 

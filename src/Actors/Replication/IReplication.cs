@@ -113,6 +113,15 @@ public sealed record ReplicaStatus(
 
     internal ReplicaCondition Conditions { get; init; }
 
+    /// <summary>Null from a store without a volume, and from an older version.</summary>
+    internal Storage.VolumeSpace? Space { get; init; }
+
+    /// <summary>What a sync of the node's disk takes at present. Null before the first one, and from an older version.</summary>
+    internal TimeSpan? SyncTime { get; init; }
+
+    /// <summary>The <see cref="Members"/> that writes do not wait for. They vote, but may lack answered writes.</summary>
+    internal IReadOnlyList<NodeId> Trailing { get; init; } = [];
+
     internal Execution Execution { get; init; }
 
     /// <summary>The revision after the replica's last start or state transfer. It makes no check up to there. 0 from older nodes.</summary>

@@ -39,4 +39,19 @@ internal enum ReplicaCondition
 
     /// <summary>With any of these, the replica still has its data, and needs corrected code.</summary>
     MachineFault = CallHangs | EntryFails,
+
+    /// <summary>A write of the replica has hung for so long that its group does not count on it.</summary>
+    DiskStalls = 1024,
+
+    /// <summary>The volume of the node has only its reserve left.</summary>
+    DiskFull = 2048,
+
+    /// <summary>A file of the node is damaged. The replica may still serve.</summary>
+    DiskDamaged = 4096,
+
+    /// <summary>The disk of the node is far slower than it used to be.</summary>
+    DiskSlow = 8192,
+
+    /// <summary>The leader refuses writes that add data, because members lack space.</summary>
+    RefusesData = 16384,
 }

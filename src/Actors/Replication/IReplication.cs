@@ -124,6 +124,9 @@ public sealed record ReplicaStatus(
 
     internal Execution Execution { get; init; }
 
+    /// <summary>How much of another replica's <see cref="StateBytes"/> has arrived. Null without a state transfer.</summary>
+    internal long? FetchedBytes { get; init; }
+
     /// <summary>The revision after the replica's last start or state transfer. It makes no check up to there. 0 from older nodes.</summary>
     internal long RecoveredRevision { get; init; }
 

@@ -35,6 +35,27 @@ public sealed class StatusCodecTests
                 Assert.Equal(Plain.Labels, read.Labels);
             });
 
+    [Fact]
+    public void The_facts_of_a_disk_are_read_back_and_become_no_labels()
+    {
+        var sent = Plain with
+        {
+            Members = [new("n1"), new("n2"), new("n3")],
+            Trailing = [new("n2"), new("n3")],
+            Space = new(0, 1L << 40, 1L << 33),
+            SyncTime = TimeSpan.FromMicroseconds(250),
+            FetchedBytes = 0,
+        };
+        var writer = new ByteWriter();
+        StatusCodec.Write(writer, sent);
+
+        var read = Read(writer);
+
+        Assert.Equal((sent.Space, sent.SyncTime, sent.FetchedBytes), (read.Space, read.SyncTime, read.FetchedBytes));
+        Assert.Equal(sent.Trailing, read.Trailing);
+        Assert.Equal(Plain.Labels, read.Labels);
+    }
+
     [Theory]
     [InlineData("", "", "None")]
     [InlineData("damaged; the disk takes no writes", "", "DiskStuck")]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Storage;
 
 namespace Actors.Replication;
 
@@ -15,6 +16,12 @@ internal static class StatusLabels
     private const string HighestLevel = "actors.highest-level";
     private const string HighestMachineLevel = "actors.highest-machine-level";
     private const string RecoveredRevision = "actors.recovered-revision";
+    private const string Free = "actors.free";
+    private const string Total = "actors.total";
+    private const string Reserve = "actors.reserve";
+    private const string SyncTicks = "actors.sync-ticks";
+    private const string Trailing = "actors.trailing";
+    private const string Fetched = "actors.fetched";
 
     /// <summary>The labels of the node, followed by the fields.</summary>
     public static List<KeyValuePair<string, string>> Pack(ReplicaStatus status)
@@ -32,6 +39,13 @@ internal static class StatusLabels
         Add(HighestLevel, status.HighestLevel);
         Add(HighestMachineLevel, status.HighestMachineLevel);
         Add(RecoveredRevision, status.RecoveredRevision == 0 ? null : status.RecoveredRevision);
+        Add(Free, status.Space?.Free);
+        Add(Total, status.Space?.Total);
+        Add(Reserve, status.Space?.Reserve);
+        Add(SyncTicks, status.SyncTime?.Ticks);
+        Add(Fetched, status.FetchedBytes);
+        if (status.Trailing.Count > 0)
+            labels.Add(new(Trailing, string.Join(' ', status.Trailing)));
         return labels;
 
         void Add(string name, long? value)
@@ -46,6 +60,8 @@ internal static class StatusLabels
     {
         var labels = status.Labels.ToDictionary();
         int? highestOfOutsider = status is { Role: ReplicaRole.Outside, Purge: not null } ? status.MachineLevel : null;
+        var trailing = labels.Remove(Trailing, out var names) ? names.Split(' ') : [];
+        var space = (TakeLong(Free), TakeLong(Total), TakeLong(Reserve));
         return status with
         {
             IsReplacingState = labels.Remove(ReplacingState),
@@ -57,6 +73,10 @@ internal static class StatusLabels
             HighestLevel = Take(HighestLevel) ?? status.HighestLevel,
             HighestMachineLevel = Take(HighestMachineLevel) ?? highestOfOutsider,
             RecoveredRevision = TakeLong(RecoveredRevision) ?? 0,
+            Space = space is ({ } free, { } total, { } reserve) ? new VolumeSpace(free, total, reserve) : null,
+            SyncTime = TakeLong(SyncTicks) is { } ticks ? new TimeSpan(ticks) : null,
+            Trailing = [.. status.Members.Where(member => trailing.Contains(member.Value))],
+            FetchedBytes = TakeLong(Fetched),
             Labels = labels,
         };
 

@@ -130,6 +130,7 @@ internal static class ActorsBlock
                 MaxLagEntries = block.Count("max-lag-entries", defaults.MaxLagEntries),
                 MaxLagBytes = block.Bytes("max-lag-bytes", defaults.MaxLagBytes),
                 MaxLagTime = block.Duration("max-lag-time", defaults.MaxLagTime),
+                WaitForSlowDisks = block.Switch("wait-for-slow-disks", defaults.WaitForSlowDisks),
                 MaxPendingEntries = block.Count("max-pending-entries", defaults.MaxPendingEntries),
                 MaxPendingBytes = block.Bytes("max-pending-bytes", defaults.MaxPendingBytes),
                 MaxCommandBytes = block.SmallBytes("max-command-bytes", defaults.MaxCommandBytes),

@@ -13,6 +13,7 @@ public sealed class SimDisk
     private readonly List<Undo> _undo = [];
     private readonly Queue<int> _unsynced = [];             // the number of undo records of each unsynced write set
     private readonly Queue<(long At, long Writes)> _syncs = [];     // syncs that were not finished at the last check
+    private readonly Queue<(long Ends, long Takes)> _latest = [];
     private SimStore? _open;
     private long _writes;
     private long _stalledUntil;
@@ -58,6 +59,9 @@ public sealed class SimDisk
 
     /// <summary>When the running sync began. Null when none is running.</summary>
     internal TimeSpan? SyncingSince => _syncEnds > _node.World.Now ? new TimeSpan(_syncBegan) : null;
+
+    /// <summary>The longest of the last syncs that have ended.</summary>
+    internal TimeSpan LatestSync => new(_latest.Where(sync => sync.Ends <= _node.World.Now).Select(sync => sync.Takes).Append(0).Max());
 
     /// <summary>Syncs that begin within <paramref name="duration"/> take until its end or longer.</summary>
     public void Stall(TimeSpan duration)
@@ -182,6 +186,9 @@ public sealed class SimDisk
         _syncBegan = world.LocalNow;
         world.Block(Math.Max(Math.Max(takes, SyncsTake.Ticks), _stalledUntil - world.LocalNow));
         _syncEnds = world.LocalNow;
+        _latest.Enqueue((_syncEnds, _syncEnds - _syncBegan));
+        if (_latest.Count > 2 * SyncTimes.Latest)
+            _latest.Dequeue();
         if (_failNextSync || _random.Chance(Faults.SyncFailure))
         {
             _failNextSync = false;

@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Storage;
 
 namespace Actors.TestKit;
 
@@ -22,7 +23,8 @@ internal sealed class CatchUps(Simulation simulation, GroupSettings settings)
     {
         _recent.TryAdd(id, []);
         _recent[id].Add((commit, simulation.Now));
-        _recent[id].RemoveAll(seen => simulation.Now - seen.At > settings.LongestLag);
-        return _recent[id].Min(seen => seen.Commit);
+        var lag = 2 * SyncTimes.Stretch(settings.LongestLag / 2, simulation.Nodes.Max(node => node.Disk.LatestSync));
+        _recent[id].RemoveAll(seen => simulation.Now - seen.At > settings.LongestLag + SyncTimes.LongestTimeout);
+        return _recent[id].Where(seen => simulation.Now - seen.At <= lag).Min(seen => seen.Commit);
     }
 }

@@ -47,9 +47,7 @@ internal sealed class DiskSwarm(Simulation simulation, SimGroupOptions wiring, S
             failure = e;
         }
 
-        // The group's checks also expect events of operators and of other faults. Those belong to the full swarm.
-        var run = SwarmRun.Of(simulation, load.Known, failure, plan);
-        return run with { Sometimes = run.Sometimes.Where(seen => seen.Value > 0).ToDictionary() };
+        return SwarmRun.Of(simulation, load.Known, failure, plan).WithoutUnreached();
     }
 
     private static GroupSettings DrawSettings(SeededRandom random)

@@ -14,6 +14,7 @@ internal sealed class GroupInvariants
 {
     private readonly Simulation _simulation;
     private readonly GroupSettings _settings;
+    private readonly Dictionary<Epoch, long> _reportedSyncs = [];       // the longest one of each epoch, in ticks
     private readonly IReadOnlyList<NodeId> _nodes;
     private readonly GroupKeys _keys;
     private readonly LossyInvariants? _lossy;           // only for a lossy group: its log is not on disk, and the other checks look at disks
@@ -287,7 +288,7 @@ internal sealed class GroupInvariants
             _reads?.OnAppend(m);
             if (m.From.Node == Target)
                 _simulation.Moment(GroupMoment.Message, m.From.Node);
-            RequireDiskGoes(m.From);
+            RequireDiskGoes(m.From, m.Epoch);
             return;
         }
 
@@ -305,7 +306,7 @@ internal sealed class GroupInvariants
             _simulation.Moment(proposal.Learners.Count > 0 ? GroupMoment.TakingIn : GroupMoment.Proposal, m.From.Node);
         if (m.From.Node == Primary)
             _simulation.Moment(GroupMoment.Message, m.From.Node);
-        RequireDiskGoes(m.From);
+        RequireDiskGoes(m.From, m.Epoch);
     }
 
     // A primary that forgets its epoch in a crash can win the same epoch again.
@@ -318,17 +319,20 @@ internal sealed class GroupInvariants
 
     // A primary whose disk has been busy for too long must stop its heartbeats. The replica checks this at every heartbeat, by a clock that may drift.
     // If the replica stopped in the middle of a query, the heartbeat waits in its mailbox behind earlier messages.
-    private void RequireDiskGoes(MemberId sender)
+    private void RequireDiskGoes(MemberId sender, Epoch epoch)
     {
         var node = _simulation.Node(sender.Node);
         if (node.Disk.SyncingSince is not { } began || node.CurrentLife is not { } life || life.PausedUntil > began.Ticks)
             return;
-        var (waits, limit) = (_simulation.Now - began, (_settings.KickAfter * 1.05 + 2 * _settings.HeartbeatInterval) / (1 - SwarmScenarios.ClockDrift(_settings)));
+        var sync = new TimeSpan(Math.Max(_reportedSyncs.GetValueOrDefault(epoch), node.Disk.LatestSync.Ticks));
+        var patience = Storage.SyncTimes.Stretch(_settings.KickAfter, sync * (1 + SwarmScenarios.ClockDrift(_settings)));
+        var (waits, limit) = (_simulation.Now - began, (patience * 1.05 + 2 * _settings.HeartbeatInterval) / (1 - SwarmScenarios.ClockDrift(_settings)));
         Require(waits <= limit || _simulation.Now <= _blockedUntil.GetValueOrDefault(sender.Node), "Stalled Disks Fall Silent", $"{sender} still sends entries, although its disk has been busy with one sync for {waits.TotalMilliseconds} ms");
     }
 
     private void OnAppended(Appended m)
     {
+        _reportedSyncs[m.Epoch] = Math.Max(_reportedSyncs.GetValueOrDefault(m.Epoch), m.Disk?.Sync.Ticks ?? 0);
         if (m.Durable > 0 && !IsRotten(m.From.Node))
         {
             RequireDurable(m.From.Node, m.Durable);

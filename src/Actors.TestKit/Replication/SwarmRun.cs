@@ -26,4 +26,7 @@ public sealed record SwarmRun(
         {
             Searches = run.Searches,
         };
+
+    /// <summary>A group's checks also expect events of operators and of other faults. Those belong to the full swarm.</summary>
+    internal SwarmRun WithoutUnreached() => this with { Sometimes = Sometimes.Where(seen => seen.Value > 0).ToDictionary() };
 }

@@ -18,6 +18,9 @@ public sealed record View(IReadOnlyList<MemberId> Members, IReadOnlyList<MemberI
         init => _nodes = value;
     }
 
+    /// <summary>The members with a slow disk that writes do not wait for. They vote, and count for each majority.</summary>
+    internal IReadOnlyList<MemberId> Trailing { get; init; } = [];
+
     /// <summary>True when <paramref name="id"/> is a member of this view.</summary>
     public bool IsMember(MemberId id) => Members.Contains(id);
 

@@ -189,6 +189,9 @@ public sealed record GroupSettings
     /// <summary>How long a member may lack entries that a majority holds before the primary proposes to kick it (commit rule all). A slow member can delay writes this long. Default 1 s; above 0.</summary>
     public TimeSpan MaxLagTime { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>True when writes also wait for a member with a disk that has become slow (commit rule all). Default false.</summary>
+    public bool WaitForSlowDisks { get; init; }
+
     /// <summary>A member that is behind for so long is left out.</summary>
     internal TimeSpan LongestLag => MaxLagTime < KickAfter ? MaxLagTime : KickAfter;
 

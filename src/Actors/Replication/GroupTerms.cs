@@ -19,7 +19,7 @@ namespace Actors.Replication;
 /// 5: a restore follows a <see cref="Operations.RestorePlan"/>; the revisions of a typed state machine jump after a loss; the numbers of
 /// effects follow the jumps of revisions; no entry depends on the name of the state machine.
 /// A typed state machine cuts no derived value down, applies no unrelated message, and cancels a timer with an infinite delay.
-/// It can run once.
+/// It can run once. A view can have trailing members.
 /// </item>
 /// </list>
 /// </remarks>
@@ -44,6 +44,7 @@ internal static class GroupLevel
     public const int EffectJumps = 5;
     public const int DeclaredNames = 5;
     public const int RunOnce = 5;
+    public const int TrailingMembers = 5;
 
     public const int Newest = RestorePlans;
 

@@ -40,6 +40,8 @@ public sealed record ReplicationEnvironment
     /// <summary>This node's store.</summary>
     public required Storage.IStore Store { get; init; }
 
+    internal Storage.SyncTimes Syncs { get; init; } = new();
+
     /// <summary>Null where no other node would take this one's copies.</summary>
     internal Storage.DiskWatch? DiskWatch { get; init; }
 

@@ -23,7 +23,7 @@ internal sealed record StoreFailed(string Reason) : INoSerializationVerification
 /// fsync can report success for data that the kernel has already dropped (cockroachdb#37102). When it is stopped, waiting writes are dropped without an answer,
 /// as in a crash.
 /// </remarks>
-internal sealed class StoreWriter : UntypedActor
+internal sealed class StoreWriter : UntypedActor, IWithTimers
 {
     /// <summary>A batch of this size is written before the mailbox is empty. That bounds the memory and the time of one sync.</summary>
     public const long MaxBatchBytes = 4 * 1024 * 1024;
@@ -34,24 +34,30 @@ internal sealed class StoreWriter : UntypedActor
     private static readonly Histogram<int> BatchWrites = Meter.CreateHistogram<int>(
         "actors.store.batch.writes", "{write}", "Requests that shared one write of the store");
 
+    private static readonly TimeSpan ProbeAfter = TimeSpan.FromSeconds(1);
+
     private readonly IStore _store;
     private readonly IClock _clock;
     private readonly DiskWatch? _watch;
+    private readonly SyncTimes _syncs;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly WriteSet _batch = new();           // the writes of all waiting requests, in order
     private readonly List<StoreWrite> _waiting = [];    // requests that are not written yet
     private bool _flushQueued;                          // true while a Flush is in the mailbox
     private StoreFailed? _failure;
 
-    public StoreWriter(IStore store, IClock clock, DiskWatch? watch)
+    public StoreWriter(IStore store, IClock clock, DiskWatch? watch, SyncTimes? syncs)
     {
         _store = store;
         _clock = clock;
         _watch = watch;
+        _syncs = syncs ?? new SyncTimes();
     }
 
-    public static Props Props(IStore store, IClock clock, DiskWatch? watch = null) =>
-        Akka.Actor.Props.Create(() => new StoreWriter(store, clock, watch));
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(IStore store, IClock clock, DiskWatch? watch = null, SyncTimes? syncs = null) =>
+        Akka.Actor.Props.Create(() => new StoreWriter(store, clock, watch, syncs));
 
     protected override void OnReceive(object message)
     {
@@ -60,6 +66,8 @@ internal sealed class StoreWriter : UntypedActor
             case StoreWrite write when _failure is not null: write.ReplyTo.Tell(_failure); break;
             case StoreWrite write: OnWrite(write); break;
             case Flush: OnFlush(); break;
+            case Probe: OnProbe(); break;
+            case Probed or StoreFailed: break;
             default: Unhandled(message); break;
         }
     }
@@ -94,7 +102,7 @@ internal sealed class StoreWriter : UntypedActor
             _store.Write(_batch, sync);
             _watch?.WriteSucceeds();
             if (sync)
-                SyncDuration.Record((_clock.Elapsed - start).TotalSeconds);
+                NoteSync(start, _clock.Elapsed);
             BatchWrites.Record(_waiting.Count);
         }
         catch (Exception e)
@@ -112,6 +120,31 @@ internal sealed class StoreWriter : UntypedActor
         _waiting.Clear();
         _batch.Clear();
     }
+
+    private void NoteSync(TimeSpan start, TimeSpan now)
+    {
+        var wasSlow = _syncs.IsSlow;
+        SyncDuration.Record((now - start).TotalSeconds);
+        _syncs.Add(now - start, _batch.Bytes, now, _clock is IKnowsLoad { IsStarved: true });
+        if (_syncs.IsSlow)
+            Timers.StartSingleTimer(nameof(Probe), new Probe(), ProbeAfter);
+        if (_syncs.IsSlow && !wasSlow)
+            _log.Warning("the disk has become slow: a sync takes {0:0} ms", _syncs.At(now)?.Median.TotalMilliseconds);
+        else if (wasSlow && !_syncs.IsSlow)
+            _log.Info("the disk is well again");
+    }
+
+    // Without writes, a slow disk could never show that it is well again. No such key exists.
+    private void OnProbe()
+    {
+        var writes = new WriteSet();
+        writes.Delete(Table.Meta, "sync-probe"u8.ToArray());
+        Self.Tell(new StoreWrite(writes, true, Self, new Probed()));
+    }
+
+    private sealed record Probe : INoSerializationVerificationNeeded;
+
+    private sealed record Probed : INoSerializationVerificationNeeded;
 
     private sealed class Flush : INoSerializationVerificationNeeded
     {

@@ -239,7 +239,7 @@ internal abstract partial class DirectedReplica
 
     private void OnHeartbeatTick()
     {
-        _pauses.Tick(Now);
+        NoteTick();
         if (DiskStalls)
             _stalledAt = Now;
         Beat();
@@ -248,6 +248,7 @@ internal abstract partial class DirectedReplica
             if (IsHead)
                 Invite(_record!.View);
             GoOnWithoutSilent();
+            GoOnWithoutSlow();
             TellThoseGivenUp();
         }
         else if (_role is ReplicaRole.Sealed && !IsWedged)
@@ -272,8 +273,9 @@ internal abstract partial class DirectedReplica
         : Now - _stalledAt < _settings.KickAfter ? default
         : SilentFollower;
 
-    protected bool IsSilent(Progress of)
-        => SilenceSince(of.HeardAt) >= Limit(of.Id) || (of.OwesSince < Now && Now - of.OwesSince >= _settings.KickAfter);
+    protected bool IsSilent(Progress of) =>
+        SilenceSince(of.HeardAt) >= (SeemsGone(of.Id) ? Limit(of.Id) : ForDiskOf(of, SilenceLimit))
+        || (of.OwesSince < Now && Now - of.OwesSince >= ForDiskOf(of, SilenceLimit));
 
     /// <summary>Proposes a view without the members that have not joined the present one, if the others have waited for them long enough.</summary>
     private void GoOnWithoutAbsent()
@@ -281,15 +283,30 @@ internal abstract partial class DirectedReplica
         if (!_record!.Joined.Contains(Id) || Now - _enteredAt < _settings.KickAfter)
             return;
         var absent = _record.View.Members.Except(_record.Joined).ToHashSet();
+
+        // A new member waits for the disk of its predecessor, for its own, and for those of the directory.
+        if (!absent.All(SeemsGone) && Now - _enteredAt < Storage.SyncTimes.Stretch(SilenceLimit, 3 * GroupSync))
+            return;
         Propose(new View([.. _record.View.Members.Where(m => !absent.Contains(m))], _record.View.Learners));
     }
 
-    private TimeSpan Limit(MemberId id) => _suspected.Contains(id.Node) ? _settings.ElectionTimeout : _settings.KickAfter;
+    private TimeSpan Limit(MemberId id)
+    {
+        if (_suspected.Contains(id.Node))
+            return _settings.ElectionTimeout;
+        return SeemsGone(id) ? _settings.KickAfter : SilenceLimit;
+    }
+
+    // The kernel closes the connections of a killed process, so patience delays no such failover.
+    private bool SeemsGone(MemberId id) =>
+        _suspected.Contains(id.Node) || (_environment.Peers is IClosedPeers peers && peers.HasClosed(id.Node));
 
     /// <summary>Proposes that the learner behind this replica becomes a member, when the learner keeps up with the commits.</summary>
     protected override void PromoteIfCaughtUp(Progress learner)
     {
-        if (_serving && _record!.View.Learners.Contains(learner.Id) && learner.KeepsUp(_commit, _settings, Now) && !learner.LacksState)
+        if (!_serving || !_record!.View.Learners.Contains(learner.Id) || StaysLearner(learner))
+            return;
+        if (learner.KeepsUp(_commit, _settings, Now, GroupSync) && !learner.LacksState)
             Propose(_record.View.WithPromoted(learner.Id));
     }
 
@@ -304,8 +321,16 @@ internal abstract partial class DirectedReplica
 
     protected override void Note(Progress progress, Appended m)
     {
+        NoteSilence(progress.HeardAt);
         base.Note(progress, m);
         _suspected.Remove(m.From.Node);
+    }
+
+    // The first message of a view has waited for a disk, which says nothing about the load.
+    private void NoteSilence(TimeSpan heardAt)
+    {
+        if (_serving && heardAt > _enteredAt + _settings.HeartbeatInterval)
+            _patience.Heard(SilenceSince(heardAt), Now);
     }
 
     private void OnPeerHint(PeerHint m)

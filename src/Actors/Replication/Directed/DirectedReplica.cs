@@ -341,6 +341,7 @@ internal abstract partial class DirectedReplica : Replica
         if (m.To != Id || m.From != _predecessor)
             return;
         _meter.Heard(Now - _heardAt, Now, _settings.HeartbeatInterval);
+        NoteSilence(_heardAt);
         _heardAt = _freshAt = Now;
         _suspected.Remove(m.From.Node);
         if (!Reconcile(m) || !Take(m))

@@ -85,6 +85,9 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
 
     /// <summary>For the receiver's <see cref="DivergenceDetector"/>.</summary>
     internal AppliedHash Applied { get; init; }
+
+    /// <summary>The sender's own disk. Null from an older program.</summary>
+    internal Storage.DiskReport? Disk { get; init; }
 }
 
 /// <summary>Backup → primary: the entry at <see cref="Append.Previous"/> is missing here or is a different one. The logs may agree at or before <paramref name="Last"/>.</summary>

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Storage;
 using Actors.Wire;
 
 namespace Actors.Replication;
@@ -85,8 +86,10 @@ internal static partial class ReplicationCodec
             w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
         if (HasHash(message))
             WriteHash(w, ((Appended)message).Applied);
-        if (RunsOnce(message))
-            w.Bool(true);
+        if (HasExecution(message))
+            w.Bool(((Appended)message).LevelKnown.RunsOnce);
+        if (message is Appended { Losses: not null, Disk: { } disk })
+            disk.Write(w);
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -104,6 +107,7 @@ internal static partial class ReplicationCodec
             Promise = TimeSpan.FromMicroseconds((uint)r.Int32()),
             Applied = ReadHash(ref r),
             LevelKnown = appended.LevelKnown with { RunsOnce = r.Remaining > 0 && r.Byte() == 1 },
+            Disk = r.Remaining >= DiskReport.Bytes ? DiskReport.Read(ref r) : null,
         };
     }
 
@@ -111,9 +115,11 @@ internal static partial class ReplicationCodec
     private static bool HasPromise(ReplicationMessage message) =>
         message is Appended { Losses: not null, Promise.Ticks: > 0 } || HasHash(message);
 
-    private static bool HasHash(ReplicationMessage message) => message is Appended { Losses: not null, Applied.Index: > 0 } || RunsOnce(message);
+    private static bool HasHash(ReplicationMessage message) =>
+        message is Appended { Losses: not null, Applied.Index: > 0 } || HasExecution(message);
 
-    private static bool RunsOnce(ReplicationMessage message) => message is Appended { Losses: not null, LevelKnown.RunsOnce: true };
+    private static bool HasExecution(ReplicationMessage message) =>
+        message is Appended { Losses: not null } and ({ LevelKnown.RunsOnce: true } or { Disk: not null });
 
     private static void WriteHash(ByteWriter w, AppliedHash hash)
     {

@@ -51,6 +51,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         _environment = environment with
         {
             Store = new VolatileStore(environment.Store),
+            Syncs = new SyncTimes(),
             Exceptions = new ExceptionLog(environment.Clock, Logging.GetLogger(Context.System, typeof(ExceptionLog))),
         };
         _client = client;
@@ -86,7 +87,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        var writer = StoreWriter.Props(_environment.Store, _environment.Clock, _environment.DiskWatch);
+        var writer = StoreWriter.Props(_environment.Store, _environment.Clock, _environment.DiskWatch, _environment.Syncs);
         _writer = Context.ActorOf(writer.WithDispatcher(ActorsConfig.StoreDispatcher), "store");
         foreach (var id in _groups.Keys.ToList())
             Begin(id);

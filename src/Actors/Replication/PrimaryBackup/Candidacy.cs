@@ -7,6 +7,7 @@ internal sealed class Candidacy
 {
     private readonly HashSet<(NodeId, Incarnation)> _votes = [];
     private readonly HashSet<(NodeId, Incarnation)> _reached = [];
+    private int _votesCast;     // since the group last had a primary
     private bool _gaveWay;      // in the question before this one
 
     /// <summary>True while the candidate only asks whether it would be elected.</summary>
@@ -19,6 +20,13 @@ internal sealed class Candidacy
 
     /// <summary>The silence of the primary after which the candidate asks for votes. It is random, so that two members do not ask at the same time.</summary>
     public TimeSpan ElectAfter { get; private set; }
+
+    /// <summary>The factor for the wait after a vote. One split vote is chance, but more failures suggest that voters are slow.</summary>
+    public int Backoff => 1 << Math.Clamp(_votesCast - 2, 0, 4);
+
+    public void OnVoteCast() => _votesCast++;
+
+    public void OnPrimaryFound() => _votesCast = 0;
 
     public void Begin(TimeSpan now, TimeSpan electAfter)
     {

@@ -59,6 +59,7 @@ internal sealed partial class PrimaryBackupReplica
         _patience.Heard(SilenceSince(_primary.AliveAt), Now);
         _primary.Heard(Now);
         _quorumLost = false;
+        _candidacy.OnPrimaryFound();
         PromiseNoVote(m.Promise);
         HearOf(new LogPosition(m.Epoch, m.Applied));
         if (!Reconcile(m) || !Take(m))

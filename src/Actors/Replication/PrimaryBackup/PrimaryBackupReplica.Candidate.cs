@@ -77,6 +77,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         _records.Vote(Epoch.Next(), Id);
         _meter.Election();
+        _candidacy.OnVoteCast();
         _handedOver = handOver;
         Follow(default);
         _candidacy.Ask(isPreVote: false);
@@ -99,13 +100,20 @@ internal sealed partial class PrimaryBackupReplica
 
     private TimeSpan AskAgainAfter()
     {
+        if (!_candidacy.IsPreVote)
+            return RandomVoteTimeout();
         // The same membership event usually reaches the other members a moment later. They will agree soon, so the candidate does not wait for a whole time-out.
-        if (_primary.IsSuspected && _candidacy.IsPreVote && Now - _candidacy.Since < ElectionTimeout)
+        if (_primary.IsSuspected && Now - _candidacy.Since < ElectionTimeout)
             return _settings.HeartbeatInterval;
         // The first pre-vote only looks for a quorum, so that a node that is cut off learns of it early. Votes are asked for when the primary has been silent for long enough.
         var wait = _candidacy.ElectAfter - SilenceSince(_primary.AliveAt);
-        return _candidacy.IsPreVote && wait > TimeSpan.Zero ? Later(wait) : RandomElectionTimeout();
+        return wait > TimeSpan.Zero ? Later(wait) : RandomElectionTimeout();
     }
+
+    // A vote counts only when it is on the voter's disk.
+    private TimeSpan RandomVoteTimeout() =>
+        ForDisks(new TimeSpan(Math.Max(ElectionTimeout.Ticks, _candidacy.Backoff * _settings.ElectionTimeout.Ticks)))
+        * (1 + _random.NextDouble());
 
     /// <summary>True when this replica cannot reach a quorum, as far as it knows. Then no replica on its side of a partition can serve.</summary>
     protected override bool IsCutOff => _quorumLost
@@ -113,7 +121,7 @@ internal sealed partial class PrimaryBackupReplica
 
     // A hand-over has no pre-vote. So its first answers are votes, which wait for the disks of the voters.
     private bool AnswersAreDue =>
-        Now - _candidacy.Since > (_candidacy.IsPreVote ? 2 * _settings.HeartbeatInterval : _candidacy.ElectAfter);
+        Now - _candidacy.Since > (_candidacy.IsPreVote ? 2 * _settings.HeartbeatInterval : ForDisks(_candidacy.ElectAfter));
 
     private void OnVote(Vote m)
     {
@@ -207,7 +215,8 @@ internal sealed partial class PrimaryBackupReplica
         if (upToDate && _records.Promise.VotedFor.IsNone && _role is not ReplicaRole.Primary && (MayVote || m.HandOver))
         {
             _records.Vote(m.Epoch, m.From);
-            TickAfter(RandomElectionTimeout());
+            _candidacy.OnVoteCast();
+            TickAfter(RandomVoteTimeout());
         }
 
         SendAfterSave(m.From.Node, new Vote(_settings.Id, Epoch, me, false, _records.Promise.VotedFor == m.From) { HeardOf = _heardOf });

@@ -55,6 +55,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private bool HasNothingToDo()
         => !IsClosed && _pending.Count == 0 && _reads.Count == 0 && _successor.IsNone && !_reads.IsDue && _commit == _log.Last.Index && _log.Durable == _log.Last.Index
+        && _views.Newest.Trailing.Count == 0
         && _views.MembersSettled && _views.Newest.Learners.Count == 0 && _views.Newest.IsMember(Id) && _followers.Count > 0
         && _followers.All.All(f => f.Match == _log.Last.Index && !f.Suspected && !f.LacksState && _views.Newest.IsMember(f.Id) && HeardWithin(f.Id, _settings.ElectionTimeout));
 

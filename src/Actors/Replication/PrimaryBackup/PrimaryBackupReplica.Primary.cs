@@ -38,6 +38,7 @@ internal sealed partial class PrimaryBackupReplica
         _leadsSince = Now;
         _lease = new Timing.Lease(_settings.LeaseDuration);
         _quorumLost = false;
+        _candidacy.OnPrimaryFound();
         Follow(default);
         _primary.Name(_environment.Node);
         foreach (var id in _views.Everyone)
@@ -134,7 +135,7 @@ internal sealed partial class PrimaryBackupReplica
         NoteTick();
         if (DiskStalls)
         {
-            _logger.Warning("[{0}] the disk of {1} has not finished a write for {2} ms; falling silent, so that another member takes over", _settings.Id, _environment.Node, _settings.KickAfter.TotalMilliseconds);
+            _logger.Warning("[{0}] the disk of {1} has not finished a write for {2} ms; falling silent, so that another member takes over", _settings.Id, _environment.Node, ForDisks(_settings.KickAfter).TotalMilliseconds);
             EnterBackup(default);
             return;
         }
@@ -148,7 +149,7 @@ internal sealed partial class PrimaryBackupReplica
         MeasureLag(_followers.All);
         MeasureLease();
         // Silence is judged as of the next tick, so that a primary without a quorum serves for no longer than the time-out.
-        var timeout = ElectionTimeout;
+        var timeout = ForDisks(ElectionTimeout);
         var atNextTick = timeout - _settings.HeartbeatInterval;
         if (!_views.IsQuorum(m => IsOwn(m) || HeardWithin(m, atNextTick)) && Now - _leadsSince >= timeout)
         {
@@ -164,6 +165,7 @@ internal sealed partial class PrimaryBackupReplica
             HandOver(default);
         if (!IsClosed)
             KickIfSlow();
+        ReviewDisks();
     }
 
     protected override void KeepTerms()

@@ -36,9 +36,10 @@ internal sealed partial class PrimaryBackupReplica
     {
         if (HasStopped(follower))
             return "has stopped";
-        var limit = follower.Suspected ? _settings.ElectionTimeout : _settings.KickAfter;
-        var silent = SilenceSince(follower.HeardAt) >= limit || (follower.OwesSince < Now && Now - follower.OwesSince >= _settings.KickAfter);
-        return silent ? $"has not answered for {limit.TotalMilliseconds} ms (kick-after)" : follower.Lag.Excess(Now);
+        var kickAfter = ForDiskOf(follower, _settings.KickAfter);
+        var limit = follower.Suspected ? _settings.ElectionTimeout : kickAfter;
+        var silent = SilenceSince(follower.HeardAt) >= limit || (follower.OwesSince < Now && Now - follower.OwesSince >= kickAfter);
+        return silent ? $"has not answered for {limit.TotalMilliseconds} ms (kick-after)" : follower.Lag.Excess(Now, GroupSync);
     }
 
     private void ObserveLag()
@@ -46,7 +47,7 @@ internal sealed partial class PrimaryBackupReplica
         var held = _views.ReachedByQuorum(DurableAt);
         foreach (var follower in _followers.All)
         {
-            if (_views.Newest.IsMember(follower.Id))
+            if (_views.Newest.IsMember(follower.Id) && !_views.Newest.Trailing.Contains(follower.Id))
                 follower.Lag.Observe(follower.Match, held, _pending.BytesBetween(follower.Match, held), Now);
             else
                 follower.Lag.Restart(Now);
@@ -71,8 +72,10 @@ internal sealed partial class PrimaryBackupReplica
     }
 
     /// <summary>Appends a view entry. The view is in force from now on, and joint with the views before it until it is committed.</summary>
-    private void ChangeView(View view)
+    /// <param name="trailing">By default, the members that trail now.</param>
+    private void ChangeView(View view, IEnumerable<MemberId>? trailing = null)
     {
+        view = WithTrailing(view, trailing ?? _views.Newest.Trailing);
         var record = new ViewRecord(view, _settings.Commit, GroupLimits.Of(_settings)) { Losses = _losses };
         var entry = _log.Append(Epoch, _logTime.Now, new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode()));
         _views.Append(entry.Index, view);
@@ -109,7 +112,7 @@ internal sealed partial class PrimaryBackupReplica
             return;
         if (!_views.Newest.Learners.Contains(learner.Id) || !_views.MembersSettled || learner.Id.Joined.Index > _commit)
             return;
-        if (learner.KeepsUp(_commit, _settings, Now))
+        if (learner.KeepsUp(_commit, _settings, Now, GroupSync))
             ChangeView(_views.Newest.WithPromoted(learner.Id));
     }
 
@@ -125,7 +128,9 @@ internal sealed partial class PrimaryBackupReplica
 
     private void OnHandOverRequest(HandOverRequest m)
     {
-        var refusal = HandOver(m.Target);
+        var refusal = _views.Newest.Trailing.Any(member => member.Node == m.Target)
+            ? $"the disk of {m.Target} is slow: choose another member of group '{_settings.Id}'"
+            : HandOver(m.Target);
         Reply(m.ReplyTo, new OperatorReply(_settings.Id, m.Number, refusal));
     }
 
@@ -138,7 +143,7 @@ internal sealed partial class PrimaryBackupReplica
         if (successor is null)
             return target.IsNone ? "no other member is alive" : $"{target} is not a live member of group '{_settings.Id}'";
         _successor = successor.Id;
-        _handOverUntil = Now + _settings.ElectionTimeout;
+        _handOverUntil = Now + ForDisks(_settings.ElectionTimeout);
         if (successor.Match == _log.Last.Index)
             AskToTakeOver(_successor);
         return "";

@@ -21,13 +21,11 @@ internal sealed partial class PrimaryBackupReplica : Replica
 {
     private readonly Views _views;
     private readonly PrimaryWatch _primary = new();
-    private readonly Timing.Patience _patience;
     private bool _quorumLost;                   // this replica tried to reach a quorum and failed, so clients on this side need not wait
 
     public PrimaryBackupReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
     {
         _views = new Views { Electors = Electors };
-        _patience = new Timing.Patience(settings.ElectionTimeout);
     }
 
     /// <summary>True when this replica votes. A member that only a pending view leaves out still votes. It may have to lead until that view is committed, because it may be the only one with its log.</summary>
@@ -142,13 +140,6 @@ internal sealed partial class PrimaryBackupReplica : Replica
         return true;
     }
 
-    private void NoteTick()
-    {
-        _pauses.Tick(Now);
-        if (_pauses.AreFrequent(Now))
-            _patience.Starved(Now);
-    }
-
     /// <summary>A candidate follows nobody, but still waits for its last primary until it asks for votes.</summary>
     private NodeId AwaitedPrimary => _role is ReplicaRole.Candidate && _candidacy.IsPreVote ? _primary.Last : _primary.Present;
 
@@ -245,8 +236,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
     }
 
     /// <summary>The time-out in force: the configured one, or a longer one on a busy machine.</summary>
-    private TimeSpan ElectionTimeout =>
-        _environment.Clock is Timing.IKnowsLoad { IsStarved: true } ? _patience.Longest : _patience.At(Now);
+    private TimeSpan ElectionTimeout => SilenceLimit;
 
     private TimeSpan RandomElectionTimeout() => ElectionTimeout * (1 + _random.NextDouble());
 

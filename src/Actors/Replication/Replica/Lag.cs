@@ -1,3 +1,5 @@
+using Actors.Storage;
+
 namespace Actors.Replication;
 
 /// <summary>How far one member is behind a majority. Entries that the other members hold already wait for this one alone.</summary>
@@ -62,11 +64,12 @@ internal sealed class Lag
     }
 
     /// <summary>Names the limit that the member exceeds, for the log; null when it exceeds none.</summary>
-    public string? Excess(TimeSpan now)
+    /// <param name="sync">What a sync takes at the majority.</param>
+    public string? Excess(TimeSpan now, TimeSpan sync = default)
     {
-        if (now - _heldAt >= _settings.MaxLagTime)
+        if (now - _heldAt >= SyncTimes.Stretch(_settings.MaxLagTime, sync))
             return $"lacks what a majority held {(now - _heldAt).TotalMilliseconds} ms ago (max-lag-time)";
-        if (now - _withinAt < _settings.ElectionTimeout)
+        if (now - _withinAt < SyncTimes.Stretch(_settings.ElectionTimeout, sync))
             return null;
         return _entries > _settings.MaxLagEntries ? $"is {_entries} entries behind a majority (max-lag-entries)" : $"is {_bytes} bytes behind a majority (max-lag-bytes)";
     }

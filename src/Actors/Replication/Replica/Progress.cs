@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Storage;
 
 namespace Actors.Replication;
 
@@ -52,6 +53,9 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>The highest levels that are known to the member and to every replica that takes entries through it.</summary>
     public KnownLevels LevelKnown { get; set; } = KnownLevels.First;
 
+    /// <summary>Null until the member has answered, and from an older program.</summary>
+    public DiskReport? Disk { get; set; }
+
     /// <summary>When the member was last heard. Until it is heard, this is the time at which this replica began to lead.</summary>
     public TimeSpan HeardAt { get; private set; } = now;
 
@@ -86,13 +90,14 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// Commits do not wait for a learner. So under steady writes, one with a slower disk or a longer way never has them all.
     /// It is enough that its rounds stay well within the limits for a member (Ongaro's thesis on Raft, section 4.2.1).
     /// </remarks>
-    public bool KeepsUp(long commit, GroupSettings settings, TimeSpan now)
+    /// <param name="sync">What a sync takes at the members.</param>
+    public bool KeepsUp(long commit, GroupSettings settings, TimeSpan now, TimeSpan sync = default)
     {
         if (Match >= commit)
             return true;
         if (Match < _round?.Commit)
             return false;
-        var isQuick = now - _round?.At <= settings.LongestLag / 2 && !LacksState
+        var isQuick = now - _round?.At <= SyncTimes.Stretch(settings.LongestLag / 2, sync) && !LacksState
             && commit - Match <= settings.MaxLagEntries && BytesInFlight <= settings.MaxLagBytes;
         (_round, _quickSince) = ((commit, now), isQuick ? _quickSince : now);
         return now - _quickSince >= settings.LongestLag;

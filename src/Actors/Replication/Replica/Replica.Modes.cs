@@ -74,7 +74,7 @@ internal abstract partial class Replica
     protected void AskDirectory(AuthorityRequest request, Func<AuthorityReply, object> answer)
     {
         var self = Self;
-        _environment.Directory?.Ask(request, 2 * _settings.KickAfter, reply =>
+        _environment.Directory?.Ask(request, 2 * ForDisks(_settings.KickAfter), reply =>
         {
             if (reply.Changed is { } changed)
                 self.Tell(new ModeChanged(request.Group, changed), ActorRefs.NoSender);

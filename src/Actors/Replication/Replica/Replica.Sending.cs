@@ -221,6 +221,7 @@ internal abstract partial class Replica
         InvariantViolation.Require(m.Durable <= _log.Last.Index, $"{m.From} acknowledges {m.Durable}, the log ends at {_log.Last}");
         progress.Acknowledged(m.Number, m.Durable, Now);
         progress.LevelKnown = m.LevelKnown;
+        progress.Disk = m.Disk;
         _divergences.OnReport(m.From.Node, m.Applied, _applier.AppliedHash);
         if (progress.LacksState && m.Durable >= _log.Base.Position.Index)
             EndTransferTo(progress);

@@ -79,7 +79,7 @@ internal abstract partial class Replica
     {
         if (_upstream.Answering > 0 && PromiseIsDurable)
             Send(Source, new Appended(_settings.Id, Epoch, Id, _upstream.Answering, Math.Min(_upstream.Matched, _log.Durable))
-            { Commit = _commit, LevelKnown = LevelKnown, Promise = PromiseToSource, Applied = _applier.AppliedHash });
+            { Commit = _commit, LevelKnown = LevelKnown, Promise = PromiseToSource, Applied = _applier.AppliedHash, Disk = OwnDisk });
     }
 
     /// <summary>See <see cref="Appended.Promise"/>.</summary>

@@ -42,6 +42,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected readonly RequestNumbers _numbers = new();
     protected readonly Random _random;
     protected readonly OwnPauses _pauses;
+    protected readonly Patience _patience;
     protected readonly ILoggingAdapter _logger = Context.GetLogger();
 
     protected Action<object> _table = null!;      // the message table of the present role
@@ -86,6 +87,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
         _pauses = new OwnPauses(settings.HeartbeatInterval);
+        _patience = new Patience(settings.Authority is ViewAuthority.Directory ? settings.KickAfter : settings.ElectionTimeout);
         _divergences = new DivergenceDetector(environment.Node, OnDivergence);
         _meter = new ReplicaMeter(settings.Id, environment.Node) { Divergences = _divergences };
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
@@ -112,10 +114,6 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected TimeSpan SilenceSince(TimeSpan heardAt) => _pauses.SilenceSince(heardAt, Now, LongestPauseSince(heardAt));
 
     protected bool IsJoining => _role is ReplicaRole.Joining;
-
-    /// <summary>True when a save has been on its way to the disk for as long as another member may owe an answer.</summary>
-    protected bool DiskStalls => _saves.OwedFor(Now) is var owed && owed >= _settings.KickAfter
-        && SilenceSince(Now - owed) >= _settings.KickAfter;      // a pause of this process is not the fault of its disk
 
     protected bool PromiseIsDurable => _records.PromiseIsDurable(_saves.Durable);
 
@@ -429,7 +427,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _environment.Labels)
     {
         Condition = Conditions().Select(each => each.Line).FirstOrDefault(""),
-        Conditions = Conditions().Aggregate(_environment.DiskCondition, (all, each) => all | each.Flag),
+        Conditions = Conditions().Aggregate(DiskConditions, (all, each) => all | each.Flag),
+        SyncTime = _environment.Syncs.At(Now)?.Median,
+        Trailing = [.. Trailing.Select(member => member.Node)],
         Level = _applier.Level,
         HighestLevel = _environment.LevelKnown,
         HighestMachineLevel = _wanted.MachineLevel,

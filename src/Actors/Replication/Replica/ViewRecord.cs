@@ -36,6 +36,9 @@ internal sealed record ViewRecord(View View, CommitRule Rule, GroupLimits Limits
     /// <summary>The number of losses that are kept on record. These are the latest ones.</summary>
     public const int MaxLosses = 32;
 
+    /// <summary>This bit beside the rule says that the trailing members follow. Other views keep their released bytes.</summary>
+    private const byte HasTrailing = 0x80;
+
     /// <summary>The positions at which the group went on without lost entries, oldest first. Every later view repeats them.</summary>
     public IReadOnlyList<Loss> Losses { get; init; } = [];
 
@@ -48,12 +51,14 @@ internal sealed record ViewRecord(View View, CommitRule Rule, GroupLimits Limits
 
     public void Write(ByteWriter writer)
     {
-        writer.Byte((byte)Rule);
+        writer.Byte((byte)((byte)Rule | (View.Trailing.Count > 0 ? HasTrailing : 0)));
         Limits.Write(writer);
         Fields.WriteIds(writer, View.Members);
         Fields.WriteIds(writer, View.Learners);
         Fields.WriteLosses(writer, Losses);
         Fields.WriteNodes(writer, View.Nodes);
+        if (View.Trailing.Count > 0)
+            Fields.WriteIds(writer, View.Trailing);
     }
 
     public static ViewRecord Decode(ReadOnlyMemory<byte> payload)
@@ -64,15 +69,17 @@ internal sealed record ViewRecord(View View, CommitRule Rule, GroupLimits Limits
 
     public static ViewRecord Read(ref ByteReader reader)
     {
-        var rule = (CommitRule)reader.Byte();
+        var first = reader.Byte();
+        var rule = (CommitRule)(first & ~HasTrailing);
         if (rule is not (CommitRule.All or CommitRule.Majority or CommitRule.One))
-            throw new MalformedException($"a view has the unknown commit rule {(byte)rule}");
+            throw new MalformedException($"a view has the unknown commit rule {first}");
         var limits = GroupLimits.Read(ref reader);
         var members = Fields.ReadIds(ref reader);
         if (members.Count == 0)
             throw new MalformedException("a view has no members");
         var view = new View(members, Fields.ReadIds(ref reader));
         var losses = Fields.ReadLosses(ref reader);
-        return new ViewRecord(view with { Nodes = Fields.ReadNodes(ref reader) }, rule, limits) { Losses = losses };
+        view = view with { Nodes = Fields.ReadNodes(ref reader), Trailing = (first & HasTrailing) == 0 ? [] : Fields.ReadIds(ref reader) };
+        return new ViewRecord(view, rule, limits) { Losses = losses };
     }
 }

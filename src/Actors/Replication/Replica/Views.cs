@@ -6,7 +6,7 @@ namespace Actors.Replication;
 /// <remarks>
 /// A view takes effect when it is appended, and is joint until it is committed. While it is not known to be committed, elections and commits need a
 /// majority of the last committed view and a majority of every later view. Under <see cref="CommitRule.All"/> a commit also needs
-/// every member of the newest view. So two neighbouring views never decide independently, whichever members they share.
+/// every member of the newest view that does not trail. So two neighbouring views never decide independently.
 /// </remarks>
 internal sealed class Views
 {
@@ -38,6 +38,9 @@ internal sealed class Views
 
     /// <summary>Every member and learner of all views in force, once each.</summary>
     public IEnumerable<MemberId> Everyone => _views.SelectMany(v => v.View.Members.Concat(v.View.Learners)).Distinct();
+
+    /// <summary>The members that may lack answered writes. One that is waited for again has them when that view is committed.</summary>
+    public IEnumerable<MemberId> Trailing => _views.SelectMany(v => v.View.Trailing).Distinct().Where(id => Newest.IsMember(id));
 
     /// <summary>Starts from a view known to be committed.</summary>
     public void Recover(long index, View view)
@@ -117,7 +120,10 @@ internal sealed class Views
         if (rule == CommitRule.All)
         {
             foreach (var member in Newest.Members)
-                index = Math.Min(index, durable(member));
+            {
+                if (!Committed.Trailing.Contains(member) || !Newest.Trailing.Contains(member))
+                    index = Math.Min(index, durable(member));
+            }
         }
 
         return index;

@@ -16,7 +16,10 @@ public class AcceptLossTests(ITestOutputHelper output)
         await RealCluster.UntilAsync("no primary", async () => await up.StatusAsync() is { } status && status.Groups.Single().Primary is null ? status : null);
         Assert.Matches("no other primary|no other node is running", (await up.CommandAsync("repair", "n1").FailsAsync(1)).Error);
 
-        await up.CommandAsync("accept-loss").FailsAsync(2, "add --yes");
+        using var scratch = new Scratch();
+        var saved = scratch.File("survivor.backup");
+        await up.CommandAsync("accept-loss", "--save", saved).FailsAsync(2, "add --yes");
+        Assert.Contains("kept", await File.ReadAllTextAsync(saved), StringComparison.Ordinal);
         var accepted = await up.CommandAsync("accept-loss", "--yes").SucceedsAsync("continues from n1");
         output.WriteLine($"{accepted}");
         Assert.Contains("n3 (unreachable)", accepted.Error, StringComparison.Ordinal);

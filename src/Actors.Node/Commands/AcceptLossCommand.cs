@@ -21,19 +21,29 @@ internal static class AcceptLossCommand
             HelpName = "NODE",
         };
         var all = new Option<bool>("--all") { Description = "Takes all stuck groups, the system groups first" };
+        var save = new Option<string>("--save")
+        {
+            Description = "First saves the state from which the group would continue, in a new backup file",
+            HelpName = "FILE",
+        };
         var description = "Restarts a group that has lost its quorum for good, from the most up-to-date replica that can be reached. Says first what will be lost, and asks";
-        return ClientCommand.Create(terminal, "accept-loss", description, [yes, from, all], async context =>
+        return ClientCommand.Create(terminal, "accept-loss", description, [yes, from, all, save], async context =>
         {
             using var input = context.Parsed.GetValue(yes) ? null : new StreamReader(terminal.Input, Encoding.UTF8);
             var wanted = context.Parsed.GetValue(from) is { } node ? $"?from={Uri.EscapeDataString(node)}" : "";
+            var file = context.Parsed.GetValue(save);
             if (context.Parsed.GetValue(all))
             {
+                if (file is not null)
+                    throw new CommandException(ExitCode.Usage, "--save writes the file of one group: use --group instead of --all");
                 return wanted.Length > 0 || context.Parsed.GetResult("--group") is OptionResult { Implicit: false }
                     ? throw new CommandException(ExitCode.Usage, "--all takes all stuck groups: leave out --group and --from")
                     : await AcceptAllAsync(context, input);
             }
 
             var plan = (await context.Client.RequireAsync(HttpMethod.Get, PathOf(context.Group) + wanted)).As<LossDocument>();
+            if (file is not null)
+                await SaveAsync(context, plan, file);
             await AcceptAsync(context, [plan], input);
             if (plan.Group == GroupSettings.Directory.Value)
                 await terminal.Error.WriteLineAsync("before it changes the view of another group, the directory asks the group's members for it; 'actors status' names the members that it waits for");
@@ -42,6 +52,10 @@ internal static class AcceptLossCommand
     }
 
     private static string PathOf(string group) => $"/v1/groups/{group}/accept-loss";
+
+    private static Task<int> SaveAsync(ClientContext context, LossDocument plan, string file) => plan.Kind is "continue"
+        ? BackupCommand.WriteFileAsync(context, file, plan.Node)
+        : throw new CommandException(ExitCode.Usage, $"group '{plan.Group}' has no running replica to save: leave out --save");
 
     private static async Task<int> AcceptAllAsync(ClientContext context, StreamReader? input)
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -23,6 +24,20 @@ internal sealed class FrozenReplicas(
         var reply = await self.Replication.Find(group.Name).Operations.OperateAsync(Operation.Compare(id), stop).ConfigureAwait(false);
         _keptAt = self.Time.GetTimestamp();
         return reply.Index;
+    }
+
+    /// <summary>Freezes the state of one replica at the end of its log. That needs no quorum.</summary>
+    public async Task<(string StateMachine, long Revision)> FreezeAloneAsync(NodeId node)
+    {
+        var request = FrozenStates.Request(FrozenRequest.FreezeAlone, id);
+        request.Text(group.Value);
+        var reply = await AskAsync(node, request.Memory).WaitAsync(stop).ConfigureAwait(false);
+        if (reply.Outcome is not Outcome.Ok)
+            throw new OperationFailedException(Outcome.Unavailable, $"{node} does not give its state ({reply.Error})");
+        if (reply.Payload.IsEmpty)
+            throw GroupOperator.Refused($"{node} needs this version to give its state without a quorum: upgrade it, or copy its folder");
+        _keptAt = self.Time.GetTimestamp();
+        return (Encoding.UTF8.GetString(reply.Payload.Span), reply.Index);
     }
 
     public async Task<(StatePiece[] Pieces, StateCursor? Next)> ReadPageAsync(NodeId node, StateCursor from)

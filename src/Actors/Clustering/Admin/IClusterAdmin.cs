@@ -86,6 +86,7 @@ public interface IClusterAdmin
     Task<GroupCheck> VerifyAsync(GroupId group, CancellationToken cancellation = default);
 
     /// <summary>Writes a backup file with the state of the replica on <paramref name="node"/>, which may differ from the others.</summary>
+    /// <remarks>While the group has no leader, it is the state from which an accepted loss would continue.</remarks>
     Task<BackupInfo> BackupReplicaAsync(GroupId group, NodeId node, Stream destination, CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} cannot back up a replica");
 

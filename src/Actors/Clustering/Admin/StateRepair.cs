@@ -24,18 +24,22 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
 
     public async Task<BackupInfo> BackupAsync(string cluster, BackupClients? clients, Stream destination)
     {
-        var nodes = await RequireReplicasAsync(target).ConfigureAwait(false);
+        var replicas = await admin.StatusAsync(group, stop).ConfigureAwait(false);
+        var isAlone = !replicas.Any(ReplicaStatus.Leads) && replicas.Any(replica => replica.Node == target && HasWholeState(replica));
+        var nodes = isAlone ? [target] : await RequireReplicasAsync(target).ConfigureAwait(false);
         if (clients is null || self.SettingsOf(group) is not { } settings)
             throw Refused("this node has no copy of the cluster's metadata: ask a node with a data folder");
-        var facts = await RequireLevelAsync().ConfigureAwait(false);
-        var id = XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(settings.Id.Value), facts.Revision);
+        var facts = isAlone ? null : await RequireLevelAsync().ConfigureAwait(false);
+        var id = XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(settings.Id.Value), facts?.Revision ?? self.Time.GetUtcNow().UtcTicks);
         var frozen = new FrozenReplicas(self, clients, settings.Id, id, nodes, stop);
         StateCursor? next = FrozenReplicas.Start;
         try
         {
-            var revision = await frozen.FreezeAsync().ConfigureAwait(false);
+            var (machine, revision) = facts is null
+                ? await frozen.FreezeAloneAsync(target).ConfigureAwait(false)
+                : (facts.StateMachine, await frozen.FreezeAsync().ConfigureAwait(false));
             var time = DateTimeOffset.FromUnixTimeMilliseconds(self.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            var info = new BackupInfo(cluster, group.Name, facts.StateMachine, revision, time, 0, 0, 0);
+            var info = new BackupInfo(cluster, group.Name, machine, revision, time, 0, 0, 0);
             return await BackupFile.WriteAsync(info, NextChunkAsync, destination, stop).ConfigureAwait(false);
         }
         finally
@@ -70,6 +74,8 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
             await TrimLogsAsync().ConfigureAwait(false);
         return check;
     }
+
+    private static bool HasWholeState(ReplicaStatus replica) => replica.LastIndex > 0 && !replica.HasAny(ReplicaCondition.Restoring);
 
     private static bool Serves(ReplicaStatus replica) =>
         replica.Role is not (ReplicaRole.Outside or ReplicaRole.OutOfService or ReplicaRole.Joining);

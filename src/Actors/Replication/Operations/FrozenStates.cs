@@ -1,3 +1,4 @@
+using System.Text;
 using Actors.Membership;
 using Actors.Replication.StateTransfer;
 using Actors.Wire;
@@ -14,6 +15,9 @@ internal enum FrozenRequest : byte
     Keep = 1,
     Drop = 2,
     Read = 3,
+
+    /// <summary>Freezes one replica without its group. The answer has its revision and state machine; an older node's is empty.</summary>
+    FreezeAlone = 4,
 }
 
 /// <summary>Keeps the frozen states of a node's replicas, and answers with their pages. A state outlives its replica.</summary>
@@ -86,17 +90,47 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
     {
         foreach (var request in m.Items)
         {
-            var reply = new Reply(request.Kind, request.Sequence, default, 0, Answer(request.Payload));
-            environment.Peers.Client(m.ReplyTo).Tell(new Replies(Group, environment.Node, m.Number, [reply]), ActorRefs.NoSender);
+            if (Answer(request.Payload, Send) is { } answer)
+                Send(answer);
+
+            void Send(Applied result)
+            {
+                var reply = new Reply(request.Kind, request.Sequence, default, 0, result);
+                environment.Peers.Client(m.ReplyTo).Tell(new Replies(Group, environment.Node, m.Number, [reply]), ActorRefs.NoSender);
+            }
         }
     }
 
-    private Applied Answer(ReadOnlyMemory<byte> request)
+    private void FreezeAlone(UInt128 cut, GroupId group, Action<Applied> send)
+    {
+        var self = Self;
+        var freeze = new Freeze(0, OnComplete)
+        {
+            IncludesUncommitted = true,
+            Refuse = why => send(new Applied(Outcome.Failed, default, 0, why)),
+        };
+        Context.Parent.Tell(new ForReplica(group, freeze));
+
+        void OnComplete(FrozenState state, BackupInfo info)
+        {
+            self.Tell(new Frozen(cut, group, state), ActorRefs.NoSender);
+            send(new Applied(Outcome.Ok, Encoding.UTF8.GetBytes(info.StateMachine), info.Index, ""));
+        }
+    }
+
+    /// <summary>Null when the answer goes to <paramref name="sendLater"/>.</summary>
+    private Applied? Answer(ReadOnlyMemory<byte> request, Action<Applied> sendLater)
     {
         try
         {
             var r = new ByteReader(request);
             var (kind, cut) = ((FrozenRequest)r.Byte(), r.UInt128());
+            if (kind is FrozenRequest.FreezeAlone)
+            {
+                FreezeAlone(cut, Fields.ReadGroup(ref r), sendLater);
+                return null;
+            }
+
             if (kind is FrozenRequest.Read)
             {
                 return _cuts.GetValueOrDefault(cut)?.GetValueOrDefault(Fields.ReadGroup(ref r)) is { } pages

@@ -11,6 +11,9 @@ internal sealed record Freeze(long AtLeast, Action<FrozenState, BackupInfo> Comp
 {
     /// <summary>Called with the reason when there is no replica to ask.</summary>
     public Action<string> Refuse { get; init; } = _ => { };
+
+    /// <summary>True for the state at the end of the log, from which an accepted loss would continue.</summary>
+    public bool IncludesUncommitted { get; init; }
 }
 
 /// <summary>Local → replica: let the group go on from this replica alone, without the entries that only others hold.</summary>

@@ -25,10 +25,20 @@ internal abstract partial class Replica
                 continue;
             _freezes.RemoveAt(i);
             var time = DateTimeOffset.FromUnixTimeMilliseconds(_environment.Clock.UtcNow.ToUnixTimeMilliseconds());     // with the precision that the backup file has
+            var state = freeze.IncludesUncommitted ? StateAtEndOfLog() : _applier;
             freeze.Complete(
-                _applier.Freeze(),
-                new BackupInfo(_environment.Cluster, _settings.Id.Name, _applier.StateMachine, _applier.Revision, time, 0, 0, 0));
+                state.Freeze(),
+                new BackupInfo(_environment.Cluster, _settings.Id.Name, state.StateMachine, state.Revision, time, 0, 0, 0));
         }
+    }
+
+    // A follower may not have heard that the last answered writes are committed.
+    private Applier StateAtEndOfLog()
+    {
+        var fork = _applier.Fork(_settings.StateMachine());
+        while (fork.Position.Index < _log.Last.Index)
+            fork.Apply(_log.Read(fork.Position.Index + 1));
+        return fork;
     }
 
     /// <summary>Carries out an operation that was just applied.</summary>

@@ -137,7 +137,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         => Merged(ScanUnder(from, to), keys, Ordered(Unwritten(), from, to));
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
-    public FrozenState Freeze() => new(store.SnapshotOfState(), keys, [.. Unwritten()]);
+    public FrozenState Freeze() => new(store.SnapshotOfState(), keys, [.. WithUnder(Unwritten())]);
+
+    private IEnumerable<KeyValuePair<byte[], byte[]?>> WithUnder(IEnumerable<KeyValuePair<byte[], byte[]?>> changes) =>
+        _under is null ? changes : changes.UnionBy(_under.Unwritten(), change => change.Key, BytesComparer.Instance);
 
     // The latest change of each key.
     private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() =>

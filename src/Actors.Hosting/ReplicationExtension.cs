@@ -194,6 +194,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             Settings.Cluster, Settings.Faults?.Around(store) ?? store, incarnation, NodeStart.Next(store, SystemClock.Instance))
         {
             Memory = Settings.Memory,
+            Damage = (store as RocksDbStore)?.Damage,
         },
         Clock = SystemClock.Instance,
         Random = Random.Shared,

@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text;
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Storage.Platform;
 
 namespace Actors.Storage;
@@ -103,6 +105,14 @@ internal sealed class DataFolder : IDisposable
             number++;
         Durable.Rename(Store, QuarantinePath(number));
         return QuarantinePath(number);
+    });
+
+    /// <summary>The record is a file of the store, so it goes into the quarantine with it.</summary>
+    public DamageRecord ReadDamage() => Reaching(FullPath, () =>
+    {
+        var path = Path.Combine(Store, "damaged");
+        var saved = File.Exists(path) ? File.ReadAllText(path) : null;
+        return new DamageRecord(saved, text => Durable.ReplaceFile(path, Encoding.UTF8.GetBytes(text)));
     });
 
     /// <summary>The names of the stores that were set aside.</summary>

@@ -22,6 +22,7 @@ public sealed class RocksDbStore : IStore
     private RocksDbStore(DataFolder folder, Incarnation incarnation, int format, MemoryBudget memory)
     {
         (_folder, Incarnation, _format) = (folder, incarnation, format);
+        Damage = folder.ReadDamage();
         RocksDbLogs.Check(folder.Database);
         if (format is < IdentityFile.FormatWithLog or IdentityFile.FormatWithIdWithoutLog)
             RocksDbLogs.RequireLog(folder.Database);
@@ -45,6 +46,7 @@ public sealed class RocksDbStore : IStore
             var log = _files is null ? null : LoggedStore.Open(tables, _files, Task.Run, limits);
             _store = log ?? (IStore)tables;
             _reclaimer.Start(log);
+            Scrubber = new Scrubber(tables, log, Damage);
         }
         catch
         {
@@ -146,6 +148,10 @@ public sealed class RocksDbStore : IStore
     /// <inheritdoc cref="DataFolder.Quarantines"/>
     internal IEnumerable<string> Quarantines => _folder.Quarantines;
 
+    internal DamageRecord Damage { get; }
+
+    internal Scrubber Scrubber { get; }
+
     /// <inheritdoc/>
     /// <exception cref="StoreFailedException">The data is damaged, or the disk is failing.</exception>
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
@@ -193,6 +199,8 @@ public sealed class RocksDbStore : IStore
         catch (Exception e) when (e is RocksDbException or IOException)
         {
             _failure = $"data folder {_folder.FullPath}: write failed: {OneLine(e)}";
+            if (RocksDbTables.IsCorruption(e))
+                Damage.Add(_failure);       // a compaction has found it
             throw new StoreFailedException(_failure, e);
         }
     }
@@ -201,6 +209,7 @@ public sealed class RocksDbStore : IStore
     public void Dispose()
     {
         _disposed = true;
+        Scrubber.Dispose();
         _reclaimer.Dispose();
         _store.Dispose();
         _folder.Dispose();

@@ -49,6 +49,9 @@ internal sealed class RocksDbTables : ITables
     /// <summary>Creates an empty database.</summary>
     public static void Create(string path) => Open(path, create: true, MemoryBudget.Default).Dispose();
 
+    /// <summary>RocksDB's C interface gives the code of an error only as the first word of its text.</summary>
+    public static bool IsCorruption(Exception e) => e is RocksDbException && e.Message.StartsWith("Corruption", StringComparison.Ordinal);
+
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)
     {
         try
@@ -134,7 +137,8 @@ internal sealed class RocksDbTables : ITables
         }
     }
 
-    private StoreFailedException ReadFailed(RocksDbException e) => new($"data folder {_folder}: read failed: {e.Message.ReplaceLineEndings(" ").Trim()}", e);
+    private StoreFailedException ReadFailed(RocksDbException e) =>
+        new($"data folder {_folder}: read failed: {e.Message.ReplaceLineEndings(" ").Trim()}", e) { IsDamage = IsCorruption(e) };
 
     private static RocksDb Open(string path, bool create, MemoryBudget memory)
     {

@@ -101,6 +101,7 @@ public class DamageTests(ITestOutputHelper output)
 
         await node.RepairAsync().FailsAsync(2);      // the node still runs
         await node.TerminateAsync(StopLimit);
+        Assert.Contains("default", await File.ReadAllLinesAsync(Path.Combine(node.DataFolder, "store", "damaged")));
         await RepairAsync(node);
         await cluster.WholeAsync();
         await other.CommandAsync("verify").SucceedsAsync();

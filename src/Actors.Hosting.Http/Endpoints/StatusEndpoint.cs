@@ -35,6 +35,18 @@ internal sealed record NodeEntry(string Name, int Pid, string Http, bool Reachab
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LogBytes { get; init; }
 
+    /// <summary>The free space on the volume of the data folder. Left out while it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? FreeBytes { get; init; }
+
+    /// <summary>The size of that volume.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? VolumeBytes { get; init; }
+
+    /// <summary>What a sync of the disk takes at present. Left out while it is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? SyncMilliseconds { get; init; }
+
     /// <summary>See <see cref="NodeStatus.LibraryVersion"/>. Left out while it is not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? LibraryVersion { get; init; }
@@ -49,6 +61,10 @@ internal sealed record MemberEntry(string Node, string Role, long Epoch, long Co
 {
     /// <summary>The epoch of the last log entry. To see which log is ahead, compare it before the index.</summary>
     public long LastEpoch { get; init; }
+
+    /// <summary>True for a member that votes, but may lack answered writes. Left out otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Trailing { get; init; }
 }
 
 /// <summary>
@@ -114,7 +130,22 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
 internal sealed record WeakestEntry(string Group, int Survives);
 
 /// <summary>See <see cref="Trouble"/>.</summary>
-internal sealed record TroubleEntry(string Group, string Kind, string Line);
+internal sealed record TroubleEntry(string Group, string Kind, string Line)
+{
+    /// <summary>True when a group without a quorum needs no accepted loss. Left out otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasAllWrites { get; init; }
+
+    public static TroubleEntry Of(Trouble trouble) =>
+        new(trouble.Group.Value, ClusterMeter.WordOf(trouble.Kind), trouble.Line) { HasAllWrites = trouble.HasAllWrites };
+}
+
+/// <summary>See <see cref="TransferProgress"/>.</summary>
+internal sealed record StateTransferEntry(string Group, string Node, long Bytes, long TotalBytes, string Line)
+{
+    public static StateTransferEntry Of(TransferProgress transfer) =>
+        new(transfer.Group.Value, transfer.Node.Value, transfer.Bytes, transfer.TotalBytes, transfer.Line);
+}
 
 /// <summary>See <see cref="RetiredGroup"/>. The kind is group or keyspace.</summary>
 internal sealed record RetiredEntry(string Name, string Kind, long Bytes, IReadOnlyList<string> Awaited, string Line)
@@ -141,6 +172,14 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     /// <summary>Left out while nothing is stuck.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
+
+    /// <summary>See <see cref="ClusterReport.Warnings"/>. Left out when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>Left out while no state transfer runs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<StateTransferEntry>? Transfers { get; init; }
 
     /// <summary>Left out while the programs have all groups and keyspaces.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -173,17 +212,22 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             State = node.State is NodeState.Active ? null : GroupMode.Word(node.State),
             LibraryVersion = node.LibraryVersion.Length > 0 ? node.LibraryVersion : null,
             ApplicationVersion = node.ApplicationVersion.Length > 0 ? node.ApplicationVersion : null,
+            FreeBytes = byNode[node.Name].Min(replica => replica.Space?.Free),
+            VolumeBytes = byNode[node.Name].Max(replica => replica.Space?.Total),
+            SyncMilliseconds = byNode[node.Name].Max(replica => replica.SyncTime?.TotalMilliseconds),
         });
         var copies = health.Groups.ToDictionary(group => group.Group.Value, group => group.Copies);
         var shards = replication.AllKeyspaces().SelectMany(keyspace => keyspace.Shards.Select(shard => (shard, keyspace))).ToDictionary();
         var groups = (one is { } only ? [only] : replication.Groups.Order().Concat(shards.Keys)).Select(group => Describe(group, [.. byGroup[group]], shards.GetValueOrDefault(group)));
-        var stuck = health.Troubles.Select(each => new TroubleEntry(each.Group.Value, ClusterMeter.WordOf(each.Kind), each.Line)).ToList();
+        var stuck = health.Troubles.Select(TroubleEntry.Of).ToList();
         return new StatusDocument([.. nodes], [.. groups.Select(group => group with { Copies = copies.GetValueOrDefault(group.Name) })])
         {
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
             LevelWaits = health.LevelWaits is [_, ..] waits ? [.. waits.Select(wait => wait.Line)] : null,
             RunOnce = health.Switches is [_, ..] switches ? [.. switches.Select(SwitchEntry.Of)] : null,
             Stuck = stuck.Count > 0 ? stuck : null,
+            Warnings = health.Warnings is [_, ..] warnings ? warnings : null,
+            Transfers = health.Transfers.Count > 0 ? [.. health.Transfers.Select(StateTransferEntry.Of)] : null,
             Retired = health.Retired.Count > 0 ? [.. health.Retired.Select(RetiredEntry.Of)] : null,
             Backup = one is null && admin.BackupStatus is var backup && backup != new BackupStatus() ? BackupState.Of(backup) : null,
         };
@@ -256,7 +300,12 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
     }
 
     private static MemberEntry Describe(ReplicaStatus r, ReplicaStatus? newest) =>
-        new(r.Node.Value, RoleOf(r, newest), r.Epoch.Value, r.CommitIndex, r.AppliedIndex, r.LastIndex, r.Fault.Length > 0 ? r.Fault : r.Condition) { LastEpoch = r.LastEpoch.Value };
+        new(r.Node.Value, RoleOf(r, newest), r.Epoch.Value, r.CommitIndex, r.AppliedIndex, r.LastIndex,
+            r.Fault.Length > 0 ? r.Fault : r.Condition)
+        {
+            LastEpoch = r.LastEpoch.Value,
+            Trailing = newest?.Trailing.Contains(r.Node) is true,
+        };
 
     /// <summary>
     /// The role that the replica reports, unless it counts itself a member of an old view. A restarted node does so until it hears that it

@@ -70,6 +70,7 @@ internal sealed class LiveEndpoint(
             events.Add("groups", document.Groups.Select(group => group.Name));
             events.AddChanged("group", document.Groups, group => group.Name);
             events.Add("retired", document.Retired ?? []);
+            events.Add("disks", new { Warnings = document.Warnings ?? [], Transfers = document.Transfers ?? [] });
             var backlogs = BacklogEntry.Lines(document);
             events.Add("health", new { document.Weakest, Stuck = document.Stuck ?? [], document.Backup, Backlogs = backlogs });
         }

@@ -1,6 +1,6 @@
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
-using static Actors.Node.Commands.Sizes;
+using static Actors.Storage.Sizes;
 
 namespace Actors.Node.Backups;
 

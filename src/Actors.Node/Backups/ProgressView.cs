@@ -1,7 +1,7 @@
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
 using Spectre.Console;
-using static Actors.Node.Commands.Sizes;
+using static Actors.Storage.Sizes;
 
 namespace Actors.Node.Backups;
 

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Node.Backups;
+using Actors.Storage;
 
 namespace Actors.Node.Commands;
 
@@ -31,12 +33,28 @@ internal static class StatusCommand
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
                 await terminal.Text.WriteLineAsync($"{node.Name} sends its messages by Akka.Remote, which is slower, to {node.Detours}");
+            foreach (var line in Disks(status).Concat(status.Warnings ?? []).Concat(status.Transfers?.Select(each => each.Line) ?? []))
+                await terminal.Error.WriteLineAsync(line);
             foreach (var line in Versions(status).Concat(status.LevelWaits ?? []).Concat(status.RunOnce?.Select(each => each.Line) ?? []))
                 await terminal.Error.WriteLineAsync(line);
             foreach (var line in Verdict(status).Concat(BacklogEntry.Lines(status)).Concat(BackupLines.Status(status.Backup)))
                 await terminal.Error.WriteLineAsync(line);      // scripts read the table
             return ExitCode.Ok;
         });
+    }
+
+    private static IEnumerable<string> Disks(StatusDocument status)
+    {
+        foreach (var node in status.Nodes)
+        {
+            List<string> facts = [];
+            if (node is { FreeBytes: { } free, VolumeBytes: { } total })
+                facts.Add($"{Sizes.Size(free)} of {Sizes.Size(total)} free");
+            if (node.SyncMilliseconds is { } sync)
+                facts.Add(DiskAdvice.SyncOf(sync));
+            if (facts.Count > 0)
+                yield return $"{node.Name}: {string.Join(", ", facts)}";
+        }
     }
 
     private static IEnumerable<string> Versions(StatusDocument status) =>
@@ -52,7 +70,7 @@ internal static class StatusCommand
             yield return $"the weakest group, {group}, survives {failures} more {(failures == 1 ? "failure" : "failures")}";
         foreach (var trouble in status.Stuck ?? [])
             yield return trouble.Line;
-        if (status.Stuck?.Count(trouble => trouble.Kind is "no-quorum" or "lost") > 1)
+        if (status.Stuck?.Count(trouble => trouble is { Kind: "no-quorum" or "lost", HasAllWrites: false }) > 1)
             yield return "'actors accept-loss --all' takes these groups in the right order";
         foreach (var retired in status.Retired ?? [])
             yield return $"{retired.Line} ({Sizes.Size(retired.Bytes)} on disk)";

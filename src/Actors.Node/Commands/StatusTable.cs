@@ -46,7 +46,7 @@ internal static class StatusTable
         group,
         member.Node,
         node is null or { Pid: 0 } or { Reachable: false } ? "-" : TextTable.Number(node.Pid),
-        member.Fault.Length > 0 ? $"{member.Role}: {member.Fault}" : member.Role,
+        member.Role + (member.Trailing ? " (trailing)" : "") + (member.Fault.Length > 0 ? $": {member.Fault}" : ""),
         TextTable.Number(member.Epoch),
         TextTable.Number(member.CommitIndex),
         TextTable.Number(member.LastIndex),

@@ -4,7 +4,7 @@ using Actors.HttpCache;
 using Actors.Node.Commands;
 using Spectre.Console;
 using Spectre.Console.Rendering;
-using static Actors.Node.Commands.Sizes;
+using static Actors.Storage.Sizes;
 
 namespace Actors.Node.Edge;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Actors.Edge.Peers;
 using Actors.Node.Commands;
-using static Actors.Node.Commands.Sizes;
+using static Actors.Storage.Sizes;
 
 namespace Actors.Node.Network;
 

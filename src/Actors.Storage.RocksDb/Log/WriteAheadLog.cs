@@ -168,8 +168,15 @@ internal sealed class WriteAheadLog : IDisposable
         Volatile.ReadBarrier();     // on ARM, the check could otherwise come before the read of the value
         if (!_segments.TryGetValue(place.Segment, out var present) || present != file)
             return null;        // another segment may have written over the value before it was read
-        return value ?? throw new StoreFailedException($"{file.Name} is damaged at {place.Offset}: the checksum of the value does not match");
+        return value ?? throw new StoreFailedException(
+            $"{file.Name} is damaged at {place.Offset}: the checksum of the value does not match")
+        {
+            IsDamage = true,
+        };
     }
+
+    /// <summary>Null when the segment is not in use any more.</summary>
+    public ILogFile? FileOf(uint segment) => _segments.GetValueOrDefault(segment);
 
     /// <summary>The operations of a segment that is complete. One segment is read at a time.</summary>
     public IEnumerable<(Operation Operation, LogPlace Place)> OperationsOf(uint segment)

@@ -145,14 +145,15 @@ internal sealed class ClusterOperator(
         clones.ForEach(clone => clone.Stop());
     }
 
-    /// <summary>Accepts the first loss that the status advises, but only for a view of one or two in which a disk was destroyed.</summary>
+    /// <summary>Accepts the loss of the first stuck group, but only for a view of one or two in which a disk was destroyed.</summary>
     /// <remarks>Any other group must recover by itself.</remarks>
     public void FollowStatus()
     {
         var report = cluster.Await(Any([.. cluster.Running]).Admin.ExamineAsync());
         var stranded = report.Replicas.Where(each => each.Members.Count <= 2 && each.Members.Any(Damaged.Contains))
             .ToLookup(replica => replica.Group);
-        if (report.Troubles.FirstOrDefault(each => each.MayNeedLoss && stranded.Contains(each.Group)) is not { Group: var group })
+        var stuck = report.Troubles.Where(each => each.MayNeedLoss || each.HasAllWrites);
+        if (stuck.FirstOrDefault(each => stranded.Contains(each.Group)) is not { Group: var group })
             return;
 
         // Each member of a view of two has all acknowledged writes.

@@ -54,7 +54,8 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
 
     private GroupSurvey SurveyOf(GroupId id, IReadOnlyList<ReplicaStatus> replicas, List<ReplicaStatus> programs)
     {
-        List<NodeId> answered = [.. replicas.Where(replica => !replica.HasAny(ReplicaCondition.DiskStuck)).Select(replica => replica.Node)];
+        const ReplicaCondition Unfit = ReplicaCondition.DiskStuck | ReplicaCondition.DiskDamaged;
+        List<NodeId> answered = [.. replicas.Where(replica => !replica.HasAny(Unfit)).Select(replica => replica.Node)];
         var leader = ReplicaStatus.LeaderIn(replicas);
         var members = leader?.Members ?? [];
         var isJoining = _joining.TryGetValue(id, out var join) && !members.Contains(join.Node)

@@ -293,6 +293,7 @@ internal sealed class ClusterNode : IGroupHost
         DiskWatch = Root?.DiskWatch,
         Start = disk.Start,
         Memory = disk.Memory,
+        Damage = disk.Damage,
         Peers = _parts.Peers,
         Clock = _parts.Clock,
         Seed = _parts.Random.Next(),

@@ -28,7 +28,7 @@ internal sealed class ClusterRoot
             Restores = parts.Backups.RestoreFrom is not null,
         };
         DiskWatch = new DiskWatch(parts.Clock);
-        Local = new LocalRoot(settings, card, store);
+        Local = new LocalRoot(settings, card, store) { Damage = disk.Damage };
         Greeter = new Greeter(self, parts, Local, store, DiskWatch);
         Metadata = new ClusterMetadata(self, Local, Greeter, settings.Network);
         ShardNodes = new ShardNodes(Local);
@@ -72,6 +72,12 @@ internal sealed class ClusterRoot
         _self.RepeatAsLeader(ReservedGroups.Root, "end decommissions", 2 * Pause, _ => Decommissions.EndAsync());
         _self.Jobs.Repeat("delete moved copies", 4 * Pause, _ => moved.DeleteAsync());
         _self.Jobs.Repeat("look up the seeds", 2 * Pause, LookUpSeedsAsync);
+        if (Local.Damage is { } damage)
+        {
+            var replicas = new DamagedReplicas(_self, new Examination(_self, Metadata, Decommissions), damage, _parts.Log);
+            _self.Jobs.Repeat("stop damaged replicas", 20 * Pause, _ => replicas.StopUnneededAsync());
+        }
+
         if (Settings.Listed.Count > 0)
             _self.Jobs.Start("look for released nodes", new LegacySurvey(_self, Local, Settings).RunAsync);
     }

@@ -31,6 +31,11 @@ public sealed record ReplicationEnvironment
     /// <summary>Removes deleted rows from the files of <see cref="Store"/>; null for a store without files.</summary>
     internal Storage.IReclaimer? Reclaimer { get; init; }
 
+    /// <summary>Null for a store without files.</summary>
+    internal DamageRecord? Damage { get; init; }
+
+    private ReplicaCondition DamageCondition => Damage?.Reason is null ? ReplicaCondition.None : ReplicaCondition.DiskDamaged;
+
     /// <summary>The memory of the node; null when only the settings of the groups limit it.</summary>
     internal Storage.MemoryBudget? Memory { get; init; }
 
@@ -48,7 +53,8 @@ public sealed record ReplicationEnvironment
     /// <summary>For <see cref="ReplicaStatus.Fault"/>; usually empty.</summary>
     internal string DiskFault => DiskWatch is { IsStuck: true } ? Storage.DiskWatch.Stuck : "";
 
-    internal ReplicaCondition DiskCondition => DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None;
+    internal ReplicaCondition DiskCondition =>
+        DamageCondition | (DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None);
 
     /// <summary>The longest call of a state machine that runs once.</summary>
     internal TimeSpan CallTimeout { get; init; } = RunningCalls.DefaultTimeout;
@@ -85,7 +91,7 @@ public sealed record ReplicationEnvironment
 
     /// <summary>
     /// True when the root has recorded another incarnation for the member's node, and no accepted loss of the group after the epoch.
-    /// Null means never.
+    /// A node that was declared dead counts like that. Null means never.
     /// </summary>
     /// <remarks>
     /// That incarnation must be a later one. A member that this node's copy of the root does not know yet is not replaced, and a replaced

@@ -59,4 +59,7 @@ public sealed class StoreFailedException : Exception
     public StoreFailedException(string message, Exception? inner = null) : base(message, inner)
     {
     }
+
+    /// <summary>True when stored bytes are wrong, so that a restart does not help.</summary>
+    internal bool IsDamage { get; init; }
 }

@@ -22,10 +22,12 @@ public sealed class NodesApiTests
         foreach (var line in (string[])["group create carts", "group delete carts --yes", "group create carts"])
             await RunAsync(node, line);
         Assert.Matches(
-            @"^n1: library 0\.1\.\S+, application \d\S+\nthe weakest group, carts, survives 0 more failures\n$",
+            @"^n1: a sync takes [\d.]+ ms\n(the disk of n1 .*\n)*"
+                + @"n1: library 0\.1\.\S+, application \d\S+\nthe weakest group, carts, survives 0 more failures\n$",
             await RunAsync(node, "status"));
         Assert.Equal("no group is stuck\n", await RunAsync(node, "accept-loss --all"));
         Assert.Contains("leave out --group", await RunAsync(node, "accept-loss --all --group stock", exitCode: 2));
+        Assert.Contains("use --group", await RunAsync(node, "accept-loss --all --save a.backup", exitCode: 2));
         await (await node.SendAsync("POST /v1/groups/default/accept-loss?kind=empty")).ProblemAsync(409, "not-accepted");
         Assert.Contains("kind=\"no-quorum\"", await (await node.SendAsync("GET /metrics")).TextAsync());
         await (await node.SendAsync("GET /v1/decommissions/n1")).ProblemAsync(409, "refused");

@@ -61,11 +61,13 @@ function showHealth(all) {
   const broken = cluster.all.find(group => healthOf(group)[0] === "bad");
   const off = cluster.nodes.filter(node => conditionOf(node)[1] !== "good");
   const edges = (cluster.network?.edges ?? []).map(healthOfEdge).filter(([tone]) => tone !== "good");
+  const full = cluster.stuck.find(trouble => trouble.kind === "disk-full");
   const diverged = cluster.stuck.find(trouble => trouble.kind === "diverged");
   const [tone, text] = cluster.backup?.awaitedRestore ? ["bad", "The cluster waits for its restore"]
     : without.length > 0 ? ["bad", cluster.all.length === 1 ? "Nobody leads the group, so writes wait" : `${count(without.length)} of ${count(cluster.all.length)} groups cannot take writes`]
     : broken ? ["bad", `In ${broken.name}, ${healthOf(broken)[1]}`]
     : cluster.weakest?.survives < 0 ? ["bad", `Group ${cluster.weakest.group} cannot take writes`]
+    : full ? ["bad", `Group ${full.group} has no space for more data`]
     : diverged ? ["bad", `The replicas of ${diverged.group} differ`]
     : off.length > 0 ? ["warn", `${list(off.map(said))}. Writes continue.`]
     : edges.length > 0 ? ["warn", list(edges.map(([, words]) => words))]

@@ -25,6 +25,10 @@ export const cluster = {
   backup: null,
   /** @type {string[]} */
   backlogs: [],
+  /** @type {string[]} */
+  warnings: [],
+  /** @type {{line: string}[]} */
+  transfers: [],
   /** @type {{bytes: number, line: string}[]} */
   retired: [],
 
@@ -35,6 +39,7 @@ export const cluster = {
       case "retired": this.retired = data; break;
       case "levels": this.levelWaits = data; break;
       case "health":
+      case "disks":
       case "trials": Object.assign(this, data); break;
       case "groups": this.names = data; break;
       case "group": this.groups.set(data.name, data); break;

@@ -35,11 +35,14 @@ export function showNodes() {
     set(row, { "data-tone": tone, "data-colour": colour(node.name) });
     say(row.querySelector(".state"), condition);
     say(row.querySelector(".facts"), facts.filter(fact => fact).join(" · "));
+    say(row.querySelector(".disk"), diskOf(node));
     say(row.querySelector(".versions"), versionsOf(node));
     keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], ([action]) => action, ([action, word]) =>
       html("button", { "aria-label": `${word}: ${node.name}`, class: action === "start" ? "main" : null, onclick: event => act(event.currentTarget, node, action) }, word), () => {});
   });
   keyed(byId("level-waits"), cluster.levelWaits, (_, i) => i, () => html("li", {}), say);
+  keyed(byId("warnings"), cluster.warnings, (_, i) => i, () => html("li", {}), say);
+  keyed(byId("transfers"), cluster.transfers.map(transfer => transfer.line), (_, i) => i, () => html("li", {}), say);
   byId("no-trials").hidden = cluster.up !== null;
 }
 
@@ -51,8 +54,18 @@ function versionsOf({ libraryVersion, applicationVersion }) {
   return libraryVersion ? `library ${libraryVersion} · application ${applicationVersion || "unknown"}` : "";
 }
 
+/**
+ * @param {{freeBytes?: number, volumeBytes?: number, syncMilliseconds?: number}} node
+ * @returns {string} empty for a node that does not answer
+ */
+function diskOf({ freeBytes, volumeBytes, syncMilliseconds }) {
+  const space = volumeBytes && `${bytes(freeBytes)} of ${bytes(volumeBytes)} free`;
+  return [space, syncMilliseconds && `sync ${duration(syncMilliseconds)}`].filter(Boolean).join(" · ");
+}
+
 const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }),
-  html("span", { class: "versions soft" }), html("menu", {}), html("p", { class: "bad", role: "alert" }));
+  html("span", { class: "disk soft" }), html("span", { class: "versions soft" }),
+  html("menu", {}), html("p", { class: "bad", role: "alert" }));
 
 async function act(button, node, action) {
   const complaint = button.closest("li").lastChild;

@@ -73,10 +73,21 @@ public sealed class LossPlan
         var lost = view.Except(answers.Select(replica => replica.Node)).Select(absent => $"{absent} (unreachable)")
             .Concat(Others(ReplicaRole.OutOfService, "out-of-service"))
             .Concat(Others(ReplicaRole.Joining, "joining"));
-        return new LossPlan(group, chosen.Node, new LogPosition(chosen.LastEpoch, chosen.LastIndex), WarningOf(group, chosen, [.. lost]));
+        var warning = string.Join(' ', Cautions(chosen, answers).Prepend(WarningOf(group, chosen, [.. lost])));
+        return new LossPlan(group, chosen.Node, new LogPosition(chosen.LastEpoch, chosen.LastIndex), warning);
 
         IEnumerable<string> Others(ReplicaRole role, string word) =>
             answers.Where(replica => replica.Role == role && replica != chosen).Select(replica => $"{replica.Node} ({word})");
+    }
+
+    private static IEnumerable<string> Cautions(ReplicaStatus chosen, IReadOnlyList<ReplicaStatus> answers)
+    {
+        if (answers.Any(replica => replica.Trailing.Contains(chosen.Node)))
+            yield return $"Writes did not wait for {chosen.Node}, so it may lack many that were acknowledged.";
+        if (chosen.HasAny(ReplicaCondition.DiskDamaged))
+            yield return $"A file of {chosen.Node} is damaged.";
+        foreach (var waiting in answers.Where(replica => replica != chosen && DiskAdvice.WaitsForDisk(replica)))
+            yield return $"{waiting.Node} still has its data: fix its disk first.";
     }
 
     private static bool Serves(ReplicaStatus replica) =>

@@ -32,7 +32,7 @@ internal sealed class LossRecovery(ILocalGroups self, ClusterMetadata? metadata,
                 return new LossRound(plans, refusals);
         }
 
-        var waiting = troubles.Where(each => Waits(each) || each.MayNeedLoss || each.Kind is TroubleKind.StateMachine)
+        var waiting = troubles.Where(each => Waits(each) || each.MayNeedLoss || each.HasAllWrites || each.Kind is TroubleKind.StateMachine)
             .Where(each => !stuck.Contains(each.Group));
         return new LossRound([], [.. refusals, .. waiting.Select(each => each.Line)]);
 

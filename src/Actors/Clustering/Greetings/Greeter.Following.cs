@@ -96,7 +96,8 @@ internal sealed partial class Greeter
     private void Report(bool isDue)
     {
         // Without reports, a node counts as down, and loses its copies in the end.
-        var isFit = _local.Refusal is null && _admission.RivalAt(Now) is null && !_disk.IsStuck;
+        var hasBadDisk = _disk.IsStuck || _local.Damage is { HasStoppedReplicas: true };
+        var isFit = _local.Refusal is null && _admission.RivalAt(Now) is null && !hasBadDisk;
         var report = isFit ? _report.Make(Now) : null;
         var content = RootFields.Encode((Bare with { Report = report, LeadsRoot = _local.LeadsRoot }).Write);
         if (isDue || !content.AsSpan().SequenceEqual(_reported))

@@ -27,6 +27,11 @@ internal sealed class ClusterMeter
         Meter.CreateObservableGauge(
             "actors.cluster.stuck", () => Living.Keys.SelectMany(node => node.Stuck()), "{trouble}",
             "Stuck groups, hand-overs and decommissions, by kind");
+        Meter.CreateObservableGauge(
+            "actors.transfer.progress", () => Living.Keys.SelectMany(node => node.Transfers()), null,
+            "The share of a group's state that a member has fetched");
+        Meter.CreateObservableGauge(
+            "actors.store.damaged", () => Living.Keys.Select(node => node.Damaged()), null, "1 when a file of the store is damaged");
         BackupGauge(
             "actors.backup.age", "s", "The age of the last good backup; -1 without one",
             (status, now) => now - status.LastGoodTime is { } age ? Math.Max(0, age.TotalSeconds) : -1);
@@ -83,6 +88,13 @@ internal sealed class ClusterMeter
 
     // A series that is left out would keep its last value in OpenTelemetry.
     private Measurement<double> Survives() => new(Collect()?.Weakest?.Survives ?? double.NaN, Tag);
+
+    private Measurement<long> Damaged() => new(_local.Damage?.Reason is null ? 0 : 1, Tag);
+
+    private IEnumerable<Measurement<double>> Transfers() =>
+        from transfer in Collect()?.Transfers ?? []
+        select new Measurement<double>(
+            transfer.Percent / 100.0, Tag, new("group", transfer.Group.Value), new("member", transfer.Node.Value));
 
     private IEnumerable<Measurement<long>> Stuck()
     {

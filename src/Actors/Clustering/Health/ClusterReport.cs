@@ -29,4 +29,19 @@ public sealed record ClusterReport(
 
     /// <summary>The group that survives the fewest failures; null while none has begun. Among equals, system groups come last.</summary>
     public GroupHealth? Weakest => Groups.MinBy(group => (group.Survives, ReservedGroups.Contains(group.Group), group.Group));
+
+    /// <summary>Lines about slow, filling and damaged disks, and about members that writes do not wait for.</summary>
+    public IReadOnlyList<string> Warnings => [.. DiskAdvice.For(Replicas), .. TrailingLines()];
+
+    internal IReadOnlyList<TransferProgress> Transfers { get; init; } = [];
+
+    /// <summary>The groups that can do without all their members with a damaged or hanging disk.</summary>
+    internal IReadOnlySet<GroupId> WithEnoughGoodDisks { get; init; } = new HashSet<GroupId>();
+
+    private IEnumerable<string> TrailingLines() =>
+        from replicas in Replicas.GroupBy(replica => replica.Group)
+        from node in ReplicaStatus.LeaderIn(replicas)?.Trailing ?? []
+        group replicas.Key by node into groups
+        let names = groups.Count() > 3 ? $"{groups.Count()} groups" : string.Join(", ", groups)
+        select $"writes of {names} do not wait for {groups.Key} until it is fast again: it votes, but may lack answered writes";
 }

@@ -32,13 +32,16 @@ internal sealed class Examination(ILocalGroups self, ClusterMetadata? root, Deco
         stuck.AddRange(copies.Select(copy => copy.Trouble));
         if (only is null)
             stuck = [.. OfCluster(stuck), .. stuck, .. self.Balancers.SelectMany(each => OfKeyspace(each.Keyspace, stuck))];
+        var full = diagnoses.Select(group => group.LackOfSpace).OfType<Trouble>();
         return new ClusterReport(
             await NodesAsync(answers).ConfigureAwait(false),
             answers,
             [.. diagnoses.Select(group => group.Health).OfType<GroupHealth>().Where(health => !IsOfCopy(health.Group))],
-            [.. stuck, .. Divergences(groups.SelectMany(group => byGroup[group.Id.Name]))])
+            [.. stuck, .. full, .. Divergences(groups.SelectMany(group => byGroup[group.Id.Name]))])
         {
             Retired = retired,
+            Transfers = TransferProgress.In(answers),
+            WithEnoughGoodDisks = diagnoses.Where(group => group.HasEnoughGoodDisks).Select(group => group.Name).ToHashSet(),
         };
 
         // A node keeps the group's data, even if its program lacks the group.

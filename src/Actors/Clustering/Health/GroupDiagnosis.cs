@@ -23,7 +23,7 @@ internal sealed class GroupDiagnosis
         _missing = [.. Members.Except(answers.Where(Votes).Select(replica => replica.Node)).Order()];
         Trouble = OfHistory() ?? (IsDirected ? OfDirected(isDirectoryStuck) : OfQuorum()) ?? OfService();
         if (Trouble is not null)
-            Trouble = OfStateMachine(Name, answers) ?? Trouble;
+            Trouble = OfStateMachine(Name, answers) ?? OfDisks(Trouble) ?? Trouble;
     }
 
     /// <summary>Null while the group takes writes.</summary>
@@ -32,11 +32,27 @@ internal sealed class GroupDiagnosis
     /// <summary>Null until the group has begun.</summary>
     public GroupHealth? Health => Trouble?.Kind is TroubleKind.NotBegun
         ? null
-        : new GroupHealth(Name, Trouble is null ? Live - Needed : -1, Copies);
+        : new GroupHealth(Name, Trouble is null ? Math.Max(0, Undamaged - Needed) : -1, Copies);
+
+    /// <summary>True when the members with good disks can serve alone, and are more than one copy.</summary>
+    public bool HasEnoughGoodDisks => Trouble is null && Undamaged >= Math.Max(2, Needed);
+
+    /// <summary>Null unless the group serves, but refuses more data.</summary>
+    public Trouble? LackOfSpace
+    {
+        get
+        {
+            if (Trouble is not null || !_newest!.HasAny(ReplicaCondition.RefusesData))
+                return null;
+            var full = _newest.Nodes.Intersect(NodesWith(ReplicaCondition.DiskFull)).ToList();
+            var place = full.Count > 0 ? $" on {Names(full)}" : "";
+            return Stuck(TroubleKind.DiskFull, $"refuses writes that add data, for lack of space{place}: {DiskAdvice.MakeSpace}");
+        }
+    }
+
+    public GroupId Name => _settings.Id.Name;
 
     private int Copies => _record is { Placing: not Placing.Members } ? _record.Copies : 0;
-
-    private GroupId Name => _settings.Id.Name;
 
     private bool IsDirected => _settings.Authority is ViewAuthority.Directory;
 
@@ -45,6 +61,8 @@ internal sealed class GroupDiagnosis
     private IReadOnlyList<NodeId> Members => _newest?.Members ?? [];
 
     private int Live => Members.Count - _missing.Count;
+
+    private int Undamaged => Live - Members.Except(_missing).Intersect(NodesWith(ReplicaCondition.DiskDamaged)).Count();
 
     // After an accepted loss, a group that decides itself serves with fewer members than min-in-view.
     private int Needed => IsDirected
@@ -63,10 +81,27 @@ internal sealed class GroupDiagnosis
     }
 
     // A learner may have the name of a member that has lost its folder.
-    private static bool Votes(ReplicaStatus replica) => replica.LastIndex > 0
+    private static bool Votes(ReplicaStatus replica) => replica.LastIndex > 0 && !replica.HasAny(DiskAdvice.Halted)
         && replica.Role is not (ReplicaRole.Joining or ReplicaRole.Learner or ReplicaRole.OutOfService or ReplicaRole.Outside);
 
     private static string Names(IEnumerable<NodeId> nodes) => string.Join(", ", nodes.Order());
+
+    private IEnumerable<NodeId> NodesWith(ReplicaCondition condition) =>
+        _answers.Where(replica => replica.HasAny(condition)).Select(replica => replica.Node);
+
+    // A member with a full or hanging disk still has its data, so an accepted loss would only harm.
+    private Trouble? OfDisks(Trouble trouble)
+    {
+        var waiting = _answers.Where(DiskAdvice.WaitsForDisk).ToList();
+        var returning = waiting.Count(replica => _missing.Contains(replica.Node));
+        var isCause = trouble.Kind switch
+        {
+            TroubleKind.NoQuorum => IsDirected ? returning > 0 : Live + returning >= Quorum.Majority(Members.Count),
+            TroubleKind.Waiting => waiting.Count > 0 && (Live < Needed || (IsDirected && returning > 0)),
+            _ => false,
+        };
+        return isCause ? Stuck(TroubleKind.Waiting, $"waits, because {string.Join("; ", DiskAdvice.For(waiting))}") : null;
+    }
 
     private Trouble? OfHistory()
     {
@@ -93,7 +128,27 @@ internal sealed class GroupDiagnosis
             : Stuck(TroubleKind.NotBegun, $"has not begun: it needs {ReservedGroups.Root}, and enough nodes with it in their settings");
     }
 
-    private Trouble? OfQuorum() => Live < Quorum.Majority(Members.Count) ? NoQuorum() : null;
+    private Trouble? OfQuorum() => Live < Quorum.Majority(Members.Count) ? OfPair() ?? NoQuorum() : null;
+
+    // Each member of a view of two has all answered writes. With the root's word and a third node, it replaces the other one.
+    private Trouble? OfPair()
+    {
+        if (Members.Count != 2 || _missing is not [var lost] || _settings.IsLossy)
+            return null;
+        if (ReplicaStatus.Leads(_newest!) && _newest!.HasAny(ReplicaCondition.WritesWait))
+            return Stuck(TroubleKind.Waiting, $"waits: {_newest.Condition}");
+
+        var hasRoot = Name != ReservedGroups.Root && _root is { IsCurrent: true, Copy.Cluster.IsSettled: true };
+        var able = _answers.Where(replica => replica.Role is not ReplicaRole.OutOfService).Select(replica => replica.Node);
+        var hasSubstitute = _newest!.Nodes.Except(Members).Intersect(able).Any();
+        if (!hasRoot || !hasSubstitute || _answers.Any(replica => replica.Node == lost))
+            return null;
+        var advice = _root!.Copy.IsGone(lost)
+            ? $"another node takes the place of {lost}, once all run this version"
+            : $"start {lost}; if its machine is gone: actors nodes decommission --dead {lost}";
+        var line = $"has no quorum, but {Names(Members.Except(_missing))} has every write: {advice}";
+        return Stuck(TroubleKind.NoQuorum, line) with { HasAllWrites = true };
+    }
 
     // One member with all writes is enough, but only the directory can leave the others out.
     private Trouble? OfDirected(bool isDirectoryStuck) =>
@@ -114,8 +169,11 @@ internal sealed class GroupDiagnosis
 
         if (_newest!.HasAny(ReplicaCondition.Blocking))
             return Stuck(TroubleKind.Waiting, $"waits: {_newest.Condition}");
-        return HasLeader
-            ? null
+        if (HasLeader)
+            return null;
+        var slow = _answers.Where(replica => Members.Contains(replica.Node) && DiskAdvice.IsSlow(replica));
+        return DiskAdvice.For(slow) is [_, ..] advice
+            ? Stuck(TroubleKind.Waiting, $"has no leader yet, and {string.Join("; ", advice)}")
             : Stuck(TroubleKind.Waiting, $"has no leader yet: if that lasts, check the network between {Names(Members)}");
     }
 

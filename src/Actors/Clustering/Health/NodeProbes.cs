@@ -54,7 +54,9 @@ internal sealed class NodeProbes(ILocalGroups self, Examination examination, Loc
     public async Task<IReadOnlyList<string>> WhyNeededAsync()
     {
         var report = await examination.RunAsync(null).ConfigureAwait(false);
-        var own = report.Replicas.Where(replica => replica.Node == self.Id && IsMember(replica)).Select(replica => replica.Group);
+        var own = report.Replicas.Where(replica => replica.Node == self.Id && IsMember(replica))
+            .Where(replica => !(replica.HasAny(DiskAdvice.Bad) && report.WithEnoughGoodDisks.Contains(replica.Group)))
+            .Select(replica => replica.Group);
         return
         [
             .. from each in report.Groups.IntersectBy(own, each => each.Group)
@@ -83,7 +85,7 @@ internal sealed class NodeProbes(ILocalGroups self, Examination examination, Loc
 
         var own = answers.Find(replica => replica.Node == self.Id);
         var isLevel = own is not null && IsMember(own) && leader.Members.Contains(self.Id) && own.Primary == leader.Node
-            && leader.CommitIndex - own.AppliedIndex <= self.SettingsOf(group)?.MaxLagEntries;
+            && (leader.Trailing.Contains(self.Id) || leader.CommitIndex - own.AppliedIndex <= self.SettingsOf(group)?.MaxLagEntries);
         if (isLevel || !leader.Nodes.Contains(self.Id))
             _caughtUp[group] = true;
         return _caughtUp.ContainsKey(group) ? null

@@ -69,4 +69,7 @@ internal sealed record NodeDisk(string Cluster, IStore Store, Incarnation Incarn
 {
     /// <summary>See <see cref="ReplicationEnvironment.Memory"/>.</summary>
     public MemoryBudget? Memory { get; init; }
+
+    /// <summary>Null for a store without files.</summary>
+    public DamageRecord? Damage { get; init; }
 }

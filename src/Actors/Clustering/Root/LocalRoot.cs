@@ -30,6 +30,9 @@ internal sealed class LocalRoot : IRoot
 
     public NodeCard Card { get; set; }
 
+    /// <inheritdoc cref="NodeDisk.Damage"/>
+    public DamageRecord? Damage { get; init; }
+
     /// <summary>Null until the data folder has stored it.</summary>
     public ClusterIdentity? Identity { get; set; }
 
@@ -163,7 +166,7 @@ internal sealed class LocalRoot : IRoot
     public bool VouchesForFounders(GroupId group) =>
         Copy.Group(group) is { Origin: GroupOrigin.Begun } && Copy.Group(GroupSettings.Directory) is { LostAt.Value: 0 };
 
-    public string? WhyBarred(GroupId group) => Refusal ?? Copy.Group(group) switch
+    public string? WhyBarred(GroupId group) => Refusal ?? Damage?.WhyOutOfService(group) ?? Copy.Group(group) switch
     {
         { Origin: GroupOrigin.Disputed } when Held.TryGetValue(group, out var own) =>
             $"the group has begun twice, here at {DateTimeOffset.FromUnixTimeMilliseconds(own.Timestamp):u}: "
@@ -173,11 +176,11 @@ internal sealed class LocalRoot : IRoot
         _ => null,
     };
 
-    /// <summary>True when the root has recorded another folder for a member's node, and no loss of the group after an epoch.</summary>
+    /// <summary>True when the root has replaced or removed a member's folder, and has no loss of the group after an epoch.</summary>
     /// <remarks>That stays true when the old folder comes back, because the group may have continued without it.</remarks>
     public bool IsReplaced(GroupId group, MemberId member, Epoch lostAt) =>
         Copy is { Cluster.IsSettled: true } copy && IsCurrent && copy.Group(group) is { } record && record.LostAt <= lostAt
-        && IsRegistered && copy.Node(member.Node)?.Former.Contains(member.Incarnation) is true;
+        && IsRegistered && copy.HasGivenUp(member);
 
     public void Note(ReplicaNote note)
     {

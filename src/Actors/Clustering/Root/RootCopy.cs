@@ -61,6 +61,10 @@ internal sealed record RootCopy
 
     public bool IsRemoved(Incarnation folder) => Rows.ContainsKey(NodeRecord.TombstoneOf(folder));
 
+    /// <summary>True when a member's node was declared dead, was decommissioned, or has got another folder.</summary>
+    public bool HasGivenUp(MemberId member) =>
+        IsRemoved(member.Incarnation) || Node(member.Node)?.Former.Contains(member.Incarnation) is true;
+
     /// <summary>True while nothing keeps a durable group from beginning.</summary>
     public bool MayBegin(GroupId group) => Group(group) is null or { Origin: GroupOrigin.None } && !IsDeleted(group);
 

@@ -37,6 +37,9 @@ public enum TroubleKind
 
     /// <summary>The replicas of a group got different results for the same entries. The group still serves.</summary>
     Diverged = 10,
+
+    /// <summary>A group refuses writes that add data, because disks are full. It still serves reads and deletions.</summary>
+    DiskFull = 11,
 }
 
 /// <summary>Something that is stuck.</summary>
@@ -46,5 +49,8 @@ public enum TroubleKind
 public sealed record Trouble(GroupId Group, TroubleKind Kind, string Line)
 {
     /// <summary>True when an accepted loss is the last resort.</summary>
-    public bool MayNeedLoss => Kind is TroubleKind.NoQuorum or TroubleKind.Lost or TroubleKind.Disputed;
+    public bool MayNeedLoss => !HasAllWrites && Kind is TroubleKind.NoQuorum or TroubleKind.Lost or TroubleKind.Disputed;
+
+    /// <summary>True for a group without a quorum that can continue without a loss, even if the missing node is gone.</summary>
+    internal bool HasAllWrites { get; init; }
 }

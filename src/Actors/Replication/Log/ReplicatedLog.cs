@@ -427,5 +427,5 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>The exception for an entry that cannot be used.</summary>
-    public static StoreFailedException Damaged(long index, string why) => new($"log entry {index} is damaged: {why}");
+    public static StoreFailedException Damaged(long index, string why) => new($"log entry {index} is damaged: {why}") { IsDamage = true };
 }

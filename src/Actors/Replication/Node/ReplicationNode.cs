@@ -258,7 +258,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         }
         catch (Exception e) when (e is StoreFailedException or InvariantViolation or Wire.MalformedException)
         {
-            Retire(group, e.Message);
+            Retire(group, e);
         }
     }
 
@@ -372,7 +372,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         OnReadsByLease(new ReadsByLease(group, false));
         if (failure is StoreFailedException or InvariantViolation)
         {
-            Retire(group, failure.Message);
+            Retire(group, failure);
             return;
         }
 
@@ -395,8 +395,11 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         Timers.StartSingleTimer(group, new EndOfPause(group), pause);
     }
 
-    private void Retire(GroupId group, string fault)
+    private void Retire(GroupId group, Exception failure)
     {
+        var fault = failure.Message;
+        if (failure is StoreFailedException { IsDamage: true })
+            _environment.Damage?.Add(fault, group);
         _logger.Error("[{0}] replica out of service: {1}", group, fault);
         NoteRole(group, ReplicaRole.OutOfService);
         if (_environment.Nodes is [var only])

@@ -119,6 +119,10 @@ internal abstract partial class Replica
 
     protected byte OtherGeneration => (byte)(1 - _log.Base.Generation);
 
+    private long? FetchedBytes => (_transfers.Fetching ?? _replacement.Fetching) is null
+        ? null
+        : _environment.Store.EstimateBytes(Table.State, _keys.State(OtherGeneration).Of([]), _keys.State(OtherGeneration).End);
+
     /// <summary>Replaces log and state by the received state, in one atomic write. A new run starts from it.</summary>
     protected void OnStateReceived(StateReceived m)
     {

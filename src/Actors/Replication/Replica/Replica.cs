@@ -445,6 +445,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Purge = PurgeStatus,
         IsReplacingState = _replacement.Fetching is not null,
         OwesCut = OwesCut,
+        FetchedBytes = FetchedBytes,
         WallClock = _environment.Clock.UtcNow,
         Backlog = IsLeader ? _backlog.Status : null,
         MachineLevel = _applier.MachineLevel,

@@ -1,4 +1,4 @@
-namespace Actors.Node.Commands;
+namespace Actors.Storage;
 
 /// <summary>Numbers of bytes for a person.</summary>
 internal static class Sizes

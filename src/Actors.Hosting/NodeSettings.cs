@@ -96,6 +96,9 @@ internal sealed record NodeSettings(
 
     public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
 
+    /// <inheritdoc cref="ReplicationOptions.DiskReserve"/>
+    public long DiskReserve { get; init; }
+
     /// <summary>How long messages to a node are held back; null for not at all.</summary>
     public Func<NodeId, TimeSpan>? DelayTo { get; init; }
 

@@ -68,6 +68,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
                 Describe(files, _labels);
             return Task.CompletedTask;
         });
+        if (store is RocksDbStore { Volume: var volume })
+            Watch(volume);
         Node.Jobs.Repeat("look for calls that hang", WatchdogTick.Interval, _ =>
         {
             Node.Replicas.Tell(WatchdogTick.Instance, ActorRefs.NoSender);
@@ -195,6 +197,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         {
             Memory = Settings.Memory,
             Damage = (store as RocksDbStore)?.Damage,
+            Volume = (store as RocksDbStore)?.Volume,
         },
         Clock = SystemClock.Instance,
         Random = Random.Shared,
@@ -209,6 +212,17 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             return store is RocksDbStore files ? hosted with { LevelBegins = files.LevelBegins, Reclaimer = files.Reclaimer } : hosted;
         },
     };
+
+    // The store measures as it writes. Compactions and other programs change the free space too.
+    private void Watch(Volume volume)
+    {
+        VolumeMeter.Report(volume, Settings.Node.Value, Node.Jobs.Stopping);
+        Node.Jobs.Repeat("measure the volume", WatchdogTick.Interval, _ =>
+        {
+            volume.Measure();
+            return Task.CompletedTask;
+        });
+    }
 
     // .NET cannot stop a thread, and an orderly stop would wait for it.
     private void EndProcessIfHung(RunningCalls calls)

@@ -69,6 +69,12 @@ public sealed partial class ReplicationOptions
     /// </summary>
     public long Memory { get; set; } = MemoryBudget.Default.Bytes;
 
+    /// <summary>
+    /// With fewer free bytes, the volume of the data folder counts as full; at least 32 MiB. With 0, the default, the reserve follows the
+    /// size of the volume, up to 1 GiB.
+    /// </summary>
+    public long DiskReserve { get; set; }
+
     /// <summary>The settings of this node's clients.</summary>
     public ClientSettings Client { get; set; } = new();
 
@@ -213,6 +219,7 @@ public sealed partial class ReplicationOptions
             return WithBackups(Settings()) with
             {
                 Memory = new MemoryBudget(Memory),
+                DiskReserve = DiskReserve,
                 HasOwnTls = HasOwnTls,
                 Direct = Direct.Validated(),
                 GroupKeys = GroupKeys.ToImmutableDictionary(),
@@ -289,6 +296,8 @@ public sealed partial class ReplicationOptions
             throw new ConfigurationException("actors.region-delay is the delay between regions: name them in actors.regions");
         if (ReplaceAfter <= TimeSpan.Zero)
             throw new ConfigurationException("actors.balance.replace-after must be above 0");
+        if (DiskReserve is not 0 and < Volume.LeastReserve)
+            throw new ConfigurationException($"actors.disk-reserve = {DiskReserve} bytes is too little: it must be at least 32 MiB");
         if (CallTimeout < WatchdogTick.Interval)
             throw new ConfigurationException("actors.call-timeout must be at least 1 s");
         RequireMemory();

@@ -15,7 +15,7 @@ internal sealed record NodeStore(IStore Store, Incarnation Incarnation)
     public static NodeStore Open(NodeSettings settings)
     {
         var identity = new StoreIdentity(settings.Cluster, settings.Node);
-        var store = RocksDbStore.Open(settings.DataDirectory, identity, Random.Shared, settings.Memory);
+        var store = RocksDbStore.Open(settings.DataDirectory, identity, Random.Shared, settings.Memory, settings.DiskReserve);
         return new NodeStore(store, store.Incarnation);
     }
 }

@@ -47,6 +47,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
     public byte HighestLevel => FourthLevel;
 
+    public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
+        (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.Motion);
+
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         var reader = new ByteReader(command.ToArray());

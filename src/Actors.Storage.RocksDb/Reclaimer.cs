@@ -33,6 +33,11 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
         work.Ranges.AddRange([(Table.Log, from, to), (Table.State, from, to)]);
     });
 
+    public void ReclaimLogs() => Add(work => (work.EmptiesLog, work.CompactsEntries) = (true, true));
+
+    /// <summary>Frees the space of the cut entries that had moved to RocksDB.</summary>
+    public void CompactEntries() => Add(work => work.CompactsEntries = true);
+
     public void Erase(Action<string> done) => Add(work => work.Erasures.Add(done));
 
     /// <summary>Interrupts the work, and waits for its thread.</summary>
@@ -99,6 +104,8 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
     {
         if (work.EmptiesLog)
             EmptyLog();
+        if (work.CompactsEntries)
+            _tables.Database.Compact(Table.Log, null, null);
         foreach (var (table, from, to) in work.Ranges)
             _tables.Database.Compact(table, from, to);
     }
@@ -157,6 +164,8 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
 
         public bool EmptiesLog { get; set; }
 
-        public bool IsEmpty => Ranges.Count == 0 && Erasures.Count == 0;
+        public bool CompactsEntries { get; set; }
+
+        public bool IsEmpty => !CompactsEntries && Ranges.Count == 0 && Erasures.Count == 0;
     }
 }

@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Storage.Platform;
 using RocksDbSharp;
 
 namespace Actors.Storage;
@@ -14,13 +15,15 @@ public sealed class RocksDbStore : IStore
     private readonly IStore _store;
     private readonly LogFiles? _files;  // null in a folder of format 3 or 4
     private readonly Reclaimer _reclaimer;
+    private readonly SpaceKeeper _spaceKeeper;
     private readonly Lock _formatGate = new();
     private int _format;
     private string? _failure;           // why a write failed; after that, all others are refused
     private volatile bool _disposed;
 
-    private RocksDbStore(DataFolder folder, Incarnation incarnation, int format, MemoryBudget memory)
+    private RocksDbStore(DataFolder folder, Incarnation incarnation, int format, MemoryBudget memory, long reserve)
     {
+        Volume = new Volume(() => IFileSystem.Local.SpaceOf(folder.FullPath), reserve);
         (_folder, Incarnation, _format) = (folder, incarnation, format);
         Damage = folder.ReadDamage();
         RocksDbLogs.Check(folder.Database);
@@ -37,13 +40,14 @@ public sealed class RocksDbStore : IStore
             _files.Rename();        // a crash may have interrupted the change of the format
         }
 
-        var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: _files is null, memory);
+        var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: _files is null, memory, Volume.Space?.Reserve);
         _reclaimer = new Reclaimer(tables);
         try
         {
             ManifestLength.Note(folder.Database);
             var limits = new LogLimits { IndexedEntries = memory.LogIndex / LogIndex.BytesPerKey };
-            var log = _files is null ? null : LoggedStore.Open(tables, _files, Task.Run, limits);
+            var log = _files is null ? null : LoggedStore.Open(tables, _files, Task.Run, limits.Within(Volume.LogBytes));
+            _spaceKeeper = new SpaceKeeper(Volume, log, _reclaimer);
             _store = log ?? (IStore)tables;
             _reclaimer.Start(log);
             Scrubber = new Scrubber(tables, log, Damage);
@@ -67,8 +71,8 @@ public sealed class RocksDbStore : IStore
     public static RocksDbStore Open(string folder, StoreIdentity identity, Random random) =>
         Open(folder, identity, random, MemoryBudget.Default);
 
-    /// <summary>As <see cref="Open(string, StoreIdentity, Random)"/>, with the memory of the node.</summary>
-    internal static RocksDbStore Open(string folder, StoreIdentity identity, Random random, MemoryBudget memory)
+    /// <summary>As <see cref="Open(string, StoreIdentity, Random)"/>, with the memory and the disk reserve of the node.</summary>
+    internal static RocksDbStore Open(string folder, StoreIdentity identity, Random random, MemoryBudget memory, long reserve = 0)
     {
         ArgumentException.ThrowIfNullOrEmpty(folder);
         ArgumentNullException.ThrowIfNull(identity);
@@ -77,7 +81,7 @@ public sealed class RocksDbStore : IStore
         try
         {
             var (incarnation, format) = locked.Claim(identity, random);
-            return new RocksDbStore(locked, incarnation, format, memory);
+            return new RocksDbStore(locked, incarnation, format, memory, reserve);
         }
         catch (Exception e) when (e is RocksDbException or InvalidDataException or IOException)
         {
@@ -143,6 +147,8 @@ public sealed class RocksDbStore : IStore
     /// <summary>The size of the write-ahead log in bytes. 0 in a folder of an earlier format, which has none of its own.</summary>
     internal long LogBytes => _files?.Bytes ?? 0;
 
+    internal Volume Volume { get; }
+
     internal IReclaimer Reclaimer => _reclaimer;
 
     /// <inheritdoc cref="DataFolder.Quarantines"/>
@@ -195,6 +201,7 @@ public sealed class RocksDbStore : IStore
         try
         {
             _store.Write(writes, sync);
+            _spaceKeeper.Written(writes.Bytes);
         }
         catch (Exception e) when (e is RocksDbException or IOException)
         {

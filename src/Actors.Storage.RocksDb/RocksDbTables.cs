@@ -31,11 +31,12 @@ internal sealed class RocksDbTables : ITables
     /// <param name="path">The database, which exists.</param>
     /// <param name="isLogged">True when writes go to RocksDB's own log first. Otherwise a crash loses all that were not flushed.</param>
     /// <param name="memory">The memory of the node.</param>
+    /// <param name="reserve">The free space that flushes and compactions can count on; null when it is not known.</param>
     /// <exception cref="RocksDbException">The database is damaged, or the disk is full or failing.</exception>
-    public RocksDbTables(string folder, string path, bool isLogged, MemoryBudget memory)
+    public RocksDbTables(string folder, string path, bool isLogged, MemoryBudget memory, long? reserve = null)
     {
         (_folder, Path, _isLogged) = (folder, path, isLogged);
-        _database = new Database(Open(path, create: false, memory), Names);
+        _database = new Database(Open(path, create: false, memory, reserve), Names);
     }
 
     /// <summary>Raised after a write has deleted a large range of <see cref="Table.State"/>.</summary>
@@ -47,7 +48,7 @@ internal sealed class RocksDbTables : ITables
     public Database Database => _database;
 
     /// <summary>Creates an empty database.</summary>
-    public static void Create(string path) => Open(path, create: true, MemoryBudget.Default).Dispose();
+    public static void Create(string path) => Open(path, create: true, MemoryBudget.Default, reserve: null).Dispose();
 
     /// <summary>RocksDB's C interface gives the code of an error only as the first word of its text.</summary>
     public static bool IsCorruption(Exception e) => e is RocksDbException && e.Message.StartsWith("Corruption", StringComparison.Ordinal);
@@ -140,9 +141,11 @@ internal sealed class RocksDbTables : ITables
     private StoreFailedException ReadFailed(RocksDbException e) =>
         new($"data folder {_folder}: read failed: {e.Message.ReplaceLineEndings(" ").Trim()}", e) { IsDamage = IsCorruption(e) };
 
-    private static RocksDb Open(string path, bool create, MemoryBudget memory)
+    private static RocksDb Open(string path, bool create, MemoryBudget memory, long? reserve)
     {
-        var writeBuffer = Math.Min(16 * MiB, (ulong)memory.WriteBuffers / 4);       // two large tables have two buffers each
+        // A compaction writes up to about three times this size before it deletes a file. That must fit into half of the reserve.
+        var firstLevel = Math.Clamp((ulong)(reserve ?? long.MaxValue) / 8, 4 * MiB, 64 * MiB);
+        var writeBuffer = Math.Min(firstLevel / 4, (ulong)memory.WriteBuffers / 4);       // two large tables have two buffers each
         var options = new DbOptions()
             .SetCreateIfMissing(create)
             .SetCreateMissingColumnFamilies(create)
@@ -170,7 +173,7 @@ internal sealed class RocksDbTables : ITables
             {
                 { Names[(int)Table.Meta], TableOptions(blocks, MiB) },
                 { Names[(int)Table.Log], Queue(TableOptions(blocks, writeBuffer)) },
-                { Names[(int)Table.State], Levelled(TableOptions(blocks, writeBuffer, BloomFilterPolicy.Create(10))) },
+                { Names[(int)Table.State], Levelled(TableOptions(blocks, writeBuffer, BloomFilterPolicy.Create(10)), firstLevel) },
             });
         }
         finally
@@ -213,9 +216,9 @@ internal sealed class RocksDbTables : ITables
     /// With RocksDB's sizes, each merge of new files rewrites up to 256 MiB, and waits for merges of 700 MiB. New files then pile up, which
     /// slows reads and at last stops writes.
     /// </remarks>
-    private static ColumnFamilyOptions Levelled(ColumnFamilyOptions options) => options
-        .SetMaxBytesForLevelBase(64 * MiB)
-        .SetTargetFileSizeBase(8 * MiB)
+    private static ColumnFamilyOptions Levelled(ColumnFamilyOptions options, ulong firstLevel) => options
+        .SetMaxBytesForLevelBase(firstLevel)
+        .SetTargetFileSizeBase(firstLevel / 8)
         .SetTargetFileSizeMultiplier(2);
 
     /// <summary>Options for logs, which grow at one end and are cut at the other. Files are merged late, when most of their entries have been cut.</summary>

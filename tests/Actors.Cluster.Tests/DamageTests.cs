@@ -15,7 +15,7 @@ public class DamageTests(ITestOutputHelper output)
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(1);
 
     [LongFact]
-    public async Task A_node_whose_disk_is_full_leaves_service_and_comes_back_when_there_is_space_again()
+    public async Task A_node_whose_disk_another_program_fills_is_left_out_and_comes_back_when_there_is_space_again()
     {
         Needs.RootAndMounts();
         using var disk = new SmallDisk(megabytes: 160);
@@ -28,14 +28,14 @@ public class DamageTests(ITestOutputHelper output)
             node.Start();
             await cluster.WholeAsync();
 
+            // Its store fails, unless the node is left out while its log still has allocated space.
             disk.Fill();
-            await RealCluster.UntilAsync($"{node} out of service", async () =>
+            await RealCluster.UntilAsync($"{node} left out", async () =>
             {
                 await primary.Http.PutAsync("filler", new string('x', 60_000));
-                return await RoleAsync(node, node) == "out-of-service" ? node : null;
+                return await RoleAsync(node, node) is "out-of-service" or "learner" && HasWarned() ? node : null;
             });
             await work.ProgressAsync();
-            Assert.Contains("No space left", node.Log, StringComparison.Ordinal);
 
             disk.Free();
             await node.TerminateAsync(StopLimit);
@@ -46,6 +46,8 @@ public class DamageTests(ITestOutputHelper output)
             disk.MoveBack();
             node.Start();
             await cluster.WholeAsync();
+
+            bool HasWarned() => node.Log.Contains($"the disk of {node} is full", StringComparison.Ordinal);
         });
     }
 

@@ -20,6 +20,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
         "the paths of all distributions are as public as they were at the backup: check them. "
         + "Edges refuse each signing key until 'actors distribution key confirm KEY'";
 
+    public bool AddsData(ReadOnlySpan<byte> command) => false;
+
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         var request = Read(command);

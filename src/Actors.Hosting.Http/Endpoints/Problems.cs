@@ -29,7 +29,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         "not-replaced",
         "not-accepted", "not-purged", "not-a-member", "group-exists", "compacted", "condition-failed", "bad-backup", "too-large", "token-reused", "overloaded", "internal-error", "unavailable", "session-expired", "not-live", "not-ready",
         "no-answer", "not-implemented", "not-changed", "forbidden", "not-key-value", "record-not-found", "keyspace-exists", "run-not-found",
-        "projection-not-found",
+        "projection-not-found", "disk-full",
     ];
 
     /// <summary>Whether the write was applied. Only in answers to writes of keys.</summary>
@@ -67,6 +67,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
     public static Problem Of(Outcome outcome, string error, TimeSpan retryAfter = default) => outcome switch
     {
         Outcome.Failed => new Problem(409, "refused", error),
+        _ when SpaceRule.IsRefusal(outcome, error) => new Problem(507, "disk-full", error),
         Outcome.Overloaded => new Problem(429, "overloaded", error) { RetryAfter = Math.Max(1, (int)Math.Ceiling(retryAfter.TotalSeconds)) },
         Outcome.Unavailable or Outcome.Elsewhere => new Problem(503, "unavailable", error) { RetryAfter = 1 },
         Outcome.Unknown => new Problem(504, "no-answer", error) { Write = WriteFate.Unknown },

@@ -19,7 +19,7 @@ internal static class ActorsBlock
             config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
             "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
             "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
-            "backup", "restore-from", "restore-backup", "restore-skip", "restore-map", "call-timeout");
+            "backup", "restore-from", "restore-backup", "restore-skip", "restore-map", "call-timeout", "disk-reserve");
         var notes = new List<string>();
         var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions
@@ -47,6 +47,7 @@ internal static class ActorsBlock
         options.Http = actors.Has("http") && !isOnlyAccess ? Http(http) : null;
         options.Memory = actors.Bytes("memory", options.Memory);
         options.CallTimeout = actors.Duration("call-timeout", options.CallTimeout);
+        options.DiskReserve = actors.Bytes("disk-reserve", options.DiskReserve);
         options.RegionDelay = actors.Duration("region-delay", options.RegionDelay);
         options.ReplaceAfter = actors.Block("balance", "replace-after").Duration("replace-after", options.ReplaceAfter);
         var telemetry = actors.Block("telemetry", "otlp", "share");

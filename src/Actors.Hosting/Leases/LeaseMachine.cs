@@ -72,6 +72,8 @@ internal sealed class LeaseMachine : IStateMachine, IBackupAware
         return writer.ToArray();
     }
 
+    public bool AddsData(ReadOnlySpan<byte> command) => false;
+
     /// <summary>The reply is the present record, or nothing when the lease is free.</summary>
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {

@@ -8,7 +8,7 @@ namespace Actors.Hosting.Projections;
 /// <summary>Gives each slice of each projection to one node, and keeps the orders of operators.</summary>
 /// <remarks>Time decides only when a slice moves. That each event counts once is the job of the fence in the target.</remarks>
 [StateMachineName("Actors.Hosting.Projections.ProjectionControl")]
-internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlReply>
+internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlReply>, IStateMachine
 {
     public const int MaxSlices = 16;
 
@@ -19,6 +19,9 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
     public static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
 
     private StateDictionary<string, ProjectionRecord> Records => Dictionary<string, ProjectionRecord>("projections");
+
+    // This includes the offsets of handlers, which would otherwise get the same events again and again.
+    bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => false;
 
     // Until the group has that level, a deletion gets the same refusal as from a version that cannot read it.
     protected override int LevelOf(ControlRequest command) =>

@@ -7,6 +7,14 @@ internal sealed partial class LoggedStore
 {
     private const int BytesPerStep = 256 << 10;
 
+    /// <summary>Lets the next writes bring the log to about this size.</summary>
+    public void LimitTo(long bytes)
+    {
+        using var writing = _writing.EnterScope();
+        _limits = _limits.Within(bytes);
+        _log.MostFiles = _limits.MostFiles;
+    }
+
     /// <summary>Moves all present entries to the tables and deletes the files that had them. Writes may run between the steps.</summary>
     /// <returns>The steps. The last one is repeated while a snapshot keeps a file.</returns>
     /// <exception cref="IOException">The disk is full or fails. All later writes fail too.</exception>

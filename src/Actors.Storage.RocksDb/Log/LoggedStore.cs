@@ -13,13 +13,23 @@ internal interface ITables : IStore
 /// <param name="SegmentBytes">See <see cref="WriteAheadLog.SegmentBytes"/>.</param>
 /// <param name="FlushBytes">After so many bytes of the log the tables are flushed. That limits what the next start has to write again.</param>
 /// <param name="LogBytes">When the log is longer, entries that are still in use move from it to the tables.</param>
-internal sealed record LogLimits(int SegmentBytes = WriteAheadLog.SegmentBytes, long FlushBytes = 64 << 20, long LogBytes = 512 << 20)
+internal sealed record LogLimits(
+    int SegmentBytes = WriteAheadLog.SegmentBytes, long FlushBytes = 64 << 20, long LogBytes = LogLimits.Longest)
 {
+    private const long Longest = 512 << 20;
+
     /// <summary>When the index has more entries, the oldest ones also move to the tables.</summary>
     public long IndexedEntries { get; init; } = long.MaxValue;
 
     /// <summary>The files of a log of full length, with the segments that wait for a flush.</summary>
     public int MostFiles => (int)((LogBytes + 2 * FlushBytes) / SegmentBytes);
+
+    /// <summary>The limits for a log that should take about so many bytes.</summary>
+    public LogLimits Within(long bytes)
+    {
+        var length = Math.Clamp(bytes, SegmentBytes, Longest);
+        return this with { LogBytes = length, FlushBytes = Math.Max(length / 8, SegmentBytes / 4) };
+    }
 }
 
 /// <summary>A store that puts each write into a write-ahead log first, and keeps the entries of <see cref="Table.Log"/> only there.</summary>
@@ -40,12 +50,12 @@ internal sealed partial class LoggedStore : IStore
     private readonly ILogFiles _files;
     private readonly WriteAheadLog _log;
     private readonly Func<Action, Task> _background;
-    private readonly LogLimits _limits;
     private readonly Lock _gate = new();        // an entry moves between index and tables only under this lock
     private readonly Lock _writing = new();     // lets Empty change the log between two writes
     private readonly Lock _flushing = new();
     private readonly LogIndex _index = new();
     private readonly WriteSet _rest = new();    // the operations of the present write that the tables need
+    private LogLimits _limits;
     private long _unflushed;                    // bytes of the log since the last flush began
     private (Task Task, LogStart Start)? _flush;    // the log begins at the start when the task has ended
     private IEnumerator<(Operation Operation, LogPlace Place)>? _oldest;    // what the oldest segment has left to move

@@ -49,7 +49,7 @@ internal sealed class WriteAheadLog : IDisposable
     }
 
     /// <summary>While there are more files, those without a segment are deleted.</summary>
-    public int MostFiles { get; init; } = int.MaxValue;
+    public int MostFiles { get; set; } = int.MaxValue;
 
     /// <summary>The first segment that is in use.</summary>
     public uint First { get; private set; }

@@ -37,6 +37,9 @@ internal interface IFileSystem
     /// <summary>True when the disk or the user's quota is full.</summary>
     bool IsFull(IOException failure);
 
+    /// <summary>The bytes of the volume that holds a folder, as far as this user may use them. Null when they are not known.</summary>
+    (long Free, long Total)? SpaceOf(string folder);
+
     /// <summary>True when the file is already open with <see cref="FileShare.None"/>.</summary>
     bool IsLocked(IOException failure);
 }

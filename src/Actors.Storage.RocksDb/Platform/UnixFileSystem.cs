@@ -66,6 +66,19 @@ internal sealed partial class UnixFileSystem : IFileSystem
 
     public bool IsFull(IOException failure) => failure.HResult == NoSpace || failure.HResult == OverQuota;
 
+    public (long Free, long Total)? SpaceOf(string folder)
+    {
+        try
+        {
+            var volume = new DriveInfo(folder);
+            return (volume.AvailableFreeSpace, volume.TotalSize);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     public bool IsLocked(IOException failure) => failure.HResult == WouldBlock;
 
     // Some network file systems have only fsync. Any other failure is final, because a second call could hide a loss.

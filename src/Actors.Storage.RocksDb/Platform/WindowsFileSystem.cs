@@ -92,6 +92,10 @@ internal sealed partial class WindowsFileSystem : IFileSystem
 
     public bool IsFull(IOException failure) => ErrorOf(failure) is Error.DiskFull or Error.HandleDiskFull or Error.DiskQuotaExceeded;
 
+    // DriveInfo knows neither shares nor volumes that are mounted in a folder.
+    public (long Free, long Total)? SpaceOf(string folder) =>
+        GetDiskFreeSpace(folder + Path.DirectorySeparatorChar, out var free, out var total, out _) ? (free, total) : null;
+
     public bool IsLocked(IOException failure) => ErrorOf(failure) is Error.SharingViolation;
 
     private static bool IsRefusal(Error error) => error is Error.InvalidFunction or Error.AccessDenied or Error.InvalidHandle
@@ -116,6 +120,10 @@ internal sealed partial class WindowsFileSystem : IFileSystem
     [LibraryImport("kernel32.dll", EntryPoint = "CreateFileW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     private static partial SafeFileHandle CreateFile(
         string path, uint access, FileShare share, nint security, uint disposition, uint flags, nint template);
+
+    [LibraryImport("kernel32.dll", EntryPoint = "GetDiskFreeSpaceExW", StringMarshalling = StringMarshalling.Utf16)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    private static partial bool GetDiskFreeSpace(string folder, out long free, out long total, out long freeForAll);
 
     [LibraryImport("kernel32.dll", EntryPoint = "MoveFileExW", SetLastError = true, StringMarshalling = StringMarshalling.Utf16)]
     [return: MarshalAs(UnmanagedType.Bool)]

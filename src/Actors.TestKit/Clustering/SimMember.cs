@@ -144,7 +144,10 @@ internal sealed class SimMember(SimCluster cluster, NodeId name, SimSettings set
             if (store.Get(Table.Meta, FolderKey) is not { } folder)
                 Put(store, FolderKey, folder = RootFields.Encode(w => w.UInt128(Incarnation.Draw(context.Random).Value)));
             var incarnation = new Incarnation(BinaryPrimitives.ReadUInt128LittleEndian(folder));
-            return new NodeDisk("simulation", store, incarnation, NodeStart.Next(store, context.Clock));
+            return new NodeDisk("simulation", store, incarnation, NodeStart.Next(store, context.Clock))
+            {
+                Volume = context.Node.Disk.Volume,
+            };
         }
         catch (StoreFailedException)
         {

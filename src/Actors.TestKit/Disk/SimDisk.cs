@@ -25,6 +25,7 @@ public sealed class SimDisk
     {
         _node = node;
         _random = random;
+        Volume = new Volume(() => Size?.Space, SimVolume.Reserve);
     }
 
     /// <summary>How the disk behaves from now on.</summary>
@@ -32,6 +33,12 @@ public sealed class SimDisk
 
     /// <summary>True when the store reports the size of a state. That costs a scan, so only runs that split by size ask for it.</summary>
     internal bool ReportsSizes { get; set; }
+
+    /// <summary>Null for a disk without an end.</summary>
+    internal SimVolume? Size { get; set; }
+
+    /// <summary>What the node knows of <see cref="Size"/>.</summary>
+    internal Volume Volume { get; }
 
     /// <summary>The shortest time of a sync, whatever <see cref="Faults"/> say. Default 0.</summary>
     public TimeSpan SyncsTake { get; set; }
@@ -176,6 +183,7 @@ public sealed class SimDisk
             Apply(operation);
         _unsynced.Enqueue(_undo.Count - before);
         _writes++;
+        Volume.Measure();
     }
 
     /// <summary>Makes all writes so far durable. This blocks the running actor. Throws when the sync fails.</summary>

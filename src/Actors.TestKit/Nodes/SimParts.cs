@@ -30,7 +30,7 @@ internal static class SimParts
     {
         var store = context.OpenStore();
         var incarnation = Incarnation.Draw(simulation.RandomFor($"incarnation {context.Id} {context.Node.Disk.Wipes}"));
-        return new NodeDisk("simulation", store, incarnation, StartOf(store, context.Clock));
+        return new NodeDisk("simulation", store, incarnation, StartOf(store, context.Clock)) { Volume = context.Node.Disk.Volume };
     }
 
     /// <summary>Passes the hints of the simulated membership service to a node.</summary>

@@ -13,6 +13,8 @@ internal sealed class HesitantMachine(IStateMachine machine, Func<TimeSpan> hesi
 
     public IReadOnlyList<byte[]>? KeysOf(ReadOnlySpan<byte> command) => machine.KeysOf(command);
 
+    public bool AddsData(ReadOnlySpan<byte> command) => machine.AddsData(command);
+
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         machine.Query(query, state, reply);

@@ -27,6 +27,9 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>One disk or all disks of a group become slow.</summary>
     internal static readonly Swarm SlowDisks = new("slow-disks", SlowDiskSwarm.Run) { HasMembers = false };
 
+    /// <summary>A group whose data fills some or all of its disks.</summary>
+    internal static readonly Swarm FullDisks = new("full-disks", SpaceSwarm.Run) { HasMembers = false };
+
     /// <summary>Reliable links between two actors; see <see cref="DeliverySwarm"/>.</summary>
     public static readonly Swarm Delivery = new("delivery", DeliverySwarm.Run) { HasMembers = false };
 
@@ -61,7 +64,7 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     public static readonly IReadOnlyList<Swarm> All =
     [
         PrimaryBackup, Chain, Craq, Change, Disks, Lossy, Delivery, Broadcast, Byzantine, Plumtree, Keyspace, Cluster, Backup, Bank,
-        Transactions, RunOnce, SlowDisks,
+        Transactions, RunOnce, FullDisks, SlowDisks,
     ];
 
     /// <summary>False when <see cref="SwarmOptions.Nodes"/> and <see cref="SwarmOptions.Down"/> have no meaning for the protocol.</summary>

@@ -28,6 +28,14 @@ internal sealed class SwarmClient(Simulation simulation, SimGroup group, string 
         _kept[key] = value;
     }
 
+    /// <summary>Repeats a deletion until it is answered.</summary>
+    public void Delete(NodeId at, string key)
+    {
+        var command = KeyValueCodec.WriteCommand(new KeyValueCommand { Op = KeyValueOp.Delete, Key = Encoding.UTF8.GetBytes(key) });
+        Until(() => Ask(at, complete => new Submit(command, default, Patience, complete), Patience) is { Outcome: Outcome.Ok });
+        _kept.Remove(key);
+    }
+
     /// <summary>Reads each key of <see cref="Write"/> at a node that <paramref name="at"/> chooses.</summary>
     public void RequireKept(Func<NodeId> at, string rule)
     {

@@ -18,6 +18,9 @@ internal sealed record PlacedGroup(GroupId Id, NodeId Primary, IReadOnlyList<Nod
     /// <summary>The nodes that run a program too old for the levels of the group.</summary>
     public IReadOnlyList<NodeId> Outdated { get; init; } = [];
 
+    /// <summary>The nodes with a full disk. They get no new copy, and are not made leaders.</summary>
+    public IReadOnlyList<NodeId> Full { get; init; } = [];
+
     /// <summary>When the group refused its last change of members; usually null. Other groups then go first.</summary>
     public long? RefusedAt { get; init; }
 

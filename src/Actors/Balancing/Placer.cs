@@ -37,8 +37,10 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
         var questions = groups.Select((group, index) => clientOf(group).StatusAsync(StatusTimeout, asksAll: index == 0));
         var answers = await Task.WhenAll(questions).ConfigureAwait(false);
         var programs = answers.SelectMany(replicas => replicas).DistinctBy(each => (each.Node, each.HighestMachineLevel)).ToList();
+        var full = answers.SelectMany(replicas => replicas).Where(each => each.HasAny(ReplicaCondition.DiskFull))
+            .Select(each => each.Node).Distinct().ToList();
         lock (_lock)
-            return [.. groups.Zip(answers, (group, replicas) => SurveyOf(group, replicas, programs))];
+            return [.. groups.Zip(answers, (group, replicas) => SurveyOf(group, replicas, programs, full))];
     }
 
     /// <summary>Takes the steps together. A later plan repeats those that fail.</summary>
@@ -52,7 +54,7 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
         return lacksSwitch || node.HighestLevel < leader.Level || node.HighestMachineLevel < leader.MachineLevel;
     }
 
-    private GroupSurvey SurveyOf(GroupId id, IReadOnlyList<ReplicaStatus> replicas, List<ReplicaStatus> programs)
+    private GroupSurvey SurveyOf(GroupId id, IReadOnlyList<ReplicaStatus> replicas, List<ReplicaStatus> programs, List<NodeId> full)
     {
         const ReplicaCondition Unfit = ReplicaCondition.DiskStuck | ReplicaCondition.DiskDamaged;
         List<NodeId> answered = [.. replicas.Where(replica => !replica.HasAny(Unfit)).Select(replica => replica.Node)];
@@ -66,12 +68,14 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
             return new GroupSurvey(new PlacedGroup(id, default, [], [], isJoining), answered);
 
         List<NodeId> learners = isJoining ? [.. leader.Learners.Union([join.Node])] : [.. leader.Learners];
+        var isChanging = learners.Except(full).Any();       // a full learner may never catch up, and must not hold up other moves
         var outdated = programs.Where(node => IsOutdated(node, leader));
-        var placed = new PlacedGroup(id, leader.Node, members, leader.Nodes.Count > 0 ? leader.Nodes : members, learners.Count > 0)
+        var placed = new PlacedGroup(id, leader.Node, members, leader.Nodes.Count > 0 ? leader.Nodes : members, isChanging)
         {
             EntriesPerSecond = leader.EntriesPerSecond,
             Learners = learners,
             Outdated = [.. outdated.Select(node => node.Node)],
+            Full = full,
             RefusedAt = _refusals.GetValueOrDefault(id).At,
         };
         return new GroupSurvey(placed, answered, leader.Conditions, leader.StateBytes);

@@ -97,7 +97,8 @@ internal sealed class SetPlanner(PlacementSet set, CopiesPerNode total)
     private bool HasSurplus(PlacedGroup group) =>
         group.Members.Count(set.Up.Contains) > set.Copies || (group.Members.Count > set.Copies && group.Members.Any(set.Gone.Contains));
 
-    private IEnumerable<NodeId> FreeFor(PlacedGroup group) => set.Up.Where(set.IsUsable).Except(group.Nodes).Except(group.Outdated);
+    private IEnumerable<NodeId> FreeFor(PlacedGroup group) =>
+        set.Up.Where(set.IsUsable).Except(group.Nodes).Except(group.Outdated).Except(set.IsSystem ? [] : group.Full);
 
     private NodeId Leaving(IReadOnlyList<NodeId> members, NodeId primary) =>
         members.MaxBy(node => (set.Gone.Contains(node), !set.Up.Contains(node), RankOf(node, members), node != primary));

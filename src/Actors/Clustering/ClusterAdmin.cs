@@ -141,6 +141,8 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
             throw new OperationFailedException(Outcome.Unavailable, $"{target} does not say whether it can run {shard}: start it first");
         if (answer is not null && Placer.IsOutdated(answer, primary))
             throw Refused($"{target} runs a version that is too old for {shard}: upgrade it first");
+        if (answer is not null && answer.HasAny(ReplicaCondition.DiskFull))
+            throw Refused($"the disk of {target} is full: choose another node");
         await JoinAsync(shard, target, cancellation).ConfigureAwait(false);
         await UntilAsync(
             async () => (await MembersAsync(shard, cancellation).ConfigureAwait(false))?.Contains(target) is true,

@@ -294,6 +294,7 @@ internal sealed class ClusterNode : IGroupHost
         Start = disk.Start,
         Memory = disk.Memory,
         Damage = disk.Damage,
+        Volume = disk.Volume,
         Peers = _parts.Peers,
         Clock = _parts.Clock,
         Seed = _parts.Random.Next(),

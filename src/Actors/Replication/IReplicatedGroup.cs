@@ -34,7 +34,7 @@ public enum Outcome : byte
     /// <summary>The state machine refused the request with an exception, and nothing changed. <see cref="GroupReply.Error"/> has the reason. Every retry gets the same answer.</summary>
     Failed = 1,
 
-    /// <summary>Not applied: a queue is full. Try again later.</summary>
+    /// <summary>Not applied: a queue or a disk is full. Try again later.</summary>
     Overloaded = 2,
 
     /// <summary>Not applied: no primary with a quorum can be reached from this node.</summary>
@@ -72,6 +72,9 @@ public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> P
 
     /// <summary>For <see cref="Outcome.Overloaded"/>: the time before which a retry is useless; zero when that is not known.</summary>
     public TimeSpan RetryAfter { get; init; }
+
+    /// <summary>True for <see cref="Outcome.Overloaded"/> when the group has no disk space for more data.</summary>
+    public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Error);
 
     /// <summary>True when the request is known to have changed nothing.</summary>
     public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);

@@ -31,6 +31,10 @@ public interface IStateMachine
     /// queries only from the state that it is given, and not from a cache in a field.
     /// </remarks>
     IReadOnlyList<byte[]>? KeysOf(ReadOnlySpan<byte> command) => null;
+
+    /// <summary>False for a command that only deletes data. A group takes such commands even when its disks are full.</summary>
+    /// <remarks>It is called only while a disk is full, and changes no result. An exception counts as true.</remarks>
+    bool AddsData(ReadOnlySpan<byte> command) => true;
 }
 
 /// <summary>A state machine that must act when an operator has accepted the loss of a part of its group's log.</summary>

@@ -36,6 +36,9 @@ public sealed record ReplicationEnvironment
 
     private ReplicaCondition DamageCondition => Damage?.Reason is null ? ReplicaCondition.None : ReplicaCondition.DiskDamaged;
 
+    /// <summary>The volume of <see cref="Store"/>; null for a store without files.</summary>
+    internal Storage.Volume? Volume { get; init; }
+
     /// <summary>The memory of the node; null when only the settings of the groups limit it.</summary>
     internal Storage.MemoryBudget? Memory { get; init; }
 
@@ -54,7 +57,8 @@ public sealed record ReplicationEnvironment
     internal string DiskFault => DiskWatch is { IsStuck: true } ? Storage.DiskWatch.Stuck : "";
 
     internal ReplicaCondition DiskCondition =>
-        DamageCondition | (DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None);
+        DamageCondition | (DiskWatch is { IsStuck: true } ? ReplicaCondition.DiskStuck : ReplicaCondition.None)
+        | (Volume?.Level >= Storage.SpaceLevel.Full ? ReplicaCondition.DiskFull : ReplicaCondition.None);
 
     /// <summary>The longest call of a state machine that runs once.</summary>
     internal TimeSpan CallTimeout { get; init; } = RunningCalls.DefaultTimeout;

@@ -33,6 +33,10 @@ internal sealed partial class ShardMachine(
 
     public bool MayCallApplication(ReadOnlySpan<byte> command) => command is [ShardRequest.InSpace, ..];
 
+    public bool AddsData(ReadOnlySpan<byte> command) => TrySplit(command, out _, out var request)
+        ? inner.AddsData(request)
+        : command is [(byte)RangeStepKind.Take or (byte)RangeStepKind.Add, ..];
+
     public string RangeIn(IStateReader state) =>
         $"{_range.OwnerIn(state).Own?.ToString() ?? "no places"}, shard key of {order.Parts} parts"
         + $"{(order.IsSorted ? ", sorted" : "")}{(order.HasHomes ? ", with homes" : "")}";

@@ -6,6 +6,9 @@ internal interface IReclaimer
     /// <summary>Frees the space of the rows that were deleted between two keys, in all tables.</summary>
     void Reclaim(byte[] from, byte[] to);
 
+    /// <summary>Frees the space of the log entries that were cut, and leaves the state as it is.</summary>
+    void ReclaimLogs();
+
     /// <summary>Removes every row from the files that was deleted or overwritten before this call. It waits for older snapshots.</summary>
     /// <param name="done">Gets an empty text or the reason of a failure, on any thread.</param>
     void Erase(Action<string> done);

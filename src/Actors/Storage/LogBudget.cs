@@ -12,5 +12,5 @@ internal static class LogBudget
     /// <summary>With a shorter log, a member that lags for a moment would need the whole state.</summary>
     public const long LeastShare = 4 << 20;
 
-    public static long ShareOf(int shards) => Math.Max(LeastShare, Bytes / Math.Max(1, shards));
+    public static long ShareOf(int groups, long bytes = Bytes) => Math.Max(LeastShare, bytes / Math.Max(1, groups));
 }

@@ -49,4 +49,7 @@ internal sealed record GroupMemory(long History, long LogCache, long Changes, lo
 
     /// <summary>A shard's part of the <see cref="LogBudget"/>.</summary>
     public long ShardLog { get; init; } = long.MaxValue;
+
+    /// <summary>Each group's part of <see cref="Volume.LogBytes"/>.</summary>
+    public long StoredLog { get; init; } = long.MaxValue;
 }

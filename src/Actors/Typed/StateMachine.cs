@@ -70,6 +70,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     /// <summary>The level that introduced <paramref name="command"/>. Below that level the command is refused, in the same words as by a version that cannot read it.</summary>
     protected virtual int LevelOf(TCommand command) => 1;
 
+    /// <summary>False for a command that only deletes data. The group takes such commands even when its disks are full.</summary>
+    /// <remarks>Decide by the command alone, without the state.</remarks>
+    protected virtual bool AddsData(TCommand command) => true;
+
     /// <summary>The dictionary with this name. It is empty at first.</summary>
     protected StateDictionary<TKey, TValue> Dictionary<TKey, TValue>(string name) where TKey : notnull => new(new Cells(Call, CellKind.Dictionary, name));
 
@@ -83,6 +87,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     protected StateCounter Counter(string name) => new(new Cells(Call, CellKind.Counter, name));
 
     byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
+
+    bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => command is [(byte)TypedRequest.Command, .. var bytes]
+        ? AddsData(ClientCodec.Decode<TCommand>(bytes))
+        : command is not [(byte)TypedRequest.ClaimEffect, ..];
 
     private Exception Unknown(Exception? cause = null)
     {

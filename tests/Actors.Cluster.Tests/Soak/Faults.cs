@@ -109,6 +109,7 @@ internal sealed class Faults(Deployment machines, int seed)
 
         Report.WriteLine($"{machine} has {(HasNoticed() ? "" : "not ")}logged its full disk");
 
-        bool HasNoticed() => machine.Log.AsSpan(before).Contains("No space left", StringComparison.Ordinal);
+        bool HasNoticed() => machine.Log.AsSpan(before).Contains("No space left", StringComparison.Ordinal)
+            || machine.Log.AsSpan(before).Contains("actors.disk-reserve", StringComparison.Ordinal);
     }
 }

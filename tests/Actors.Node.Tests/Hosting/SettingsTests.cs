@@ -36,7 +36,7 @@ public class SettingsTests
     [InlineData("data-directory = \"data/n1\"", "", "actors.data-directory is missing: the folder of this node's log and state, such as data/n1")]
     [InlineData("node = n1", "nod = n1", "actors.nod is not a setting; did you mean node?")]
     [InlineData("node = n1", "node = n1, quorum = 3", "actors.quorum is not a setting; known are cluster, node, data-directory, memory, nodes, address, seeds, initial-nodes, cluster-id, tls, insecure, direct, http, telemetry, client, groups, keyspaces, zone, regions, region-delay, tags, balance, broadcast, links, edges, directory, store-dispatcher, relay-dispatcher, replica-dispatcher"
-        + ", backup, restore-from, restore-backup, restore-skip, restore-map, call-timeout")]
+        + ", backup, restore-from, restore-backup, restore-skip, restore-map, call-timeout, disk-reserve")]
     [InlineData("node = n1", "node = n4", "actors.node = 'n4' is not one of actors.nodes; did you mean n1?")]
     [InlineData("node = n1", "node = frontend", "actors.node = 'frontend' is not one of actors.nodes; known are n1, n2, n3")]
     [InlineData("node = n1", "node { }", "actors.node is a block, but needs a single value")]
@@ -116,6 +116,8 @@ public class SettingsTests
     [InlineData("cluster = demo", "cluster = demo, regions { eu = [n1] }\n  keyspaces.orders { home = eu, copies = 2 }", "actors: keyspace 'orders': copies must be from 1 to the number of nodes that may hold shards (1), is 2")]
     [InlineData("cluster = demo", "cluster = demo, region-delay = 40 ms", "actors.region-delay is the delay between regions: name them in actors.regions")]
     [InlineData("cluster = demo", "cluster = demo, balance { replace-after = 0 s }", "actors.balance.replace-after must be above 0")]
+    [InlineData(
+        "cluster = demo", "cluster = demo, disk-reserve = 10", "actors.disk-reserve = 10 bytes is too little: it must be at least 32 MiB")]
     [InlineData("cluster = demo", "cluster = demo, call-timeout = 500 ms", "actors.call-timeout must be at least 1 s")]
     [InlineData("cluster = demo", "cluster = demo, telemetry { otlp = here }", "actors.telemetry.otlp = here is not the URL of a collector: write such as \"http://127.0.0.1:4318\"")]
     [InlineData("cluster = demo", "cluster = demo, telemetry { share = 2 }", "actors.telemetry.share = 2 is not a share: write a number from 0 to 1, such as 0.01")]

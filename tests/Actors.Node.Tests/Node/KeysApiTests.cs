@@ -298,6 +298,13 @@ public sealed class KeysApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_to_full_disks_gets_507()
+    {
+        _node.Group.Canned.Enqueue(new GroupReply(Outcome.Overloaded, default, 0, TimeSpan.Zero, $"{SpaceRule.Refusal}n1"));
+        await (await _node.SendAsync(HttpMethod.Put, Keys + "a", "x")).ProblemAsync(507, "disk-full", "not-applied");
+    }
+
+    [Fact]
     public async Task After_an_internal_error_the_result_of_a_write_is_unknown_and_details_stay_in_the_log()
     {
         _node.Group.Failure = new InvalidOperationException("inner secret");

@@ -12,6 +12,8 @@ internal sealed class Diary(byte level = 1) : MessagingStateMachine<string, stri
 
     protected override int LevelOf(string command) => command.StartsWith("note new", StringComparison.Ordinal) ? 2 : 1;
 
+    protected override bool AddsData(string command) => !command.StartsWith("cancel", StringComparison.Ordinal);
+
     protected override string Apply(string command)
     {
         var notes = List<string>("notes");

@@ -20,6 +20,18 @@ public sealed class CatalogStoryTests : IDisposable
     private readonly Dictionary<string, Catalog> _catalogs = [];
     private SimCluster _cluster = null!;
 
+    [Fact]
+    public void A_new_group_begins_without_a_node_whose_disk_is_full()
+    {
+        var cluster = Begin(Shop);
+        SimVolume.LeaveFree(cluster.Simulation, cluster["n3"].Machine, 0.9);
+
+        Create("copies");
+        cluster.Wait(15);
+
+        Assert.Equal(Three[..2], ReplicaStatus.LeaderIn(cluster.Await(cluster["n1"].Admin.StatusAsync(Carts)))!.Nodes.Order());
+    }
+
     [Theory]
     [InlineData("members")]
     [InlineData("copies")]

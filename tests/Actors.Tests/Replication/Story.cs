@@ -97,6 +97,9 @@ internal sealed class Story : IDisposable
     public Answer Put(NodeId at, string key, string value, string token = "", TimeSpan? timeout = null) =>
         Submit(at, new KeyValueCommand { Op = KeyValueOp.Put, Key = Encoding.UTF8.GetBytes(key), Value = Encoding.UTF8.GetBytes(value) }, token, timeout);
 
+    public Answer Delete(NodeId at, string key) =>
+        Submit(at, new KeyValueCommand { Op = KeyValueOp.Delete, Key = Encoding.UTF8.GetBytes(key) }, "", null);
+
     public Answer Increment(NodeId at, string key, string token = "") =>
         Submit(at, new KeyValueCommand { Op = KeyValueOp.Increment, Key = Encoding.UTF8.GetBytes(key), Delta = 1 }, token, null);
 

@@ -37,6 +37,23 @@ public sealed class FailingDiskTests : IDisposable
     }
 
     [SkippableFact]
+    public void Overwritten_values_do_not_fill_a_small_volume()
+    {
+        using var disk = Disk.Memory(_folder, megabytes: 200);
+        using var store = disk.OpenStore();
+        store.Append(1, 1);     // the entry of a quiet group keeps its segment in use
+        for (var i = 0; i < 250; i++)
+        {
+            var writes = new WriteSet();
+            writes.Put(Table.State, new[] { (byte)(i % 6) }, new byte[MiB]);
+            store.Write(writes, sync: true);
+        }
+
+        Assert.Equal(200 * MiB, store.Volume.Space!.Value.Total);
+        Assert.InRange(store.LogBytes, 1, 48 * MiB);
+    }
+
+    [SkippableFact]
     public void After_a_failed_sync_all_writes_are_refused()
     {
         // A disk with missing blocks: a write reaches only the page cache, and the sync fails.

@@ -12,7 +12,7 @@ internal static class TransientFailures
     public static bool Include(Exception? failure) => failure switch
     {
         null => false,
-        OperationFailedException { Outcome: Outcome.Unavailable } => true,
+        OperationFailedException { Outcome: Outcome.Unavailable } or OperationFailedException { IsDiskFull: true } => true,
         DbException { IsTransient: true } => true,
         DbException { InnerException: TimeoutException or IOException or SocketException } => true,
         DbException error when HasTransientState(error) || HasTransientCode(error) => true,

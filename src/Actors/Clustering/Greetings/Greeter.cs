@@ -52,7 +52,7 @@ internal sealed partial class Greeter
         _admission = new Admission(local, store);
         _claims = new AddressClaims(local, store, _book, Network, () => _number);
         _gate = new PeerGate(node.Id, Network, _admission.HasMoved);
-        _report = new OwnReport(local, store, _random);
+        _report = new OwnReport(local, store, _random, parts.Disk?.Volume);
         _first = new FirstStart(local, _settings, store, Now);
         _hadData = local.IsReleased;
         Table = new RootTable(node.ClientOf(ReservedGroups.Root), local, page => RunAsync(() => Learn(page)));

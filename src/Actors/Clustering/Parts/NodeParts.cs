@@ -72,4 +72,7 @@ internal sealed record NodeDisk(string Cluster, IStore Store, Incarnation Incarn
 
     /// <summary>Null for a store without files.</summary>
     public DamageRecord? Damage { get; init; }
+
+    /// <summary>See <see cref="ReplicationEnvironment.Volume"/>.</summary>
+    public Volume? Volume { get; init; }
 }

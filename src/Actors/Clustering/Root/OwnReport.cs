@@ -1,11 +1,12 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Storage;
 using Actors.Wire;
 
 namespace Actors.Clustering;
 
 /// <summary>Makes this node's <see cref="NodeReport"/>, and draws the tickets for its offers.</summary>
-internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
+internal sealed class OwnReport(LocalRoot local, RootStore store, Random random, Volume? volume = null)
 {
     /// <summary>The bytes of each list in a report. The rest follows when the root has recorded these.</summary>
     private const int ListBytes = 16 << 10;
@@ -120,10 +121,15 @@ internal sealed class OwnReport(LocalRoot local, RootStore store, Random random)
 
         bool IsNamed(GroupSettings group) => group.InitialMembers.Contains(local.Card.Name);
 
+        // A full node lets the others begin without it, if they can.
+        bool HoldsBack(GroupSettings group) => volume?.Level >= SpaceLevel.Full && local.Copy.Cluster.IsSettled
+            && now - _groups[group.Id].WaitsSince < 2 * Beginnings.Patience;
+
         bool MayOffer(GroupSettings group) => group.Placing switch
         {
             Placing.Members when local.Copy.Cluster.IsSettled && GoneMembers.Prevent(group, local.Copy) => false,
             Placing.Members => IsNamed(group) || !local.Copy.Cluster.IsSettled,     // a census must hear of a group on dead nodes
+            Placing.Copies or Placing.Shard when HoldsBack(group) => false,
             Placing.Shard => IsNamed(group)
                 || (group.MayBeHere && (!local.Copy.Cluster.IsSettled || now - _groups[group.Id].WaitsSince >= SubstituteAfter)),
             _ => !local.Card.IsEdge,

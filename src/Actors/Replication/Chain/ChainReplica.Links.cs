@@ -17,6 +17,8 @@ internal sealed partial class ChainReplica
 
     protected override long HeldByFollowers => _down?.Match ?? long.MaxValue;
 
+    protected override Progress? NextLink => _down;
+
     protected override Progress? ProgressOf(MemberId id) => _down?.Id == id ? _down : null;
 
     protected override void OnPump()

@@ -18,6 +18,8 @@ internal abstract partial class DirectedReplica
     {
         if (_talk.IsAsking || (_isStopping && request is TakeIn))
             return;
+        if (request is TakeIn && WaitsForSpace)
+            request = new ReadRecord(_settings.Id);     // the group may come to need this node, or remove it
         _talk.Asked(Now);
         AskDirectory(request, reply => new AuthorityAnswered(reply));
     }
@@ -250,6 +252,7 @@ internal abstract partial class DirectedReplica
             GoOnWithoutSilent();
             GoOnWithoutSlow();
             TellThoseGivenUp();
+            GoOnWithoutExhausted();
         }
         else if (_role is ReplicaRole.Sealed && !IsWedged)
             GoOnWithoutAbsent();
@@ -304,6 +307,8 @@ internal abstract partial class DirectedReplica
     /// <summary>Proposes that the learner behind this replica becomes a member, when the learner keeps up with the commits.</summary>
     protected override void PromoteIfCaughtUp(Progress learner)
     {
+        if (StaysOut(learner))
+            return;
         if (!_serving || !_record!.View.Learners.Contains(learner.Id) || StaysLearner(learner))
             return;
         if (learner.KeepsUp(_commit, _settings, Now, GroupSync) && !learner.LacksState)

@@ -55,6 +55,11 @@ public sealed partial class KeyValueMachine : IStateMachine, IQuotesData
         ? [.. TransactionCodec.Read(command.ToArray()).Where(step => !step.IsCondition).Select(step => step.Key.ToArray())]
         : [KeyValueCodec.ReadCommand(command).Key.ToArray()];
 
+    /// <inheritdoc/>
+    public bool AddsData(ReadOnlySpan<byte> command) => TransactionCodec.IsTransaction(command)
+        ? TransactionCodec.Read(command.ToArray()).Exists(step => step.Kind is StepOp.Put)
+        : command is not [(byte)KeyValueOp.Delete, ..];
+
     // A failed compare-and-set returns the present value, and the text of a refusal names the key.
     // Sessions also keep the replies of a restore, which may begin with the same byte but are shorter.
     Applied IQuotesData.WithoutData(Applied reply) => reply switch

@@ -28,6 +28,9 @@ public abstract record KeyValueResult
     /// <summary>See <see cref="GroupReply.IsLossy"/>.</summary>
     public bool IsLossy { get; }
 
+    /// <summary>See <see cref="GroupReply.IsDiskFull"/>.</summary>
+    public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Error);
+
     /// <summary>See <see cref="GroupReply.RetryAfter"/>.</summary>
     public TimeSpan RetryAfter { get; }
 

@@ -88,10 +88,17 @@ internal sealed record Appended(GroupId Group, Epoch Epoch, MemberId From, long 
 
     /// <summary>The sender's own disk. Null from an older program.</summary>
     internal Storage.DiskReport? Disk { get; init; }
+
+    /// <summary>Sent only together with <see cref="Disk"/>.</summary>
+    internal SpaceReport Space { get; init; }
 }
 
 /// <summary>Backup → primary: the entry at <see cref="Append.Previous"/> is missing here or is a different one. The logs may agree at or before <paramref name="Last"/>.</summary>
-internal sealed record Mismatch(GroupId Group, Epoch Epoch, MemberId From, long Number, LogPosition Last) : ReplicaMessage(Group, Epoch, From);
+internal sealed record Mismatch(GroupId Group, Epoch Epoch, MemberId From, long Number, LogPosition Last)
+    : ReplicaMessage(Group, Epoch, From)
+{
+    internal SpaceReport Space { get; init; }
+}
 
 /// <summary>Candidate → members: vote for me in <paramref name="Epoch"/>. With <paramref name="Pre"/> it only asks whether the member would vote, which changes nothing.</summary>
 /// <param name="HandOver">True when the primary of the previous epoch has asked for the election. Promises to that primary and to earlier ones no longer count.</param>

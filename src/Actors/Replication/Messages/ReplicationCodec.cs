@@ -80,7 +80,8 @@ internal static partial class ReplicationCodec
             WriteWithEpoch(w, between);
         else
             WriteWithoutEpoch(w, message);
-        if (message.ModeSince > Epoch.Zero || HasHash(message))
+        var space = SpaceIn(message);
+        if (message.ModeSince > Epoch.Zero || HasHash(message) || space != default)
             w.Int64(message.ModeSince.Value);
         if (HasPromise(message))
             w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
@@ -90,6 +91,8 @@ internal static partial class ReplicationCodec
             w.Bool(((Appended)message).LevelKnown.RunsOnce);
         if (message is Appended { Losses: not null, Disk: { } disk })
             disk.Write(w);
+        if (space != default)
+            space.Write(w);
     }
 
     /// <exception cref="MalformedException">The bytes are not a message of this letter.</exception>
@@ -100,6 +103,8 @@ internal static partial class ReplicationCodec
         var message = HasEpoch(manifest) ? ReadWithEpoch(manifest, group, ref r) : ReadWithoutEpoch(manifest, group, ref r);
         if (r.Remaining >= sizeof(long) && message.NamesItsMode)
             message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
+        if (message is Mismatch mismatch)
+            return mismatch with { Space = SpaceReport.ReadIfPresent(ref r) };
         if (r.Remaining < sizeof(int) || message is not Appended appended)
             return message;
         return appended with
@@ -108,8 +113,16 @@ internal static partial class ReplicationCodec
             Applied = ReadHash(ref r),
             LevelKnown = appended.LevelKnown with { RunsOnce = r.Remaining > 0 && r.Byte() == 1 },
             Disk = r.Remaining >= DiskReport.Bytes ? DiskReport.Read(ref r) : null,
+            Space = SpaceReport.ReadIfPresent(ref r),
         };
     }
+
+    private static SpaceReport SpaceIn(ReplicationMessage message) => message switch
+    {
+        Appended { Losses: not null, Disk: not null } m => m.Space,
+        Mismatch { Losses: not null } m => m.Space,
+        _ => default,
+    };
 
     // An optional field is also written when a later one follows it.
     private static bool HasPromise(ReplicationMessage message) =>

@@ -63,6 +63,7 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<G
     private ReplicaStatus Status(GroupId group) =>
         new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], environment.DiskFault, environment.Labels)
         {
+            Space = environment.Volume?.Space,
             Conditions = environment.DiskCondition,
             HighestLevel = environment.LevelKnown,
             HighestMachineLevel = machineOf(group).Level,

@@ -15,6 +15,8 @@ public sealed partial class ReplicationNode
         var held = _groups.Keys       // the root is small, and has no history
             .Where(group => group != ReservedGroups.Root && Holds(group) && !_elsewhere.Contains(group)).ToList();
         var share = memory.ShareOf(held.Count) with { ShardLog = LogBudget.ShareOf(held.Count(group => _groups[group].SharesLog)) };
+        if (_environment.Volume is { } volume)
+            share = share with { StoredLog = LogBudget.ShareOf(held.Count, volume.LogBytes) };
         if (share != _share)
             ForwardToReplicas(_share = share);
         return _share;

@@ -15,6 +15,7 @@ public sealed partial class ReplicationNode
 
     private void OnWatchdogTick()
     {
+        WatchSpace();
         _strikes?.OnTick(_groups.Keys, ClientOf);
         if (_environment.DiskWatch is { IsStuck: true })
             return;     // a call may wait for the disk

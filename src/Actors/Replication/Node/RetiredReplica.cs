@@ -20,6 +20,7 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
         var line = environment.DiskFault is [_, ..] ofDisk ? $"{fault}; {ofDisk}" : fault;
         return new(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], line, environment.Labels)
         {
+            Space = environment.Volume?.Space,
             Conditions = environment.DiskCondition | cause,
             HighestLevel = environment.LevelKnown,
         };

@@ -43,6 +43,9 @@ public sealed class OperationFailedException : Exception
     /// <summary>True when the request that failed is known to have changed nothing.</summary>
     public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);
 
+    /// <summary>See <see cref="GroupReply.IsDiskFull"/>.</summary>
+    public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Message);
+
     /// <summary>True when the caller must ask for something else. No group has refused the request.</summary>
     internal bool IsMisuse { get; init; }
 

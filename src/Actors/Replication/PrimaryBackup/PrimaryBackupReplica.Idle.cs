@@ -74,6 +74,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private bool EndsIdleness(object message)
         => message is (ReplicaMessage and not (Append { IdleRun: not 0 } or Appended)) or Requests or HandOverRequest or MembersRequest or ModeRequest or WakeUp or PeerHint { Suspected: true }
+            || message is SpaceChanged
             || (message is Join join && _views.Newest.Nodes.Contains(join.Node));
 
     /// <summary>Wakes the group before it handles <paramref name="message"/>. The group sends its own heartbeats again.</summary>

@@ -161,6 +161,7 @@ internal sealed partial class PrimaryBackupReplica
 
         if (!_successor.IsNone && Now >= _handOverUntil)
             _successor = default;
+        HandOverIfExhausted();
         if (_successor.IsNone && IsLeftOut)
             HandOver(default);
         if (!IsClosed)

@@ -34,6 +34,8 @@ internal sealed partial class PrimaryBackupReplica
 
     private string? WhyKick(Progress follower)
     {
+        if (follower.Id == Overflowing)
+            return "has no disk space left";
         if (HasStopped(follower))
             return "has stopped";
         var kickAfter = ForDiskOf(follower, _settings.KickAfter);
@@ -109,6 +111,8 @@ internal sealed partial class PrimaryBackupReplica
     protected override void PromoteIfCaughtUp(Progress learner)
     {
         if (FillVacancy(learner))
+            return;
+        if (StaysOut(learner))
             return;
         if (!_views.Newest.Learners.Contains(learner.Id) || !_views.MembersSettled || learner.Id.Joined.Index > _commit)
             return;

@@ -21,6 +21,9 @@ internal sealed class Erasure(GroupKeys keys, Applier applier)
     /// <summary>The index of the group's last purge; 0 until the files are clean.</summary>
     public long Purged => _record.Purged == applier.Purge.Index ? _record.Purged : 0;
 
+    /// <inheritdoc cref="ErasureRecord.DeletedBytes"/>
+    public long DeletedBytes => _record.DeletedBytes;
+
     public bool OwesPurge => _purgeBegun != applier.Purge.Index;
 
     public void Load(IStore store)

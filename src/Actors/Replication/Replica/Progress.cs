@@ -74,6 +74,12 @@ internal sealed class Progress(MemberId id, long next, Lag lag, TimeSpan now)
     /// <summary>Until then, a short silence means that the member has ended, because it has announced its stop.</summary>
     public TimeSpan StopsUntil { get; set; }
 
+    /// <summary>What the member last said about its volume.</summary>
+    public SpaceReport Space { get; set; }
+
+    /// <summary>True while the member gets only heartbeats, because it has no space for the data that it lacks.</summary>
+    public bool IsSpared { get => field && Space.IsExhaustedAt(0); set; }
+
     /// <summary>True while the member lacks entries that are cut from this log. It fetches the state then, and gets only heartbeats.</summary>
     public bool LacksState { get; set; }
 

@@ -19,11 +19,15 @@ internal abstract partial class Replica
 
     private PurgeStatus PurgeStatus => new(_erasure.Purged, _erasure.Failure, HasData: true, _history.Aside);
 
+    // A full disk takes too few writes for RocksDB to free the space of a small deletion by itself.
+    private bool IsWorthReclaiming => _erasure.HasLargeDeletion(() => StateBytes)
+        || (OwnSpace >= SpaceLevel.Full && _erasure.DeletedBytes > _environment.Volume!.Space?.Reserve / 256);
+
     private void EraseWhenDue()
     {
         if (_erasure.OwesPurge && !Timers.IsTimerActive(PurgeTick.Instance))
             Timers.StartSingleTimer(PurgeTick.Instance, PurgeTick.Instance, PurgeInterval);
-        if (!Timers.IsTimerActive(nameof(DeletionTick)) && _erasure.HasLargeDeletion(() => StateBytes))
+        if (!Timers.IsTimerActive(nameof(DeletionTick)) && IsWorthReclaiming)
             Timers.StartSingleTimer(nameof(DeletionTick), new DeletionTick(_applier.FlushedIndex), LargeDeletions.Interval);
     }
 

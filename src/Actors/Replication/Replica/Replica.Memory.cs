@@ -22,9 +22,11 @@ internal abstract partial class Replica
     {
         _memory = memory;
         _log.CacheBytesLimit = Math.Min(_settings.LogCacheBytes, memory.LogCache);
+        var stored = _settings.IsLossy ? long.MaxValue : memory.StoredLog;
+        _log.BytesLimit = Math.Min(_settings.LogLimitBytes, stored);
         if (_settings.SharesLog)
-            _log.BytesLimit = Math.Min(_settings.LogLimitBytes, memory.ShardLog);
-        _applier.Events.BytesLimit = memory.History;
+            _log.BytesLimit = Math.Min(_log.BytesLimit, memory.ShardLog);
+        _applier.Events.BytesLimit = Math.Min(memory.History, stored);
         _applier.Events.Trim();
     }
 }

@@ -128,6 +128,8 @@ internal abstract partial class Replica
             return WhyNotOrdered.Length == 0 ? null : Refused(m, request, Outcome.Unavailable, WhyNotOrdered);
         if (_lookAhead is { LacksTerms: true } && _applier.MayCallApplication(request))
             return new Reply(request.Kind, request.Sequence, m.Session, 0, LookAhead.NotBegun);
+        if (!HasSpaceFor(m, request, out var refusal))
+            return refusal;
         if (TryStamp(request, out var wallTime))
             Order(m, request, wallTime);
         else

@@ -148,6 +148,8 @@ internal abstract partial class Replica
             return SendParts(progress);
         while (progress.Next <= Sendable && progress.HasRoom(_settings.WindowBytes) && (!progress.IsBusy || _log.HasBatch(progress.Next, GroupSettings.MaxBatchBytes)))
         {
+            if (Spares(progress))
+                break;
             var entries = _log.Slice(progress.Next, Sendable, GroupSettings.MaxBatchBytes);
             if (EntryPart.IsNeededFor(entries[0]))
             {
@@ -204,9 +206,12 @@ internal abstract partial class Replica
     /// <summary>Sends again from the place where the follower's log agrees with this one. Offers the state when that place is cut here.</summary>
     protected void GoBack(Progress progress, Mismatch m)
     {
+        progress.Space = m.Space;
         progress.ForgetIfLost(m.Number, m.Last.Index);
         var rewound = progress.Rewind(m.Number, _log.LastAtOrBefore(m.Last.Epoch, m.Last.Index).Index + 1, Now);
-        if (m.Last.Index < _log.Base.Position.Index)
+        if (m.Last.Index < _log.Base.Position.Index && m.Space.IsExhaustedAt(0))
+            WithholdState(progress);
+        else if (m.Last.Index < _log.Base.Position.Index)
             OfferState(progress);
         else if (rewound)
         {
@@ -222,6 +227,7 @@ internal abstract partial class Replica
         progress.Acknowledged(m.Number, m.Durable, Now);
         progress.LevelKnown = m.LevelKnown;
         progress.Disk = m.Disk;
+        progress.Space = m.Space;
         _divergences.OnReport(m.From.Node, m.Applied, _applier.AppliedHash);
         if (progress.LacksState && m.Durable >= _log.Base.Position.Index)
             EndTransferTo(progress);

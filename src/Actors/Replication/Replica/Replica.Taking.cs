@@ -23,7 +23,7 @@ internal abstract partial class Replica
         {
             case Offered.NoMatch:
                 var last = _log.LastAtOrBefore(m.Previous.Epoch, m.Previous.Index - 1);
-                SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last));
+                SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last) { Space = SpaceReport });
                 return false;
             case Offered.Broken:
                 _logger.Warning("[{0}] entries after {1} from {2} do not follow by hash; dropped", _settings.Id, m.Previous, m.From);
@@ -79,7 +79,14 @@ internal abstract partial class Replica
     {
         if (_upstream.Answering > 0 && PromiseIsDurable)
             Send(Source, new Appended(_settings.Id, Epoch, Id, _upstream.Answering, Math.Min(_upstream.Matched, _log.Durable))
-            { Commit = _commit, LevelKnown = LevelKnown, Promise = PromiseToSource, Applied = _applier.AppliedHash, Disk = OwnDisk });
+            {
+                Commit = _commit,
+                LevelKnown = LevelKnown,
+                Promise = PromiseToSource,
+                Applied = _applier.AppliedHash,
+                Disk = OwnDisk,
+                Space = SpaceReport,
+            });
     }
 
     /// <summary>See <see cref="Appended.Promise"/>.</summary>

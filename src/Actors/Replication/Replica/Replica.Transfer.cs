@@ -108,6 +108,8 @@ internal abstract partial class Replica
 
     protected void OnStateChunk(StateChunk m)
     {
+        if (OwnSpace is SpaceLevel.Exhausted)
+            StopReceiver();     // a later transfer continues with the rows that have arrived
         if (m.To == Id)
             _transfers.Receiver.Tell(m);
     }

@@ -14,7 +14,7 @@ namespace Actors.Replication;
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
 /// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
 /// <c>Replica.Erasing.cs</c> removes deleted data from the files, and <c>Replica.Memory.cs</c> bounds the buffers.
-/// <c>Replica.Deferring.cs</c> lets requests wait for a backup or for the clocks.
+/// <c>Replica.Deferring.cs</c> lets requests wait for a backup or for the clocks. <c>Replica.Space.cs</c> deals with full disks.
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
@@ -97,6 +97,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
         _erasure = new Erasure(_keys, _applier);
+        _growth = new DataGrowth(machine);
+        _ignoresSpace = settings.IsLossy || GroupDescriptor.FromName(settings.Id).Kind is GroupKind.Metadata or GroupKind.Order;
         Use(environment.MemoryShare);
     }
 
@@ -189,6 +191,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case ModeChanged m: OnModeChanged(m.Change); break;
             case Checked m: _check = m.Result; break;
             case GroupMemory m: Use(m); break;
+            case SpaceChanged m: OnSpaceChanged(m); break;
+            case LogShortened: _environment.Reclaimer?.ReclaimLogs(); break;
             case RootChanged: break;        // only a replica that waits for its group acts on it
             case DeletionTick m: OnDeletionTick(m); break;
             case PurgeTick: OnPurgeTick(); break;
@@ -410,6 +414,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             yield return (ReplicaCondition.ChangeWaits, "a change of the protocol waits for the directory's decision");
         if (_history.Aside > 0)
             yield return (ReplicaCondition.EntriesAside, $"{_history.Aside} committed entries that only this replica had are put aside");
+        if (WhyNoData() is not null)
+            yield return (ReplicaCondition.RefusesData, "");    // with a line, the node would not be ready, and get no deletions
     }
 
     protected ReplicaStatus Status() => new(
@@ -442,6 +448,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         IsLossy = _settings.IsLossy,
         Nodes = View?.Nodes ?? [],
         StateBytes = StateBytes,
+        Space = _environment.Volume?.Space,
         Purge = PurgeStatus,
         IsReplacingState = _replacement.Fetching is not null,
         OwesCut = OwesCut,

@@ -475,6 +475,13 @@ internal sealed class Applier
         return applied;
     }
 
+    /// <summary>True when the token was used here, or belongs to a key that another shard serves.</summary>
+    public bool MayKnowToken(ReadOnlySpan<byte> token, ReadOnlySpan<byte> command)
+    {
+        var part = _machine is IDividedMachine divided ? divided.PartOf(command, _space) : [];
+        return part is null || _tokens.Find([.. part, .. token], command) is not null;
+    }
+
     private Applied NoMoreTokens()
     {
         var wait = TimeSpan.FromMilliseconds(_tokens.OldestFrom + Limits.TokenRetentionMs - Timestamp);

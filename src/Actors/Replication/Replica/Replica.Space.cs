@@ -1,0 +1,158 @@
+using Actors.Membership;
+using Actors.Storage;
+using Akka.Actor;
+
+namespace Actors.Replication;
+
+/// <summary>Full disks: the leader refuses data by the <see cref="SpaceRule"/>, or spares an exhausted replica.</summary>
+internal abstract partial class Replica
+{
+    private readonly DataGrowth _growth;
+    private readonly bool _ignoresSpace;        // the cluster's own groups use the reserve, and a lossy group stores no data
+    private (MemberId Member, Epoch Epoch, TimeSpan Since) _overflow;       // an exhausted member for which data was ordered
+
+    protected SpaceLevel OwnSpace => _ignoresSpace ? SpaceLevel.Ample : _environment.Volume?.Level ?? SpaceLevel.Ample;
+
+    /// <summary>The next link of a chain.</summary>
+    protected virtual Progress? NextLink => null;
+
+    /// <summary>At the leader: an exhausted member that must leave the view, or stop leading. Usually none.</summary>
+    protected MemberId Overflowing =>
+        !_overflow.Member.IsNone && IsLeader && SpaceOfMembers() is var members && StillOverflows(members)
+        && SpaceRule.TakesData(members, _settings) ? _overflow.Member : default;
+
+    private SpaceReport SpaceReport => (NextLink?.Space ?? default).Behind(OwnSpace);
+
+    private bool KnowsFullDisk => SpaceReport.Full != 0 || Array.Exists(_followers.All, follower => follower.Space.Full != 0);
+
+    /// <summary>True when entries are committed without this follower.</summary>
+    protected abstract bool CanDoWithout(Progress follower);
+
+    protected List<MemberSpace> SpaceOfMembers() => [.. View!.Members.Select(SpaceOf)];
+
+    private MemberSpace SpaceOf(MemberId member, int place)
+    {
+        if (member == Id)
+            return new(member, SpaceReport.IsFullAt(0), SpaceReport.IsExhaustedAt(0), IsHeard: true);
+        if ((NextLink ?? _followers.Find(member)) is not { } via)
+            return new(member, IsFull: false, IsExhausted: false, IsHeard: false);
+        var bit = NextLink is null ? 0 : place - 1;
+        return new(member, via.Space.IsFullAt(bit), via.Space.IsExhaustedAt(bit), IsHeard(via));
+    }
+
+    protected virtual bool IsHeard(Progress follower) => SilenceSince(follower.HeardAt) < ForDisks(_settings.KickAfter);
+
+    private bool StillOverflows(List<MemberSpace> members) =>
+        _overflow.Epoch == Epoch && members.Exists(member => member.Id == _overflow.Member && member.IsExhausted);
+
+    // ---- Requests ----
+
+    /// <summary>Null while this replica takes writes that add data.</summary>
+    private string? WhyNoData()
+    {
+        if (!IsLeader || !KnowsFullDisk)
+            return null;
+        var members = SpaceOfMembers();
+
+        // The view may be unable to change, for example without the directory.
+        var isOverdue = StillOverflows(members) && Now - _overflow.Since > ForDisks(_settings.KickAfter + _settings.ElectionTimeout);
+        return isOverdue || !SpaceRule.TakesData(members, _settings) ? SpaceRule.RefusalFor(members) : null;
+    }
+
+    /// <summary>False when the request must not be ordered. Without a <paramref name="refusal"/>, the client asks again.</summary>
+    private bool HasSpaceFor(Requests m, in Request request, out Reply? refusal)
+    {
+        refusal = null;
+        if (!KnowsFullDisk)
+        {
+            _overflow = default;
+            return true;
+        }
+
+        if (!_growth.AddsData(request))
+            return true;
+        if (WhyNoData() is not { } why)
+        {
+            NoteOverflow();
+            return true;
+        }
+
+        // A client knows the earlier copies within its session, but not the earlier uses of a token.
+        if (!request.Token.IsEmpty && MayRepeatToken(request))
+            return true;
+        if (request.Token.IsEmpty || SeesAllTokens)
+            refusal = Refused(m, request, Outcome.Overloaded, why);
+        return false;
+    }
+
+    /// <summary>False when another leader may have ordered entries that this log lacks.</summary>
+    private bool SeesAllTokens
+    {
+        get
+        {
+            var members = View!.Members;
+            var heard = members.Count(id => id == Id || Now - (NextLink ?? _followers.Find(id))?.HeardAt < _settings.ElectionTimeout);
+            return KnowsReplies && heard >= Quorum.Majority(members.Count);
+        }
+    }
+
+    private bool MayRepeatToken(in Request request)
+    {
+        for (var index = _log.Last.Index; index > _applier.Position.Index; index--)
+        {
+            if (_log.Read(index).Token.Span.SequenceEqual(request.Token.Span))
+                return true;
+        }
+
+        return _applier.MayKnowToken(request.Token.Span, request.Payload.Span);
+    }
+
+    private void NoteOverflow()
+    {
+        var members = SpaceOfMembers();
+        if (StillOverflows(members))
+            return;
+        var waitsForAll = _settings.Commit is CommitRule.All;
+        _overflow = (members.Find(member => member.IsExhausted && (waitsForAll || member.Id == Id)).Id, Epoch, Now);
+    }
+
+    // ---- Followers ----
+
+    /// <summary>True for a learner that must not become a member. It would take some more data before each removal.</summary>
+    protected bool StaysOut(Progress learner) => learner.Space.IsExhaustedAt(0) && OwnSpace < SpaceLevel.Full && CanDoWithout(learner);
+
+    /// <summary>True when the follower gets no further entries for now, because it has no space for the next batch.</summary>
+    private bool Spares(Progress follower)
+    {
+        if (!follower.Space.IsExhaustedAt(0) || !CanDoWithout(follower))
+            follower.IsSpared = false;
+        else if (!follower.IsSpared)
+            follower.IsSpared = _log.Slice(follower.Next, Sendable, GroupSettings.MaxBatchBytes).Any(_growth.AddsData);
+        return follower.IsSpared;
+    }
+
+    // A transfer that waits would keep a snapshot and the log, and so fill this disk too.
+    private void WithholdState(Progress follower)
+    {
+        follower.IsSpared = true;
+        follower.LacksState = false;
+        StopSender(follower.Id);
+    }
+
+    // ---- The own volume ----
+
+    private void OnSpaceChanged(SpaceChanged m)
+    {
+        EraseWhenDue();
+        var isFilling = m.Before < SpaceLevel.Full && _environment.Volume!.Level > m.Before;
+        if (!isFilling || _settings.IsLossy || _records.Genesis.IsEmpty)
+            return;
+        var writes = _log.Bytes > _log.BytesLimit ? DropHistory(MayCutUpTo) : new WriteSet();
+        _writer.Tell(new StoreWrite(writes, true, Self, LogShortened.Instance));
+    }
+
+    private sealed class LogShortened : INoSerializationVerificationNeeded
+    {
+        public static readonly LogShortened Instance = new();
+    }
+}

@@ -1,0 +1,79 @@
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.KeyValue;
+using Actors.Replication.Operations;
+using Actors.TestKit;
+using Actors.Tests.ClusteringTests;
+
+namespace Actors.Tests.BacklogTests;
+
+public sealed class FullDiskClusterTests : DiaryStory
+{
+    [Theory]
+    [InlineData("ann")]
+    [InlineData("chain")]
+    public void Timers_wait_for_space_and_only_a_marked_command_is_taken(string diary)
+    {
+        Begin(Diaries());
+        Do(diary, "after 5 note a");
+        Do(diary, "after 5 note b");
+        LeaveFree(0.9, "n1", "n2", "n3", "n4");
+
+        Assert.True(Assert.Throws<OperationFailedException>(() => Do(diary, "note c")).IsDiskFull);
+        Assert.Equal("", Notes(diary, after: 6));
+        Do(diary, "cancel note b");
+
+        LeaveFree(10, "n1", "n2", "n3", "n4");
+        Assert.Equal("a", Notes(diary, after: 3));
+    }
+
+    [Fact]
+    public void Messages_wait_in_order_for_a_full_target()
+    {
+        Begin(Diaries());
+        LeaveFree(0.9, "n4");
+        Do("near", "tell far note a");
+        Do("near", "tell far note b");
+        Assert.Equal("", Notes("far", after: 5));
+
+        LeaveFree(10, "n4");
+        Assert.Equal("a b", Notes("far", after: 3));
+    }
+
+    [Fact]
+    public void Keys_expire_and_a_backup_works_on_full_disks()
+    {
+        Begin();
+        Cluster.Await(Keys("orders").PutExpiringAsync("soon", "v", TimeSpan.FromSeconds(5)));
+        Cluster.Await(Keys("orders").PutAsync("kept", "v"));
+        LeaveFree(0.9, "n1", "n2", "n3");
+        Cluster.Wait(5);
+
+        Assert.True(Cluster.Await(Keys("orders").PutAsync("more", "v")).IsDiskFull);
+        Assert.Equal(1, Cluster.Await(BackUp()).Keys);
+    }
+
+    [Fact]
+    public void A_full_group_moves_to_a_node_only_when_that_has_space()
+    {
+        Begin(SimSettings.Of(4).WithCopies("orders"));
+        var members = Leader("orders").Members;
+        var spare = SimSettings.Names(4).Except(members).Single();
+        LeaveFree(0.9, "n1", "n2", "n3", "n4");
+
+        _ = Admin.DecommissionAsync([members.First(node => node != new NodeId("n1"))]);
+        Cluster.Wait(20);
+        Assert.DoesNotContain(spare, Leader("orders").Nodes);
+
+        LeaveFree(10, spare.Value);
+        Cluster.Wait(40);
+        Assert.Contains(spare, Leader("orders").Members);
+    }
+
+    private void LeaveFree(double reserves, params string[] nodes)
+    {
+        foreach (var node in nodes)
+            SimVolume.LeaveFree(Cluster.Simulation, Cluster[node].Machine, reserves);
+        Cluster.Wait(2);
+    }
+}

@@ -39,7 +39,7 @@ internal static class NodeCommand
     private static void EndWhenOutOfMemory()
     {
         var (error, line) = (Console.OpenStandardError(), System.Text.Encoding.UTF8.GetBytes(OutOfMemory.Line + "\n"));
-        var self = System.Diagnostics.Process.GetCurrentProcess();
+        var kill = OwnProcess.PrepareKill();
         OutOfMemory.Happens += () =>
         {
             try
@@ -48,7 +48,7 @@ internal static class NodeCommand
             }
             finally
             {
-                self.Kill();
+                kill();
             }
         };
     }

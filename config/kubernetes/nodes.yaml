@@ -7,7 +7,7 @@ data:
     actors {
       cluster = shop
       node = ${POD_NAME}
-      address = ${POD_IP}":4051"
+      address = "["${POD_IP}"]:4051"    # for IPv4 and IPv6
       direct.port = 4052
       http { host = ${POD_IP}, port = 8081 }
       data-directory = /mnt/data/node
@@ -55,11 +55,10 @@ spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 90
       securityContext: { runAsNonRoot: true, runAsUser: 1654, fsGroup: 1654, seccompProfile: { type: RuntimeDefault } }
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector: { matchLabels: { app: store } }
+      affinity:
+        podAntiAffinity:              # one pod on a machine, so that its loss takes only one copy of a group
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: store } } }
       containers:
         - name: node
           image: actors-node:0.1.0
@@ -79,7 +78,14 @@ spec:
             preStop:
               # Waits while a group needs this node, and leaves 30 s for the stop. The certificate does not name the pod's own address.
               exec:
-                command: [timeout, "60", sh, -c, 'until curl -fsk "https://$POD_IP:8081/healthz/can-stop"; do sleep 1; done']
+                command:
+                  - timeout
+                  - "60"
+                  - sh
+                  - -c
+                  - |
+                    case $POD_IP in *:*) host="[$POD_IP]" ;; *) host=$POD_IP ;; esac
+                    until curl -fsk "https://$host:8081/healthz/can-stop"; do sleep 1; done
           volumeMounts:
             - { name: data, mountPath: /mnt/data }
             - { name: config, mountPath: /mnt/config, readOnly: true }

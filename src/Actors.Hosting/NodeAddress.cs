@@ -92,6 +92,10 @@ public readonly record struct NodeAddress(string Host, int Port)
 
     private static string Canonical(string host)
     {
+        // Brackets may also enclose an IPv4 address, so that one template fits both families.
+        if (host is ['[', .. var inner, ']'] && Uri.CheckHostName(inner) is UriHostNameType.IPv4)
+            host = inner;
+
         // .NET reads a port after the brackets as a part of the address.
         if ((host.StartsWith('[') && !host.EndsWith(']')) || !IPAddress.TryParse(host, out var ip))
             return host.ToLowerInvariant();

@@ -3,6 +3,7 @@ import itertools
 import json
 import os
 import shutil
+import sys
 import tempfile
 import threading
 import time
@@ -16,7 +17,8 @@ assert os.getpid() == 1, "start tests/kubernetes/run, which gives this test its 
 os.chdir(folder := tempfile.mkdtemp(prefix="actors-pods-"))
 print(f"the logs are in {folder}")
 manifests.run("ip link set lo up")
-cluster = Cluster(manifests.load())
+is_ipv6 = sys.argv[1] == "ipv6"
+cluster = Cluster(manifests.load(), is_ipv6)
 nodes, confirmed, turns = {}, [], []
 began, done, pod_numbers, item_numbers = time.monotonic(), threading.Event(), itertools.count(), itertools.count()
 
@@ -94,25 +96,29 @@ passed("all pods at once")
 workers.append(repeat(replace_shop, 15))
 
 for ordinal in (2, 1, 0):
+    old = nodes[ordinal]
     stop_nodes(ordinal)
+    assert old.hook_code == 0, f"the hook of {old.name} has not seen that it can stop"
     start_nodes(ordinal)
 passed("a roll-out")
 
-start_nodes(3, 4, 5)
-passed("six nodes")
-assert nodes[0].execute(nodes[0].program + "nodes decommission store-3 store-4 store-5 --at https://store:8081".split()).wait(240) == 0
-stop_nodes(3, 4, 5)
-passed("three nodes again")
+if not is_ipv6:     # these steps use addresses in no other way
+    start_nodes(3, 4, 5)
+    passed("six nodes")
+    decommission = "nodes decommission store-3 store-4 store-5 --at https://store:8081"
+    assert nodes[0].execute(nodes[0].program + decommission.split()).wait(240) == 0
+    stop_nodes(3, 4, 5)
+    passed("three nodes again")
 
-stop_nodes(0, 1, 2)
-until("the client nodes are not ready", lambda: not any(pod.is_ready for pod in shops()))
-start_nodes(0, 1, 2)
-passed("zero and back")
+    stop_nodes(0, 1, 2)
+    until("the client nodes are not ready", lambda: not any(pod.is_ready for pod in shops()))
+    start_nodes(0, 1, 2)
+    passed("zero and back")
 
-nodes.pop(0).delete(kills=True)
-shutil.rmtree("data-store-0")
-start_nodes(0)
-passed("a lost volume")
+    nodes.pop(0).delete(kills=True)
+    shutil.rmtree("data-store-0")
+    start_nodes(0)
+    passed("a lost volume")
 
 done.set()
 for worker in workers:

@@ -20,12 +20,14 @@ UNVERIFIED = ssl._create_unverified_context()       # like the probes of a kubel
 class Cluster:
     """The network, the DNS server and the secrets."""
 
-    def __init__(self, objects):
+    def __init__(self, objects, is_ipv6):
+        self.prefix, self.mask = ("fd00:78::", "64 nodad") if is_ipv6 else ("10.78.0.", "24")
         self.objects, self.pods, self.failures = objects, [], []
         self.numbers, self.lock = itertools.count(2), threading.Lock()
-        run("mount -t tmpfs none /run && ip link add hub address 02:00:00:00:00:01 up type bridge && ip addr add 10.78.0.1/24 dev hub")
+        run("mount -t tmpfs none /run && ip link add hub address 02:00:00:00:00:01 up type bridge")
+        run(f"ip addr add {self.prefix}1/{self.mask} dev hub")
         Path("hosts").touch()
-        Path("resolv.conf").write_text("nameserver 10.78.0.1\nsearch shop.svc\n")
+        Path("resolv.conf").write_text(f"nameserver {self.prefix}1\nsearch shop.svc\n")
         self.dns = subprocess.Popen(
             f"exec dnsmasq -k -C /dev/null -u root --no-resolv --no-hosts --local=/#/ --addn-hosts={os.getcwd()}/hosts", shell=True)
         key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90"
@@ -53,9 +55,9 @@ class Pod:
         self.cluster, self.name, self.labels, self.spec = cluster, name, template["metadata"]["labels"], template["spec"]
         self.container, self.is_ready, self.is_stopping = self.spec["containers"][0], False, False
         number = next(cluster.numbers)
-        self.ip, self.net = f"10.78.0.{number}", f"pod{number}"
+        self.ip, self.net = f"{cluster.prefix}{number}", f"pod{number}"
         run(f"ip netns add {self.net} && ip link add {self.net} up master hub type veth peer name eth0 netns {self.net}")
-        run(f"ip -n {self.net} -batch -", input=f"addr add {self.ip}/24 dev eth0\nlink set eth0 up\nlink set lo up\n")
+        run(f"ip -n {self.net} -batch -", input=f"addr add {self.ip}/{cluster.mask} dev eth0\nlink set eth0 up\nlink set lo up\n")
         self.project = REPOSITORY / IMAGES[self.container["image"].split(":")[0]]
         self.program = ["dotnet", f"/mnt/app/{self.project.name}.dll"]
         self.mounts = [(self.volume(mount["name"]), mount) for mount in self.container["volumeMounts"]]
@@ -129,7 +131,7 @@ class Pod:
         self.is_stopping, self.is_ready = True, False
         end = time.monotonic() + self.spec["terminationGracePeriodSeconds"]
         if "lifecycle" in self.container and not kills:
-            self.execute(self.container["lifecycle"]["preStop"]["exec"]["command"]).wait()
+            self.hook_code = self.execute(self.container["lifecycle"]["preStop"]["exec"]["command"]).wait()
         self.process.send_signal(signal.SIGKILL if kills else signal.SIGTERM)
         self.process.wait(end - time.monotonic())
         self.cluster.pods.remove(self)

@@ -29,7 +29,7 @@ internal static class CartPod
     public static async Task RunAsync(string file)
     {
         var config = ConfigFile.Load(file);
-        var host = config.GetString("carts.host");
+        var host = HostOf(IPAddress.Parse(config.GetString("carts.host")));
         var shards = new ShardOptions { LeaseImplementation = new ReplicatedLeaseOption() };
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(console => console.SingleLine = true);
@@ -58,6 +58,9 @@ internal static class CartPod
         await JoinAsync(app.Services.GetRequiredService<ActorSystem>(), config.GetString("carts.peers"), app.Lifetime.ApplicationStopping);
         await app.WaitForShutdownAsync();
     }
+
+    // Akka and URLs need an IPv6 address in brackets.
+    private static string HostOf(IPAddress ip) => ip.AddressFamily is AddressFamily.InterNetworkV6 ? $"[{ip}]" : $"{ip}";
 
     private static HealthCheckResult HealthOf(Member self) =>
         self.Status is MemberStatus.Up ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy($"the member is {self.Status}");
@@ -89,8 +92,9 @@ internal static class CartPod
             try
             {
                 Address[] first = await LeaseOf(system, "first-seed").Acquire() ? [cluster.SelfAddress] : [];
-                var found = await Dns.GetHostAddressesAsync(peers, AddressFamily.InterNetwork, CancellationToken.None);
-                Address[] seeds = [.. first, .. found.Select(ip => cluster.SelfAddress.WithHost($"{ip}")).Except([cluster.SelfAddress])];
+                var family = IPAddress.Parse(cluster.SelfAddress.Host!).AddressFamily;
+                var found = await Dns.GetHostAddressesAsync(peers, family, CancellationToken.None);
+                Address[] seeds = [.. first, .. found.Select(ip => cluster.SelfAddress.WithHost(HostOf(ip))).Except([cluster.SelfAddress])];
                 if (seeds.Length == 0)
                     continue;
                 cluster.JoinSeedNodes(seeds);

@@ -71,6 +71,7 @@ public class NodeAddressTests
     [InlineData("N1.Example.COM:4051", "n1.example.com:4051")]
     [InlineData("node_1:4051", "node_1:4051")]
     [InlineData(" 10.0.0.1:4051 ", "10.0.0.1:4051")]
+    [InlineData("[10.0.0.1]:4051", "10.0.0.1:4051")]
     [InlineData("[::1]:4051", "[::1]:4051")]
     [InlineData("0:0:0:0:0:0:0:1:4051", "[::1]:4051")]
     [InlineData("[0:0:0:0:0:0:0:1]:4051", "[::1]:4051")]

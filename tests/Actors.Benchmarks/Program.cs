@@ -9,6 +9,7 @@ using Actors.Benchmarks.Failover;
 using Actors.Benchmarks.Growth;
 using Actors.Benchmarks.Journals;
 using Actors.Benchmarks.Latency;
+using Actors.Benchmarks.Limping;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Moves;
 using Actors.Benchmarks.Nodes;
@@ -41,6 +42,7 @@ internal static class Program
             NearCommand(args),
             SoakCommand(args),
             BusyCommand(args),
+            LimpingCommand(args),
             IdleCommand(args),
             PageCommand(args),
             DeliveryCommand(args),
@@ -265,6 +267,26 @@ internal static class Program
             (parsed, report, cancellation) => BusyRun.RunAsync(
                 new BusyRun.Options(parsed.GetRequiredValue(against), parsed.GetRequiredValue(loops), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(outstanding)),
                 report, cancellation));
+    }
+
+    private static Command LimpingCommand(string[] args)
+    {
+        var against = Names("--against", "The other systems to compare with", "etcd");
+        var known = Enum.GetValues<LimpingPart>().ToDictionary(part => part.ToString().ToLowerInvariant(), part => (LimpingPart?)part);
+        var all = string.Join(',', known.Keys);
+        var parts = List("--parts", $"What is measured: {all}", all, text => known.GetValueOrDefault(text));
+        var clients = Numbers("--clients", "Clients that send bulk writes", "4,16,500");
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 6);
+        var settle = Number("--settle", "Seconds with slow disks before a measurement", 15, least: 0);
+        var command = new Command("limping", "Writes with slow disks, and with too many clients")
+        {
+            against, parts, clients, seconds, settle,
+        };
+        return Run(command, args, (parsed, report, cancellation) => LimpingRun.RunAsync(
+            new LimpingRun.Options(
+                parsed.GetRequiredValue(against), parsed.GetRequiredValue(parts), parsed.GetRequiredValue(clients),
+                parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(settle)),
+            report, cancellation));
     }
 
     private static Command IdleCommand(string[] args)

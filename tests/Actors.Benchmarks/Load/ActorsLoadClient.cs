@@ -49,6 +49,8 @@ internal sealed class ActorsLoadClient : IRecordClient
             throw new InvalidDataException($"actors: {result.Outcome}: {result.Error}");
     }
 
+    public async Task<Outcome> TryPutAsync(byte[] key, byte[] value) => (await _client.PutAsync(key, value)).Outcome;
+
     public Task ReadAsync(int key) => ReadAsync(key, ReadMode.Linearizable);
 
     /// <summary>As <see cref="ReadAsync(int)"/>, guarded as <paramref name="mode"/> says.</summary>

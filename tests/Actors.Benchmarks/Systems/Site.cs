@@ -47,6 +47,9 @@ internal sealed record Machine(string Address, string? Namespace)
     /// <summary>This machine's loopback interface.</summary>
     public static readonly Machine Loopback = new("127.0.0.1", null);
 
+    /// <summary>A command that prepares the process of a server, and then becomes that server.</summary>
+    public IReadOnlyList<string> Launcher { get; init; } = [];
+
     /// <summary>A node of a network, by its number from 1.</summary>
     public static Machine In(Network network, int node) => new(Network.Address(node), network.Namespace(node));
 
@@ -55,5 +58,5 @@ internal sealed record Machine(string Address, string? Namespace)
 
     /// <summary>The command line that runs <paramref name="command"/> there; the process id is that of the command itself.</summary>
     public string[] CommandLine(params string[] command) =>
-        Namespace is null ? command : ["ip", "netns", "exec", Namespace, .. command];
+        Namespace is null ? [.. Launcher, .. command] : ["ip", "netns", "exec", Namespace, .. Launcher, .. command];
 }

@@ -7,6 +7,7 @@ namespace Actors.Benchmarks.Systems;
 internal sealed partial record Tool(string Executable, string Package, string Installer = "apt-get install")
 {
     public static readonly Tool Chromium = new("chromium", "chromium");
+    public static readonly Tool Compiler = new("cc", "gcc libc6-dev");
     public static readonly Tool Etcd = new("etcd", "etcd-server");
     public static readonly Tool Etcdctl = new("etcdctl", "etcd-client");
     public static readonly Tool Redis = new("redis-server", "redis-server");

@@ -2,13 +2,16 @@ using System.Net;
 using Actors.Hosting.Http.Page;
 using Actors.Hosting.Http.Platform;
 using Actors.Hosting.Http.Recording;
+using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace Actors.Hosting.Http;
 
@@ -20,6 +23,9 @@ internal static class HttpApi
 
     /// <summary>The longest key, every byte percent-encoded, and room for the rest of the line.</summary>
     private const int MaxRequestLineBytes = 3 * KeyValueLimits.MaxKeyBytes + 16_384;
+
+    /// <summary>What a connection receives before anybody reads it. Kestrel's 1 MiB would hold the whole body of each client.</summary>
+    private const int ReadAheadBytes = 64 << 10;
 
     /// <summary>Adds the services of the routes. They need a <see cref="NodeInfo"/> and the services of replication.</summary>
     public static IServiceCollection AddApiServices(this IServiceCollection services)
@@ -33,6 +39,7 @@ internal static class HttpApi
             .AddSingleton<TokenStore>()
             .AddSingleton<ForeignPages>()
             .AddSingleton<ApiGuard>()
+            .AddSingleton(AdmissionOf)
             .AddSingleton(provider => PrometheusMetrics.Of(provider.GetRequiredService<NodeInfo>().Name))
             .AddSingleton<StatusEndpoint>()
             .AddSingleton<GroupsEndpoint>()
@@ -79,6 +86,7 @@ internal static class HttpApi
                 HostlessHealthChecks.Serve(listen);
             });
         });
+        builder.Services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadAheadBytes);
         if (FileDescriptors.AreLimited)
             builder.Services.AddSingleton<IConnectionListenerFactory, SparingListenerFactory>();
         builder.Services.AddSingleton(node).AddApiServices();
@@ -89,6 +97,13 @@ internal static class HttpApi
     {
         app.Services.GetRequiredService<KeyPaths>().Add("");
         new ApiMount("", app.Services) { MayBeOpen = true }.Map(app, ownsPrefix: true);
+    }
+
+    private static BodyAdmission AdmissionOf(IServiceProvider services)
+    {
+        var readAhead = services.GetRequiredService<IOptions<SocketTransportOptions>>().Value.MaxReadBufferSize;
+        var budget = new RequestBudget(services.GetRequiredService<NodeInfo>().Memory);
+        return new BodyAdmission(budget, readAhead is > 0 ? readAhead.Value : long.MaxValue, TimeProvider.System);
     }
 
     private static Recorder RecorderOf(NodeInfo node) => new(node.Name, SampleFile.PathIn(node.DataDirectory), TimeProvider.System);

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Storage;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -21,6 +22,8 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
     /// <summary>The folder with the certificates and the tokens. Empty without TLS.</summary>
     public string TlsFolder { get; init; } = "";
 
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Default;
+
     public HttpAccess Access { get; init; } = HttpAccess.Default;
 
     /// <summary>The token of the file <c>token</c>, which has all rights. Empty for none.</summary>
@@ -40,6 +43,7 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
         url = options.Url is null ? url : Checked(options.Url);
         return new NodeInfo(settings.Node, url, settings.DataDirectory)
         {
+            Memory = settings.Memory,
             Zones = settings.Zones,
             OwnBroadcastGroups = settings.OwnBroadcastGroups,
             LoopMark = settings.LoopMark,

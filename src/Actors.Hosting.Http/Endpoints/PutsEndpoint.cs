@@ -24,6 +24,7 @@ internal static class PutsEndpoint
         if (context.Request.Headers.ContainsKey("Idempotency-Key"))
             throw new ProblemException(Problem.BadParameter("Idempotency-Key", "is for a single write: give each put an idempotencyKey"));
         var puts = Parse((await RequestBody.ReadAsync(context.Request, MaxBodyBytes, "body")).Span);
+        context.Features.Get<BodyAdmission.Ticket>()?.Adjust(puts.Count * BodyAdmission.Overhead);
         var outcomes = await Task.WhenAll(puts.Select(put => PutAsync(group, put)));
         await context.Response.WriteAsJsonAsync(new PutOutcomes(outcomes), PutList.Json, context.RequestAborted);
     }

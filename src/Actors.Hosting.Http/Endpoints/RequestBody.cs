@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Actors.Hosting.Http;
 
@@ -10,6 +12,9 @@ internal static class RequestBody
     private const int FirstBytes = 16_384;
 
     private const int MaxQuoted = 60;
+
+    /// <summary>With Kestrel's 240 bytes a second, a client that has died could hold its part of the budget for an hour.</summary>
+    private static readonly MinDataRate SlowestUpload = new(bytesPerSecond: 8192, gracePeriod: TimeSpan.FromSeconds(10));
 
     /// <summary>Reads a JSON body. For a wrong one, <paramref name="malformed"/> gets words that say where it is wrong.</summary>
     public static T? Parse<T>(ReadOnlySpan<byte> body, Func<string, ProblemException> malformed)
@@ -40,13 +45,21 @@ internal static class RequestBody
 
     /// <summary>
     /// The whole body. A body of more than <paramref name="limit"/> bytes is refused with status 413. The error calls it
-    /// <paramref name="name"/>.
+    /// <paramref name="name"/>. A write first waits for <see cref="BodyAdmission"/>.
     /// </summary>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, int limit, string name)
     {
         RequireWhole(request);
         if (request.ContentLength > limit)
             throw TooLarge($"{name} of {request.ContentLength} bytes");
+        var expected = request.ContentLength ?? limit;
+        var ticket = request.HttpContext.Features.Get<BodyAdmission.Ticket>();
+        if (ticket is not null)
+        {
+            await ticket.TakeAsync(expected, request.HttpContext.RequestAborted);
+            RequireProgress(request);
+        }
+
         // Try to read one byte more than allowed or announced, to notice a longer body.
         var (buffer, count) = (new byte[(int)(request.ContentLength ?? Math.Min(limit, FirstBytes)) + 1], 0);
         while (await request.Body.ReadAsync(buffer.AsMemory(count), request.HttpContext.RequestAborted) is > 0 and var read)
@@ -58,9 +71,17 @@ internal static class RequestBody
                 Array.Resize(ref buffer, (int)Math.Min(2L * count, limit + 1L));
         }
 
+        ticket?.Adjust(count - expected);
         return buffer.AsMemory(0, count);
 
         ProblemException TooLarge(string what) => new(Problem.TooLarge($"{what} is over the limit of {limit} bytes"));
+    }
+
+    // From HTTP/2 on, only a whole connection has a rate.
+    private static void RequireProgress(HttpRequest request)
+    {
+        if (HttpProtocol.IsHttp11(request.Protocol) && request.HttpContext.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
+            rate.MinDataRate = SlowestUpload;
     }
 
     /// <summary>

@@ -75,6 +75,8 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
             using var admission = guard.Admit(request, route, MayBeOpen);
             if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
                 size.MaxRequestBodySize = null;     // each route has its own limit
+            using var ticket = route.Right is Right.Write ? new BodyAdmission.Ticket(request.Get<BodyAdmission>()) : null;
+            context.Features.Set(ticket);
             await route.Handle(request);
         }
         catch (Exception) when (context.RequestAborted.IsCancellationRequested)

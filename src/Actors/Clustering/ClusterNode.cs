@@ -295,6 +295,7 @@ internal sealed class ClusterNode : IGroupHost
         Memory = disk.Memory,
         Damage = disk.Damage,
         Volume = disk.Volume,
+        RequestBudget = disk.Memory is null ? null : new RequestBudget(disk.Memory),
         Peers = _parts.Peers,
         Clock = _parts.Clock,
         Seed = _parts.Random.Next(),

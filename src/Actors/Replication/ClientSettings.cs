@@ -21,6 +21,9 @@ public sealed record ClientSettings
     /// <summary>Limits the growing time after which a request is sent again; null for the usual limit.</summary>
     internal Func<TimeSpan>? MaxRetransmit { get; init; }
 
+    /// <summary>The bytes for the calls of all clients of a node; null for no limit.</summary>
+    internal RequestBudget.Part? Budget { get; init; }
+
     internal const int MaxWindow = 1024;
 
     /// <summary>Checks every value.</summary>

@@ -42,6 +42,9 @@ public sealed record ReplicationEnvironment
     /// <summary>The memory of the node; null when only the settings of the groups limit it.</summary>
     internal Storage.MemoryBudget? Memory { get; init; }
 
+    /// <summary>Null when only the settings of the groups limit the requests.</summary>
+    internal RequestBudget? RequestBudget { get; init; }
+
     /// <summary>For one replica: its part of <see cref="Memory"/> at its start.</summary>
     internal Storage.GroupMemory MemoryShare { get; init; } = Storage.GroupMemory.Unlimited;
 

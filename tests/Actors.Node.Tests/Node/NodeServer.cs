@@ -46,6 +46,8 @@ public sealed class NodeServer : IAsyncDisposable
 
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
+    internal T Service<T>() where T : notnull => _app.Services.GetRequiredService<T>();
+
     public static async Task<NodeServer> StartAsync(string? token = null, string http = "", Action<HttpRequest>? onRequest = null)
     {
         var replication = new FakeReplication();

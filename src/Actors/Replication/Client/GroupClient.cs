@@ -32,6 +32,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private readonly ClientSettings _settings;
     private readonly RttEstimator _roundTrip;
     private readonly string _address;
+    private readonly RequestBudget.Account? _commandBudget;
+    private readonly RequestBudget.Account? _queryBudget;       // separate, so that too many writes leave room for reads
 
     /// <summary>For each kind of request. A read may be answered nearby while each write needs another region.</summary>
     private readonly ShortestRoundTrip[] _shortest = [.. Enum.GetValues<RequestKind>().Select(_ => new ShortestRoundTrip())];
@@ -77,6 +79,8 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         _peers = peers;
         _clock = clock;
         _settings = settings.Validated();
+        _commandBudget = settings.Budget?.Open(group);
+        _queryBudget = settings.Budget?.Open(group);
         _roundTrip = new RttEstimator(settings.MinRetransmit, initial: 5 * settings.MinRetransmit);
         _target = home.IsNone ? nodes[0] : home;
         _address = peers.AddressOf(Self);
@@ -173,9 +177,13 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             m.Complete(Nothing(Outcome.TooLarge, $"the command of {m.Command.Length} bytes is over the limit of {GroupSettings.MaxCommandBytesLimit}"));
         else if (_queue.Count >= _settings.MaxQueued)
             m.Complete(Nothing(Outcome.Overloaded, $"{_queue.Count} requests are waiting in this client already"));
+        else if (_commandBudget is { HasRoom: false } && !m.IsOperation)
+            m.Complete(Nothing(Outcome.Overloaded, RequestBudget.Refusal));
         else
         {
-            _queue.AddLast(new Call(m.IsOperation ? RequestKind.Operation : RequestKind.Command, m.Token, m.Command, Deadline(m.Timeout), m.Complete) { Trace = m.Trace });
+            var kind = m.IsOperation ? RequestKind.Operation : RequestKind.Command;
+            var complete = Charge(_commandBudget, m.Command, m.Complete);
+            _queue.AddLast(new Call(kind, m.Token, m.Command, Deadline(m.Timeout), complete) { Trace = m.Trace });
             PumpSoon();
         }
     }
@@ -203,13 +211,33 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             return;
         }
 
+        if (_queryBudget is { HasRoom: false })
+        {
+            m.Complete(Nothing(Outcome.Overloaded, RequestBudget.Refusal));
+            return;
+        }
+
         var kind = m.Mode switch
         {
             ReadMode.Stale or ReadMode.Near => RequestKind.StaleRead,
             ReadMode.Barrier => RequestKind.BarrierRead,
             _ => RequestKind.Read,
         };
-        BeginRead(kind, m.Content, Deadline(m.Timeout), m.Complete);
+        BeginRead(kind, m.Content, Deadline(m.Timeout), Charge(_queryBudget, m.Content, m.Complete));
+    }
+
+    /// <summary>Takes the bytes of a call, and returns a completion that releases them.</summary>
+    private static Action<GroupReply> Charge(RequestBudget.Account? budget, ReadOnlyMemory<byte> payload, Action<GroupReply> complete)
+    {
+        if (budget is null)
+            return complete;
+        var bytes = payload.Length + RequestBudget.Overhead;
+        budget.Take(bytes);
+        return reply =>
+        {
+            budget.Release(bytes);
+            complete(reply);
+        };
     }
 
     private void BeginRead(RequestKind kind, ReadOnlyMemory<byte> query, TimeSpan deadline, Action<GroupReply> complete)

@@ -167,6 +167,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case StatusRequest m when MachineFaultOf(m.Group) is { } fault: ReportFault(m, fault); break;
             case AskChanges m when _elsewhere.Contains(m.Group): _elsewhere.Answer(m); break;
             case ReplicationMessage m when _kept.Count > 0 && Keep(m.Group, m): break;
+            case Requests m when _replicas.TryGetValue(m.Group, out var replica): PassRequests(m, replica); break;
             case ReplicationMessage m when _replicas.TryGetValue(m.Group, out var replica): replica.Tell(m, ActorRefs.NoSender); break;
             case Requests m when _servers.TryGetValue(m.Group, out var server): server.Tell(m, ActorRefs.NoSender); break;
             case ReplicationMessage m when IsDeleted(m.Group): OnMessageForDeleted(m); break;
@@ -273,6 +274,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             : settings.Protocol is Protocol.Chain ? ChainReplica.Props(environment, settings, _writer)
             : DirectedPrimaryBackupReplica.Props(environment, settings, _writer);
         Context.Watch(_replicas[group] = Context.ActorOf(props.WithDispatcher(ActorsConfig.ReplicaDispatcher), ReplicaName(group)));
+        BoundMailbox(group);
     }
 
     private Incarnation IncarnationOf(GroupId group)
@@ -304,7 +306,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
     {
         var nodes = NodesFor(group);
         var home = _groups.ContainsKey(group) && Holds(group) && !_elsewhere.Contains(group) ? _environment.Node : default;
-        var props = GroupClient.Props(group, nodes.Nodes, home, _environment.Peers, _environment.Clock, _client);
+        var settings = _client with { Budget = _environment.RequestBudget?.Calls };
+        var props = GroupClient.Props(group, nodes.Nodes, home, _environment.Peers, _environment.Clock, settings);
         Context.Watch(_clients[group] = Context.ActorOf(props, $"c-{group}"));
         if (_environment.IsLarge || nodes.Nodes.Count > GroupClient.FewNodes)
             _clients[group].Tell(nodes);
@@ -331,6 +334,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 
     private void OnTerminated(IActorRef child)
     {
+        ReleaseMailbox(child);
         if (_clients.FirstOrDefault(c => c.Value.Equals(child)) is { Value: not null } client)
         {
             _failures.Remove(child.Path.Name, out var why);

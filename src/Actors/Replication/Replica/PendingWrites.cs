@@ -11,6 +11,9 @@ internal sealed class PendingWrites
     private readonly Queue<PendingWrite> _queue = new();
     private readonly HashSet<(LogPosition Session, long Sequence)> _commands = [];
 
+    /// <summary>Counts the bytes for the whole node; null for no such limit.</summary>
+    public RequestBudget.Account? Budget { get; set; }
+
     public int Count => _queue.Count;
 
     public long Bytes { get; private set; }
@@ -27,6 +30,7 @@ internal sealed class PendingWrites
     {
         _queue.Enqueue(write);
         Bytes += write.Bytes;
+        Budget?.Take(write.Bytes);
         Last = write.Index;
         if (isOrderedHere && write.Kind is not RequestKind.Register)
             _commands.Add((write.Session, write.Sequence));
@@ -42,6 +46,7 @@ internal sealed class PendingWrites
             return false;
         _queue.Dequeue();
         Bytes -= write.Bytes;
+        Budget?.Release(write.Bytes);
         _commands.Remove((write.Session, write.Sequence));
         return true;
     }
@@ -80,6 +85,7 @@ internal sealed class PendingWrites
 
     public void Clear()
     {
+        Budget?.ReleaseAll();
         _queue.Clear();
         _commands.Clear();
         (Bytes, Last) = (0, 0);

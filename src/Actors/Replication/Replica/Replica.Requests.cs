@@ -124,6 +124,8 @@ internal abstract partial class Replica
 
         if (_pending.Count >= _settings.MaxPendingEntries || _pending.Bytes >= _settings.MaxPendingBytes)
             return Refused(m, request, Outcome.Overloaded, $"{_pending.Count} entries of {_pending.Bytes} bytes are waiting for their commit already");
+        if (request.Kind is RequestKind.Command && _pending.Budget is { HasRoom: false })
+            return Refused(m, request, Outcome.Overloaded, RequestBudget.Refusal);
         if (!MayOrder)
             return WhyNotOrdered.Length == 0 ? null : Refused(m, request, Outcome.Unavailable, WhyNotOrdered);
         if (_lookAhead is { LacksTerms: true } && _applier.MayCallApplication(request))

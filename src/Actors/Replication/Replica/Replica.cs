@@ -99,6 +99,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _erasure = new Erasure(_keys, _applier);
         _growth = new DataGrowth(machine);
         _ignoresSpace = settings.IsLossy || GroupDescriptor.FromName(settings.Id).Kind is GroupKind.Metadata or GroupKind.Order;
+        _pending.Budget = environment.RequestBudget?.Uncommitted.Open(settings.Id);
         Use(environment.MemoryShare);
     }
 
@@ -128,6 +129,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         _keepAlive?.End();
         _watchers.CompleteAll();
+        _pending.Budget?.ReleaseAll();
         _traces.End();
         _meter.End();
         _checkPoint?.State.Dispose();
@@ -138,6 +140,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected sealed override void OnReceive(object message)
     {
+        message = CountedRequests.Unwrap(message);
         if (_isChangingOver)
             ChangingOver(message);
         else if ((message is Requests requests ? _repeatedReads.Filter(requests, Now) : message) is { } admitted)

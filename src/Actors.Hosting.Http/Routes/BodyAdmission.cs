@@ -1,0 +1,99 @@
+using Actors.Replication;
+
+namespace Actors.Hosting.Http;
+
+/// <summary>Decides when the body of a write may be read. Thread-safe.</summary>
+/// <remarks>A body without room waits unread, so TCP holds its sender back. After an instant refusal, it would be sent again.</remarks>
+/// <param name="readAhead">How many bytes the web server receives of a body that nobody reads.</param>
+internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimeProvider time)
+{
+    /// <summary>What a request, or a put in it, takes beside its bytes. So fewer are admitted than <c>client.max-queued</c>.</summary>
+    public const int Overhead = 2048;
+
+    /// <summary>Up to this length, a body may overdraw the budget by a quarter, and need not wait behind bulk writers.</summary>
+    public const int SmallBytes = 4096;
+
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private readonly LinkedList<Waiter> _waiters = [];
+    private long _admitted;
+    private long _waiting;
+
+    private async ValueTask<bool> TryTakeAsync(long bytes, CancellationToken cancellation)
+    {
+        LinkedListNode<Waiter> place;
+        lock (_gate)
+        {
+            var limit = bytes <= SmallBytes + Overhead ? budget.Bodies / 4 * 5 : budget.Bodies;
+            if (_admitted < limit)
+            {
+                _admitted += bytes;
+                return true;
+            }
+
+            if (_waiting >= budget.WaitingBodies)
+                return false;
+            place = _waiters.AddLast(new Waiter(bytes));
+            _waiting += Math.Min(bytes, readAhead);
+        }
+
+        var turn = place.Value.Turn.Task;
+        await turn.WaitAsync(LongestWait, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            if (!turn.IsCompleted)
+                Remove(place);
+            return turn.IsCompleted;
+        }
+    }
+
+    private void Add(long bytes)
+    {
+        lock (_gate)
+        {
+            _admitted += bytes;
+            while (_admitted < budget.Bodies && _waiters.First is { } first)
+            {
+                Remove(first);
+                _admitted += first.Value.Bytes;
+                first.Value.Turn.SetResult();
+            }
+        }
+    }
+
+    private void Remove(LinkedListNode<Waiter> place)
+    {
+        _waiters.Remove(place);
+        _waiting -= Math.Min(place.Value.Bytes, readAhead);
+    }
+
+    /// <summary>What one request holds until it is answered. It is a feature of the request.</summary>
+    internal sealed class Ticket(BodyAdmission admission) : IDisposable
+    {
+        private long _held;
+
+        /// <exception cref="ProblemException">There is no room for a body of this length.</exception>
+        public async ValueTask TakeAsync(long length, CancellationToken cancellation)
+        {
+            if (!await admission.TryTakeAsync(length + Overhead, cancellation))
+                throw new ProblemException(Problem.Of(Outcome.Overloaded, RequestBudget.Refusal));
+            _held += length + Overhead;
+        }
+
+        /// <summary>Takes more or less, when the body has shown what it needs. Only later requests wait for that.</summary>
+        public void Adjust(long bytes)
+        {
+            _held += bytes;
+            if (bytes != 0)
+                admission.Add(bytes);
+        }
+
+        public void Dispose() => Adjust(-_held);
+    }
+
+    private sealed record Waiter(long Bytes)
+    {
+        public TaskCompletionSource Turn { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

@@ -67,6 +67,9 @@ internal sealed class Call(RequestKind kind, ReadOnlyMemory<byte> token, ReadOnl
 
     public TimeSpan Deadline { get; } = deadline;
 
+    /// <summary>From then on, a command no longer waits for room in the client's window of bytes.</summary>
+    public TimeSpan SendBy { get; init; } = deadline;
+
     public Action<GroupReply> Complete { get; } = complete;
 
     /// <summary>The caller's span.</summary>

@@ -222,6 +222,7 @@ internal sealed partial class GroupClient
     {
         OnCallersRan();
         ResumePostponed();
+        RefuseLateCommands();
         _downloads.OnTick(Now, _roundTrip.Timeout);
         var expired = Outstanding().Concat(_queue).Where(c => c.Deadline <= Now).ToList();
         if (expired.Exists(HasFoundSilence))

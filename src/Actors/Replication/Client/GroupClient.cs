@@ -183,7 +183,9 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         {
             var kind = m.IsOperation ? RequestKind.Operation : RequestKind.Command;
             var complete = Charge(_commandBudget, m.Command, m.Complete);
-            _queue.AddLast(new Call(kind, m.Token, m.Command, Deadline(m.Timeout), complete) { Trace = m.Trace });
+            var deadline = Deadline(m.Timeout);
+            var sendBy = m.IsOperation ? deadline : deadline - ((m.Timeout ?? _settings.RequestTimeout) / 2);
+            _queue.AddLast(new Call(kind, m.Token, m.Command, deadline, complete) { Trace = m.Trace, SendBy = sendBy });
             PumpSoon();
         }
     }
@@ -224,20 +226,6 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
             _ => RequestKind.Read,
         };
         BeginRead(kind, m.Content, Deadline(m.Timeout), Charge(_queryBudget, m.Content, m.Complete));
-    }
-
-    /// <summary>Takes the bytes of a call, and returns a completion that releases them.</summary>
-    private static Action<GroupReply> Charge(RequestBudget.Account? budget, ReadOnlyMemory<byte> payload, Action<GroupReply> complete)
-    {
-        if (budget is null)
-            return complete;
-        var bytes = payload.Length + RequestBudget.Overhead;
-        budget.Take(bytes);
-        return reply =>
-        {
-            budget.Release(bytes);
-            complete(reply);
-        };
     }
 
     private void BeginRead(RequestKind kind, ReadOnlyMemory<byte> query, TimeSpan deadline, Action<GroupReply> complete)
@@ -303,7 +291,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void NumberQueued()
     {
         var end = Lowest(_session) + _settings.Window;
-        while (_queue.First is { } first && _nextSequence < end)
+        while (_queue.First is { } first && _nextSequence < end && !IsWindowFull)
         {
             _queue.RemoveFirst();
             var call = first.Value;
@@ -329,7 +317,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
             var items = new Request[to - from];
             List<Traced>? traces = null;
-            var (now, timeout) = (Now, RetransmitAfter);
+            var (now, timeout) = (Now, RetransmitAfter + TransferTime);
             _number++;
             for (var i = 0; i < items.Length; i++)
             {

@@ -9,6 +9,8 @@ internal sealed class NumberedCommands
 
     public int Count { get; private set; }
 
+    public long Bytes { get; private set; }
+
     public IEnumerable<Call> All => _sessions.SelectMany(session => session.All);
 
     /// <summary>Adds a command with the next number of its session.</summary>
@@ -18,6 +20,7 @@ internal sealed class NumberedCommands
             _sessions.Add(new InSession(call.Session, call.Sequence));
         _sessions[^1].Add(call);
         Count++;
+        Bytes += call.Bytes;
     }
 
     public Call? Find(LogPosition session, long sequence) => Of(session)?[sequence];
@@ -33,6 +36,7 @@ internal sealed class NumberedCommands
         if (session.IsEmpty)
             _sessions.Remove(session);
         Count--;
+        Bytes -= call.Bytes;
         return true;
     }
 

@@ -12,7 +12,7 @@ internal static class OverloadRun
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     /// <param name="PeakMiB">The most resident memory that a server has had so far.</param>
-    public sealed record Row(string System, int Clients, double PerSecond, int Refused, int Failed, long PeakMiB, long Epochs);
+    public sealed record Row(string System, int Clients, double PerSecond, int Refused, int Failed, long PeakMiB, long Epochs, double CpuMs);
 
     public static async Task<List<Row>> MeasureAsync(
         string name, LimpingPart part, LimpingRun.Options options, Report report, CancellationToken cancellation)
@@ -28,11 +28,14 @@ internal static class OverloadRun
         var rows = new List<Row>();
         foreach (var clients in options.Clients)
         {
+            var cpuBefore = CpuMs(system);
             var (perSecond, all) = await LoadAsync(writer, clients, TimeSpan.FromSeconds(options.Seconds), cancellation);
+            var cpuMs = (CpuMs(system) - cpuBefore) / Math.Max(1, all.Count(put => put is Outcome.Ok));
             var after = await system.WholeAsync(cancellation);
             rows.Add(new Row(
                 $"{name}, {writer.Name}", clients, perSecond, all.Count(put => put is Outcome.Overloaded),
-                all.Count(put => put is not (Outcome.Ok or Outcome.Overloaded)), system.Servers.Max(PeakMiB), after.Epoch - before.Epoch));
+                all.Count(put => put is not (Outcome.Ok or Outcome.Overloaded)), system.Servers.Max(PeakMiB), after.Epoch - before.Epoch,
+                cpuMs));
             Report.Progress($"{rows[^1]}");
             before = after;
         }
@@ -42,11 +45,11 @@ internal static class OverloadRun
 
     public static void Print(List<Row> rows, LimpingRun.Options options) => Report.Table(
         $"Each client writes {BulkWriter.Puts} values of {BulkWriter.ValueBytes:n0} bytes at a time, for {options.Seconds} s",
-        ["system", "clients", "puts/s", "÷ its best", "refused puts", "failed puts", "peak MiB of a server", "new epochs"],
+        ["system", "clients", "puts/s", "÷ its best", "refused puts", "failed puts", "peak MiB of a server", "new epochs", "server CPU ms/put"],
         rows.GroupBy(row => row.System).SelectMany(system => system.Select(r => new[]
         {
             r.System, $"{r.Clients}", $"{r.PerSecond:n0}", $"{r.PerSecond / system.Max(row => row.PerSecond):f2}",
-            $"{r.Refused:n0}", $"{r.Failed:n0}", $"{r.PeakMiB:n0}", $"{r.Epochs}",
+            $"{r.Refused:n0}", $"{r.Failed:n0}", $"{r.PeakMiB:n0}", $"{r.Epochs}", $"{r.CpuMs:f2}",
         })));
 
     // The last answers count too, with their time. Otherwise a system with a long queue would not get credit for its work.
@@ -69,6 +72,8 @@ internal static class OverloadRun
         var written = answers.Where(put => put.Outcome is Outcome.Ok && put.At >= Ramp).Select(put => put.At - Ramp).ToList();
         return (written.Count / written.Append(length).Max().TotalSeconds, [.. answers.Select(put => put.Outcome)]);
     }
+
+    private static double CpuMs(IElectsLeader system) => 1000 * system.Servers.Sum(server => ProcessCpu.Seconds(server.Pid));
 
     private static long PeakMiB(ServerProcess server)
     {

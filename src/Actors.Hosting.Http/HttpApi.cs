@@ -86,7 +86,11 @@ internal static class HttpApi
                 HostlessHealthChecks.Serve(listen);
             });
         });
-        builder.Services.Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadAheadBytes);
+        builder.Services.Configure<SocketTransportOptions>(sockets =>
+        {
+            sockets.MaxReadBufferSize = ReadAheadBytes;
+            sockets.WaitForDataBeforeAllocatingBuffer = false;      // saves a system call for each 4 KiB of a body
+        });
         if (FileDescriptors.AreLimited)
             builder.Services.AddSingleton<IConnectionListenerFactory, SparingListenerFactory>();
         builder.Services.AddSingleton(node).AddApiServices();

@@ -275,7 +275,7 @@ internal static class Program
         var known = Enum.GetValues<LimpingPart>().ToDictionary(part => part.ToString().ToLowerInvariant(), part => (LimpingPart?)part);
         var all = string.Join(',', known.Keys);
         var parts = List("--parts", $"What is measured: {all}", all, text => known.GetValueOrDefault(text));
-        var clients = Numbers("--clients", "Clients that send bulk writes", "4,16,500");
+        var clients = Numbers("--clients", "Clients that send bulk writes", "8,180,8");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 6);
         var settle = Number("--settle", "Seconds with slow disks before a measurement", 15, least: 0);
         var command = new Command("limping", "Writes with slow disks, and with too many clients")

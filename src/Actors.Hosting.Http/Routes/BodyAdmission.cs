@@ -11,9 +11,10 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
     public const int Overhead = 2048;
 
     /// <summary>Up to this length, a body may overdraw the budget by a quarter, and need not wait behind bulk writers.</summary>
-    public const int SmallBytes = 4096;
+    private const int SmallBytes = 4096;
 
-    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+    /// <summary>The server must read a refused body too. With a shorter wait, that takes the time of the admitted ones.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _waiters = [];

@@ -35,6 +35,24 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "A clone of the cluster saves into the same target; see 'actors status'" }
 
+      # Disks
+      - alert: ActorsStoreDamaged
+        expr: actors_store_damaged > 0
+        labels: { severity: critical }
+        annotations: { summary: "A file of {{ $labels.node }} is damaged; 'actors status' says what helps" }
+      - alert: ActorsDiskFills        # 15 % are left above the reserve, or less than half is free and lasts for less than 4 hours
+        expr: >
+          actors_store_volume_free_bytes - actors_store_volume_reserve_bytes < 0.15 * actors_store_volume_size_bytes
+          or (predict_linear(actors_store_volume_free_bytes[1h], 4 * 3600) < actors_store_volume_reserve_bytes
+          and actors_store_volume_free_bytes < 0.5 * actors_store_volume_size_bytes)
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The disk of {{ $labels.instance }} will soon be full: enlarge the volume, or delete data" }
+      - alert: ActorsDiskFull
+        expr: actors_store_volume_free_bytes < actors_store_volume_reserve_bytes
+        labels: { severity: critical }
+        annotations: { summary: "The disk of {{ $labels.instance }} has only its reserve left: enlarge the volume, or delete data" }
+
       # Service
       - alert: ActorsRestoreAwaited
         expr: max by (job) (actors_restore_awaited) > 0
@@ -51,12 +69,12 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "Group {{ $labels.group }} has no primary and no head" }
       - alert: ActorsGroupStuck
-        expr: max by (job, kind) (actors_cluster_stuck{kind=~"no-quorum|waiting|lost|disputed|state-machine"}) > 0
+        expr: max by (job, kind) (actors_cluster_stuck{kind=~"no-quorum|waiting|lost|disputed|state-machine|disk-full"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "{{ $value }} groups take no writes ({{ $labels.kind }}); 'actors status' says what helps" }
       - alert: ActorsClusterWaits
-        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed|state-machine|diverged"}) > 0
+        expr: max by (job, kind) (actors_cluster_stuck{kind!~"no-quorum|waiting|lost|disputed|state-machine|disk-full|diverged"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "The cluster does not get further ({{ $labels.kind }}); 'actors status' says what helps" }
@@ -139,7 +157,7 @@ groups:
       - alert: ActorsSlowDisk         # a third of election-timeout
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(actors_store_sync_duration_seconds_bucket[5m]))) > 0.1
         labels: { severity: warning }
-        annotations: { summary: "The disk of {{ $labels.instance }} is slow enough to cost elections" }
+        annotations: { summary: "The disk of {{ $labels.instance }} is slow; 'actors status' says what helps" }
       - alert: ActorsRefusedMessages
         expr: rate(actors_broadcast_refused_total[2m]) > 0.1 or rate(actors_delivery_refused_total[2m]) > 0.1
         for: 10m

@@ -22,12 +22,13 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     public Task DisposeAsync() => _page?.CloseAsync() ?? Task.CompletedTask;
 
     [SkippableFact]
-    public async Task A_node_is_shown_with_its_versions_and_no_level_waits_when_all_are_equal()
+    public async Task A_node_is_shown_with_its_disk_and_versions_and_no_level_waits_when_all_are_equal()
     {
         var page = await OpenAsync("orders");
         var versions = page.Locator("#node-list .versions").First;
         await Expect(versions).ToContainTextAsync("library 0.1.");
         await Expect(versions).ToContainTextAsync("application 0.1.");
+        await Expect(page.Locator("#node-list .disk").First).ToContainTextAsync("B free · sync ");
         await Expect(page.Locator("#level-waits")).ToBeEmptyAsync();
     }
 

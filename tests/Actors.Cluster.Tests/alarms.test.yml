@@ -184,3 +184,25 @@ tests:
       - { expr: *firing, eval_time: 19m, exp_samples: [&stalls { labels: '{alertname="ActorsProjectionStalls"}', value: 1 }] }
       - { expr: *firing, eval_time: 30m }
       - { expr: *firing, eval_time: 40m, exp_samples: [*stalls] }
+
+  - name: A disk that fills fast is seen hours before it is full
+    interval: 1m
+    input_series:
+      - { series: 'actors_store_volume_size_bytes{node="n1"}', values: '1000x500' }
+      - { series: 'actors_store_volume_reserve_bytes{node="n1"}', values: '100x500' }
+      - { series: 'actors_store_volume_free_bytes{node="n1"}', values: '1000-2x500' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 240m }
+      - { expr: *firing, eval_time: 260m, exp_samples: [&fills { labels: '{alertname="ActorsDiskFills"}', value: 1 }] }
+      - { expr: *firing, eval_time: 455m, exp_samples: [*fills, { labels: '{alertname="ActorsDiskFull"}', value: 1 }] }
+
+  - name: Little space is seen without growth, and damage at once
+    interval: 1m
+    input_series:
+      - { series: 'actors_store_volume_size_bytes{node="n1"}', values: '1000x20' }
+      - { series: 'actors_store_volume_reserve_bytes{node="n1"}', values: '100x20' }
+      - { series: 'actors_store_volume_free_bytes{node="n1"}', values: '240x20' }
+      - { series: 'actors_store_damaged{node="n1"}', values: '0x9 1x10' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 8m, exp_samples: [*fills] }
+      - { expr: *firing, eval_time: 11m, exp_samples: [*fills, { labels: '{alertname="ActorsStoreDamaged"}', value: 1 }] }

@@ -28,6 +28,8 @@ internal static class AlarmCauses
         return alarm.Name switch
         {
             "ActorsOutOfService" when isHit && fault.Kind == FaultKind.FullDisk => TimeSpan.Zero,
+            "ActorsDiskFull" when isHit && fault.Kind == FaultKind.FullDisk => TimeSpan.Zero,
+            "ActorsDiskFills" => TimeSpan.FromHours(1),     // the disks of the run are small
             "ActorsNoPrimary" or "ActorsReadsWithoutLease" or "ActorsMemberLags" => TimeSpan.Zero,
             "ActorsGroupStuck" => TimeSpan.FromSeconds(20),     // the age of the last examination
             "ActorsClusterWaits" when fault.Kind == FaultKind.Start => TimeSpan.FromMinutes(5),     // the root waits for all upgrades

@@ -64,6 +64,7 @@ internal sealed class GroupsElsewhere(ReplicationEnvironment environment, Func<G
         new(group, environment.Node, ReplicaRole.Outside, default, 0, 0, 0, default, [], [], environment.DiskFault, environment.Labels)
         {
             Space = environment.Volume?.Space,
+            SyncTime = environment.Syncs.At(environment.Clock.Elapsed)?.Median,
             Conditions = environment.DiskCondition,
             HighestLevel = environment.LevelKnown,
             HighestMachineLevel = machineOf(group).Level,

@@ -21,6 +21,7 @@ internal sealed class RetiredReplica(ReplicationEnvironment environment, GroupId
         return new(group, environment.Node, ReplicaRole.OutOfService, default, 0, 0, 0, default, [], [], line, environment.Labels)
         {
             Space = environment.Volume?.Space,
+            SyncTime = environment.Syncs.At(environment.Clock.Elapsed)?.Median,
             Conditions = environment.DiskCondition | cause,
             HighestLevel = environment.LevelKnown,
         };

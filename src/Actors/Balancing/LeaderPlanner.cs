@@ -25,7 +25,8 @@ internal sealed class LeaderPlanner
         var led = LoadOf(set.Settled);
         foreach (var group in set.Settled.OrderByDescending(group => led[group.Primary]))
         {
-            var target = group.Members.Except(group.Full).Where(node => set.IsUsable(node) && Improves(group, node, led))
+            var target = group.Members.Except([.. group.Full, .. group.Trailing])
+                .Where(node => set.IsUsable(node) && Improves(group, node, led))
                 .OrderBy(node => (led.GetValueOrDefault(node), _total.GetValueOrDefault(node))).FirstOrDefault();
             if (target.IsNone)
                 continue;

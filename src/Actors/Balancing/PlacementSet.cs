@@ -15,6 +15,9 @@ internal sealed record PlacedGroup(GroupId Id, NodeId Primary, IReadOnlyList<Nod
     /// <summary>The nodes that fetch its data, or were just asked to.</summary>
     public IReadOnlyList<NodeId> Learners { get; init; } = [];
 
+    /// <summary>The members that should not lead, because their disks are slow.</summary>
+    public IReadOnlyList<NodeId> Trailing { get; init; } = [];
+
     /// <summary>The nodes that run a program too old for the levels of the group.</summary>
     public IReadOnlyList<NodeId> Outdated { get; init; } = [];
 

@@ -74,6 +74,7 @@ internal sealed class Placer(Func<GroupId, GroupHandle> clientOf, TimeProvider t
         {
             EntriesPerSecond = leader.EntriesPerSecond,
             Learners = learners,
+            Trailing = leader.Trailing,
             Outdated = [.. outdated.Select(node => node.Node)],
             Full = full,
             RefusedAt = _refusals.GetValueOrDefault(id).At,

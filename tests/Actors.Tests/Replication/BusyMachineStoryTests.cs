@@ -45,6 +45,24 @@ public sealed class BusyMachineStoryTests
     }
 
     [Theory]
+    [InlineData(false, false, false)]
+    [InlineData(true, false, true)]
+    [InlineData(true, true, false)]
+    public void A_busy_chain_keeps_a_paused_member_unless_its_connection_has_closed(bool isBusy, bool closes, bool stays)
+    {
+        using var story = new Story(3, s => s with { Protocol = Protocol.Chain }).Begin();
+        var (epoch, paused) = (story.Epoch, story.Backup);
+        foreach (var node in story.Simulation.Nodes)
+            node.Clock.IsStarved = isBusy;
+        story.Simulation.Network.HasClosed = node => closes && node == paused;
+
+        story.Node(paused).Pause(Ms(2_500));
+        story.Ended(story.Put(story.Primary, "a", "1"));
+
+        Assert.Equal(stays, story.Epoch == epoch);
+    }
+
+    [Theory]
     [InlineData(true, 0, 400)]
     [InlineData(false, 1_000, 3_000)]
     public void Under_a_quota_only_a_closed_connection_shortens_the_wait_for_a_dead_primary(bool closes, int least, int most)

@@ -179,6 +179,18 @@ public sealed class ReplicationCodecTests
         });
 
     [Fact]
+    public void The_report_of_a_disk_comes_after_all_that_older_programs_read() =>
+        Gen.Select(Gen.Int.Positive, Gen.Bool, Gen.Bool, Gen.Bool).Sample((microseconds, isSlow, isFull, runsOnce) =>
+        {
+            var old = new Appended(Group, Epoch, Self, 8, 5) { LevelKnown = new(5, 1, runsOnce) };
+            var sent = old with { Disk = new Storage.DiskReport(TimeSpan.FromMicroseconds(microseconds), isSlow, isFull) };
+            var bytes = ReplicationCodec.Encode(sent);
+
+            Assert.Equal(sent, ReplicationCodec.Decode("a", bytes));
+            Assert.Equal(old, ReplicationCodec.Decode("a", bytes.AsMemory(0, bytes.Length - Storage.DiskReport.Bytes)));
+        });
+
+    [Fact]
     public void The_running_hash_comes_after_all_that_older_programs_read() =>
         Gen.Select(Gen.Long, Gen.Int[0, 2], Gen.Int[0, 2], Gen.Int[1, 3]).Sample((hash, seconds, mode, level) =>
         {

@@ -6,6 +6,14 @@ namespace Actors.Replication.Directed;
 /// <remarks>A member compares its disk with those of its followers. The first member follows nobody, so it also judges itself.</remarks>
 internal abstract partial class DirectedReplica
 {
+    /// <summary>A view has only one learner. A slow one must not keep that place from another node that is missing.</summary>
+    private bool LacksAnotherNode => _record!.View.Members.Count + 1 < _record.View.Nodes.Count;
+
+    private TimeSpan PatienceWith(Progress follower) => LacksAnotherNode ? ForDisks(SilenceLimit) : ForDiskOf(follower, SilenceLimit);
+
+    // A slow learner that is needed would never keep up with the other disks.
+    private TimeSpan PaceOf(Progress learner) => learner.Disk is { IsSlow: true } disk && disk.Sync > GroupSync ? disk.Sync : GroupSync;
+
     private void GoOnWithoutSlow()
     {
         if (!_serving || IsClosed || _talk.Awaited.Count > 0 || SlowMember() is not { IsNone: false } slow)
@@ -13,6 +21,15 @@ internal abstract partial class DirectedReplica
         var next = _record!.View.Without(slow);
         if (MayCarry([.. next.Members.Where(SeemsAlive)]))
             Propose(next);
+    }
+
+    // The first report of a learner's disk waits for that disk. Without a sign of life, it would be dropped and taken in without end.
+    private void AskForPatience()
+    {
+        var answersLate = _role is ReplicaRole.Learner && !AllIsSaved && ForDisks(_settings.KickAfter) > _settings.KickAfter;
+        var allKnowBusy = _applier.Level >= GroupLevel.RunOnce;
+        if (answersLate && allKnowBusy && !DiskStalls && !LacksAnotherNode)
+            Send(Source, new Busy(_settings.Id, Epoch, Id));
     }
 
     private MemberId SlowMember()
@@ -31,7 +48,6 @@ internal abstract partial class DirectedReplica
         return default;
     }
 
-    // A view has only one learner. The slow node must not take that place from another node that is missing.
     private bool MayCarry(IReadOnlyList<MemberId> members) =>
         members.Count >= Math.Max(_record!.MinInView, _record.View.Nodes.Count - 1) && SufficeForWrites(members);
 

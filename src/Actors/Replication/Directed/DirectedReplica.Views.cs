@@ -245,13 +245,14 @@ internal abstract partial class DirectedReplica
         if (DiskStalls)
             _stalledAt = Now;
         Beat();
+        AskForPatience();
         if (_serving)
         {
             if (IsHead)
                 Invite(_record!.View);
             GoOnWithoutSilent();
-            GoOnWithoutSlow();
             TellThoseGivenUp();
+            GoOnWithoutSlow();
             GoOnWithoutExhausted();
         }
         else if (_role is ReplicaRole.Sealed && !IsWedged)
@@ -277,8 +278,8 @@ internal abstract partial class DirectedReplica
         : SilentFollower;
 
     protected bool IsSilent(Progress of) =>
-        SilenceSince(of.HeardAt) >= (SeemsGone(of.Id) ? Limit(of.Id) : ForDiskOf(of, SilenceLimit))
-        || (of.OwesSince < Now && Now - of.OwesSince >= ForDiskOf(of, SilenceLimit));
+        SilenceSince(of.HeardAt) >= (SeemsGone(of.Id) ? Limit(of.Id) : PatienceWith(of))
+        || (of.OwesSince < Now && Now - of.OwesSince >= PatienceWith(of));
 
     /// <summary>Proposes a view without the members that have not joined the present one, if the others have waited for them long enough.</summary>
     private void GoOnWithoutAbsent()
@@ -307,11 +308,9 @@ internal abstract partial class DirectedReplica
     /// <summary>Proposes that the learner behind this replica becomes a member, when the learner keeps up with the commits.</summary>
     protected override void PromoteIfCaughtUp(Progress learner)
     {
-        if (StaysOut(learner))
+        if (!_serving || !_record!.View.Learners.Contains(learner.Id) || StaysOut(learner) || StaysLearner(learner))
             return;
-        if (!_serving || !_record!.View.Learners.Contains(learner.Id) || StaysLearner(learner))
-            return;
-        if (learner.KeepsUp(_commit, _settings, Now, GroupSync) && !learner.LacksState)
+        if (learner.KeepsUp(_commit, _settings, Now, PaceOf(learner)) && !learner.LacksState)
             Propose(_record.View.WithPromoted(learner.Id));
     }
 

@@ -3,7 +3,7 @@ using Actors.Timing;
 
 namespace Actors.Replication;
 
-/// <summary>Replica → the others: it is alive, and works on a large change. This delays time-outs, and promises nothing.</summary>
+/// <summary>Replica → the others: a large change or a slow disk keeps it busy. This delays time-outs, and promises nothing.</summary>
 internal sealed record Busy(GroupId Group, Epoch Epoch, MemberId From) : ReplicaMessage(Group, Epoch, From);
 
 /// <summary>Sends signs of life from another thread, while work keeps a replica from its heartbeats.</summary>

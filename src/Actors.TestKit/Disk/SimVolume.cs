@@ -7,7 +7,7 @@ namespace Actors.TestKit;
 /// <summary>Gives the disk of a node with replicas a size, which its rows fill. Without this, a simulated disk has no end.</summary>
 internal sealed class SimVolume
 {
-    public const long Reserve = 256 << 10;
+    public const long Reserve = 2 << 20;
 
     private readonly Simulation _simulation;
     private readonly SimNode _node;

@@ -48,15 +48,17 @@ internal sealed class SpaceSwarm(Simulation simulation, SimGroup group, KeyValue
         return run with { Sometimes = run.Sometimes.Where(seen => seen.Value > 0).ToDictionary() };
     }
 
+    // As on a real node, the data on its way to a disk must be far less than the reserve.
     private static GroupSettings DrawSettings(SeededRandom random)
     {
         var settings = new GroupSettings
         {
             Id = new GroupId("swarm"),
             InitialMembers = [.. Enumerable.Range(1, random.Chance(0.8) ? 3 : 5).Select(i => new NodeId($"n{i}"))],
-            StateFlushInterval = TimeSpan.FromMilliseconds(1 + random.Next(200)),
-            LogLimitBytes = 10_000 + random.Next(30_000),
-            TransferChunkBytes = 2_000,
+            StateFlushInterval = TimeSpan.FromMilliseconds(1 + random.Next(5)),
+            LogLimitBytes = 80_000 + random.Next(240_000),
+            TransferChunkBytes = 16_000,
+            WindowBytes = GroupSettings.MaxCommandBytesLimit,
             EventsKept = 4,
             StateMachine = () => new KeyValueMachine(),
         };

@@ -6,7 +6,7 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class FullDiskStoryTests
 {
-    private static readonly string Value = new('x', 4_000);
+    private static readonly string Value = new('x', 32_000);
 
     public static TheoryData<string> Modes => ["all", "majority", "chain", "directed"];
 
@@ -127,7 +127,7 @@ public sealed class FullDiskStoryTests
         Protocol = mode is "chain" ? Protocol.Chain : Protocol.PrimaryBackup,
         Commit = mode is "majority" ? CommitRule.Majority : CommitRule.All,
         Authority = mode is "chain" or "directed" ? ViewAuthority.Directory : ViewAuthority.Self,
-        LogLimitBytes = 20_000,
+        LogLimitBytes = 160_000,
         EventsKept = 1,
     }).Begin();
 

@@ -65,6 +65,25 @@ internal sealed class Database : SafeHandle
             Native.Instance.rocksdb_flush_cf(handle, FlushOptions.Handle, table.Handle);
     }
 
+    /// <summary>The size of the two upper levels of the state, which one compaction may write again. 0 after the close.</summary>
+    /// <remarks>No option bounds it: while writes outrun the compactions, the second level grows far beyond its target.</remarks>
+    public long CompactionBytes()
+    {
+        try
+        {
+            using var use = new Use(this);
+            var second = _db.GetProperty("rocksdb.base-level", this[Table.State]);
+            var levels = _db.GetProperty("rocksdb.levelstats", this[Table.State]).Split('\n')
+                .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));       // level, files, MiB
+            return levels.Where(row => row is [var level, _, _] && (level == "0" || level == second))
+                .Sum(row => long.Parse(row[2], CultureInfo.InvariantCulture) << 20);
+        }
+        catch (ObjectDisposedException)
+        {
+            return 0;
+        }
+    }
+
     /// <summary>The number of the last write.</summary>
     public ulong Sequence => Using(() => Native.Instance.rocksdb_get_latest_sequence_number(handle));
 

@@ -41,6 +41,7 @@ public sealed class RocksDbStore : IStore
         }
 
         var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: _files is null, memory, Volume.Space?.Reserve);
+        Volume.CompactionBytes = tables.Database.CompactionBytes;
         _reclaimer = new Reclaimer(tables);
         try
         {

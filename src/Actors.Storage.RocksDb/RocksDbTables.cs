@@ -143,7 +143,7 @@ internal sealed class RocksDbTables : ITables
 
     private static RocksDb Open(string path, bool create, MemoryBudget memory, long? reserve)
     {
-        // A compaction writes up to about three times this size before it deletes a file. That must fit into half of the reserve.
+        // A usual compaction writes up to three times this size before it deletes a file. That must fit into half of the reserve.
         var firstLevel = Math.Clamp((ulong)(reserve ?? long.MaxValue) / 8, 4 * MiB, 64 * MiB);
         var writeBuffer = Math.Min(firstLevel / 4, (ulong)memory.WriteBuffers / 4);       // two large tables have two buffers each
         var options = new DbOptions()

@@ -35,6 +35,9 @@ internal sealed class Volume
         Measure();
     }
 
+    /// <summary>The free space that the next compaction needs. Under heavy writes, that can be more than the reserve.</summary>
+    public Func<long> CompactionBytes { get; set; } = () => 0;
+
     /// <summary>Null until a measurement succeeds.</summary>
     public VolumeSpace? Space => _last.Space;
 
@@ -57,7 +60,10 @@ internal sealed class Volume
         if (_measure() is not (var free, > 0 and var total))
             return;
         var space = new VolumeSpace(free, total, _reserve > 0 ? _reserve : DefaultReserve(total));
-        _last = new Reading(space, LevelAt((double)free / space.Reserve));
+        var level = LevelAt((double)free / space.Reserve);
+        if (level < SpaceLevel.Full && free - CompactionBytes() < space.Reserve / 2)
+            level = SpaceLevel.Full;
+        _last = new Reading(space, level);
     }
 
     // A level ends later than it begins, because the files grow and shrink all the time.

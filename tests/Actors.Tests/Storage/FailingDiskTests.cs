@@ -51,6 +51,7 @@ public sealed class FailingDiskTests : IDisposable
 
         Assert.Equal(200 * MiB, store.Volume.Space!.Value.Total);
         Assert.InRange(store.LogBytes, 1, 48 * MiB);
+        Assert.InRange(store.Volume.CompactionBytes(), 6 * MiB, 200 * MiB);
     }
 
     [SkippableFact]

@@ -28,6 +28,16 @@ public sealed class VolumeTests
         Assert.Equal("Ample Scarce Full Exhausted Exhausted Full Full Scarce Scarce Ample", string.Join(' ', levels));
     }
 
+    [Theory]
+    [InlineData(450, false)]
+    [InlineData(451, true)]
+    public void A_volume_is_full_while_a_compaction_needs_its_space(long compaction, bool isFull)
+    {
+        var volume = new Volume(() => (500, 1_000), reserve: 100) { CompactionBytes = () => compaction };
+        volume.Measure();
+        Assert.Equal(isFull ? SpaceLevel.Full : SpaceLevel.Ample, volume.Level);
+    }
+
     [Fact]
     public void A_file_system_that_reports_no_size_is_never_full() => Assert.Equal(SpaceLevel.Ample, new Volume(() => (0, 0)).Level);
 

@@ -21,6 +21,9 @@ internal sealed class Volume
     /// <summary>Two segments of the write-ahead log.</summary>
     public const long LeastReserve = 32 << 20;
 
+    /// <summary>The free part of the reserve at which <see cref="SpaceLevel.Exhausted"/> ends.</summary>
+    public const double ExhaustedUntil = 0.75;
+
     private readonly Func<(long Free, long Total)?> _measure;
     private readonly long _reserve;
     private readonly Lock _measuring = new();
@@ -69,7 +72,7 @@ internal sealed class Volume
     // A level ends later than it begins, because the files grow and shrink all the time.
     private SpaceLevel LevelAt(double freeReserves) => (freeReserves, Level) switch
     {
-        ( < 0.5, _) or ( < 0.75, SpaceLevel.Exhausted) => SpaceLevel.Exhausted,
+        ( < 0.5, _) or ( < ExhaustedUntil, SpaceLevel.Exhausted) => SpaceLevel.Exhausted,
         ( < 1, _) or ( < 1.125, >= SpaceLevel.Full) => SpaceLevel.Full,
         ( < 2, _) or ( < 3, >= SpaceLevel.Scarce) => SpaceLevel.Scarce,
         _ => SpaceLevel.Ample,

@@ -70,6 +70,17 @@ public sealed class FullDiskClusterTests : DiaryStory
         Assert.Contains(spare, Leader("orders").Members);
     }
 
+    [Theory]
+    [InlineData(0.9, 1)]
+    [InlineData(0.4, 0)]
+    public void A_member_without_space_to_catch_up_is_no_spare(double reserves, int survives)
+    {
+        Begin(SimSettings.Of(3).WithCopies("orders", group => group with { Commit = CommitRule.Majority }));
+        LeaveFree(reserves, "n3");
+
+        Assert.Equal(survives, Cluster.Await(Admin.ExamineAsync(new GroupId("orders"))).Weakest!.Survives);
+    }
+
     private void LeaveFree(double reserves, params string[] nodes)
     {
         foreach (var node in nodes)

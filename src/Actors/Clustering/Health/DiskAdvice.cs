@@ -22,6 +22,10 @@ internal static class DiskAdvice
 
     public static bool IsSlow(ReplicaStatus replica) => replica.HasAny(ReplicaCondition.DiskSlow) || replica.SyncTime > SlowSync;
 
+    /// <summary>True for a member that is no spare, because it may have too little space to catch up.</summary>
+    public static bool MayBeExhausted(ReplicaStatus replica) =>
+        replica.Space is { } space && space.Free < space.Reserve * Storage.Volume.ExhaustedUntil;
+
     /// <summary>True for a replica that has its data, and only needs its disk to work again.</summary>
     public static bool WaitsForDisk(ReplicaStatus replica) =>
         replica.Role is not ReplicaRole.Outside && !replica.HasAny(ReplicaCondition.DiskDamaged)

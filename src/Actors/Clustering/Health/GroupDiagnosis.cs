@@ -62,7 +62,9 @@ internal sealed class GroupDiagnosis
 
     private int Live => Members.Count - _missing.Count;
 
-    private int Undamaged => Live - Members.Except(_missing).Intersect(NodesWith(ReplicaCondition.DiskDamaged)).Count();
+    private int Undamaged => Live - Members.Except(_missing).Intersect(NodesWith(ReplicaCondition.DiskDamaged).Union(Exhausted)).Count();
+
+    private IEnumerable<NodeId> Exhausted => _answers.Where(DiskAdvice.MayBeExhausted).Select(replica => replica.Node);
 
     // After an accepted loss, a group that decides itself serves with fewer members than min-in-view.
     private int Needed => IsDirected

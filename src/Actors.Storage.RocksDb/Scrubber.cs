@@ -20,6 +20,7 @@ internal sealed class Scrubber : IDisposable
     private readonly Lock _gate = new();
     private readonly Timer _timer;
     private IEnumerator<int>? _pass;
+    private bool _wasUnreadable;        // in the last pass; storage on a network may fail for a moment
     private bool _isDisposed;
 
     /// <param name="tables">The table files.</param>
@@ -61,8 +62,11 @@ internal sealed class Scrubber : IDisposable
     private void OnTimer()
     {
         using var gate = _gate.EnterScope();
-        if (!_isDisposed)
-            _timer.Change(Step() ? BetweenSteps : BetweenPasses, Timeout.InfiniteTimeSpan);
+        if (_isDisposed)
+            return;
+        var continues = Step();
+        var nextPass = _wasUnreadable ? AfterStart : BetweenPasses;
+        _timer.Change(continues ? BetweenSteps : nextPass, Timeout.InfiniteTimeSpan);
     }
 
     private bool Advance(IEnumerator<int> pass)
@@ -71,8 +75,10 @@ internal sealed class Scrubber : IDisposable
         {
             for (long bytes = 0; bytes < StepBytes; bytes += pass.Current + RowBytes)
             {
-                if (!pass.MoveNext())
-                    return false;
+                if (pass.MoveNext())
+                    continue;
+                _wasUnreadable = false;
+                return false;
             }
 
             return true;
@@ -80,8 +86,9 @@ internal sealed class Scrubber : IDisposable
         catch (Exception e) when (e is StoreFailedException or IOException or OutOfMemoryException)
         {
             // A lack of memory or of file handles only ends this pass.
-            if (e is StoreFailedException { IsDamage: true } || IsUnreadable(e))
+            if (e is StoreFailedException { IsDamage: true } || (_wasUnreadable && IsUnreadable(e)))
                 _damage.Add(e.Message);
+            _wasUnreadable = IsUnreadable(e);
             return false;
         }
     }

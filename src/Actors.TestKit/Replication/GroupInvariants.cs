@@ -326,7 +326,8 @@ internal sealed class GroupInvariants
             return;
         var sync = new TimeSpan(Math.Max(_reportedSyncs.GetValueOrDefault(epoch), node.Disk.LatestSync.Ticks));
         var patience = Storage.SyncTimes.Stretch(_settings.KickAfter, sync * (1 + SwarmScenarios.ClockDrift(_settings)));
-        var (waits, limit) = (_simulation.Now - began, (patience * 1.05 + 2 * _settings.HeartbeatInterval) / (1 - SwarmScenarios.ClockDrift(_settings)));
+        var waits = _simulation.Now - began;
+        var limit = (patience * 1.05 + 2 * _settings.HeartbeatInterval) / (1 - SwarmScenarios.ClockDrift(_settings));
         Require(waits <= limit || _simulation.Now <= _blockedUntil.GetValueOrDefault(sender.Node), "Stalled Disks Fall Silent", $"{sender} still sends entries, although its disk has been busy with one sync for {waits.TotalMilliseconds} ms");
     }
 

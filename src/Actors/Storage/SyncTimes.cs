@@ -17,6 +17,7 @@ internal sealed class SyncTimes
 
     public static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan NeverSlow = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan FirstProbation = TimeSpan.FromSeconds(10);
@@ -54,6 +55,8 @@ internal sealed class SyncTimes
     /// <param name="isStarved">True when the process lacks processor time, so that the disk may not be the cause.</param>
     public void Add(TimeSpan took, long bytes, TimeSpan now, bool isStarved = false)
     {
+        if (now - took - _endedAt > Memory)
+            Array.Clear(_latest);
         _latest[_count % Latest] = took.Ticks;
         _window[_count++ % Window] = Max(took / 100, took - TimeSpan.FromSeconds(bytes / BytesPerSecond)).Ticks;
         var median = Median();

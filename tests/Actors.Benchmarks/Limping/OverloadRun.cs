@@ -12,7 +12,8 @@ internal static class OverloadRun
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     /// <param name="PeakMiB">The most resident memory that a server has had so far.</param>
-    public sealed record Row(string System, int Clients, double PerSecond, int Refused, int Failed, long PeakMiB, long Epochs, double CpuMs);
+    public sealed record Row(
+        string System, int Clients, double PerSecond, int Refused, int Failed, long PeakMiB, long Epochs, double CpuMs);
 
     public static async Task<List<Row>> MeasureAsync(
         string name, LimpingPart part, LimpingRun.Options options, Report report, CancellationToken cancellation)
@@ -45,7 +46,7 @@ internal static class OverloadRun
 
     public static void Print(List<Row> rows, LimpingRun.Options options) => Report.Table(
         $"Each client writes {BulkWriter.Puts} values of {BulkWriter.ValueBytes:n0} bytes at a time, for {options.Seconds} s",
-        ["system", "clients", "puts/s", "÷ its best", "refused puts", "failed puts", "peak MiB of a server", "new epochs", "server CPU ms/put"],
+        ["system", "clients", "puts/s", "÷ its best", "refused puts", "failed puts", "peak MiB of a server", "new epochs", "CPU ms/put"],
         rows.GroupBy(row => row.System).SelectMany(system => system.Select(r => new[]
         {
             r.System, $"{r.Clients}", $"{r.PerSecond:n0}", $"{r.PerSecond / system.Max(row => row.PerSecond):f2}",

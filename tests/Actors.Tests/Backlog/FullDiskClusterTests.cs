@@ -1,5 +1,4 @@
 using Actors.Membership;
-using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;

@@ -71,6 +71,19 @@ public sealed class DiskAdviceTests
             line => Assert.StartsWith("writes of stock do not wait for n3", line));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_member_that_is_full_or_trails_far_behind_is_no_spare(bool isFull)
+    {
+        var behind = isFull
+            ? N3 with { Conditions = ReplicaCondition.DiskFull, Space = new(Free: 10, Total: 1_000, Reserve: 100) }
+            : N3 with { Conditions = ReplicaCondition.DiskSlow };
+
+        Assert.Equal(0, Diagnose(N1 with { CommitIndex = isFull ? 9 : 9_000 }, N2, behind).Health!.Survives);
+        Assert.False(Diagnose(N1, N2 with { Conditions = ReplicaCondition.DiskDamaged }, behind).HasEnoughGoodDisks);
+    }
+
     [Fact]
     public void An_election_on_slow_disks_is_not_blamed_on_the_network()
     {
@@ -145,7 +158,14 @@ public sealed class DiskAdviceTests
         };
 
     private static ReplicaStatus Full(ReplicaStatus replica) =>
-        replica with { Role = ReplicaRole.OutOfService, Epoch = default, Members = [], LastIndex = 0, Conditions = ReplicaCondition.DiskFull };
+        replica with
+        {
+            Role = ReplicaRole.OutOfService,
+            Epoch = default,
+            Members = [],
+            LastIndex = 0,
+            Conditions = ReplicaCondition.DiskFull,
+        };
 
     private static GroupDiagnosis Diagnose(params ReplicaStatus[] answers) => new(Majority.Groups[0], null, answers, false);
 }

@@ -167,7 +167,7 @@ public sealed class GroupClientTests
     [InlineData(61, true, 5)]
     public void Writes_gather_in_spite_of_slow_answers_until_none_was_fast_for_a_minute(int slowSeconds, bool hasFastReads, int messages)
     {
-        using var story = new Story(3).Begin();
+        using var story = new Story(3, s => s with { WaitForSlowDisks = true }).Begin();
         var (at, sent) = (story.Backup, 0);
         story.Ended(story.Increment(at, "n"));
         for (var end = story.Simulation.Now + TestActors.Seconds(slowSeconds); story.Simulation.Now < end;)

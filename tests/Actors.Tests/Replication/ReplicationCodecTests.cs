@@ -180,10 +180,10 @@ public sealed class ReplicationCodecTests
 
     [Fact]
     public void The_report_of_a_disk_comes_after_all_that_older_programs_read() =>
-        Gen.Select(Gen.Int.Positive, Gen.Bool, Gen.Bool, Gen.Bool).Sample((microseconds, isSlow, isFull, runsOnce) =>
+        Gen.Select(Gen.Int.Positive, Gen.Bool, Gen.Bool).Sample((microseconds, isSlow, runsOnce) =>
         {
             var old = new Appended(Group, Epoch, Self, 8, 5) { LevelKnown = new(5, 1, runsOnce) };
-            var sent = old with { Disk = new Storage.DiskReport(TimeSpan.FromMicroseconds(microseconds), isSlow, isFull) };
+            var sent = old with { Disk = new Storage.DiskReport(TimeSpan.FromMicroseconds(microseconds), isSlow) };
             var bytes = ReplicationCodec.Encode(sent);
 
             Assert.Equal(sent, ReplicationCodec.Decode("a", bytes));

@@ -31,7 +31,8 @@ public sealed class SlowMemberStoryTests
     [InlineData(Protocol.Chain, true)]
     public void A_node_with_a_slower_disk_becomes_a_member_again_although_the_writes_never_pause(Protocol protocol, bool isDirected)
     {
-        using var story = new Story(3, s => isDirected ? s with { Protocol = protocol, Authority = ViewAuthority.Directory } : s).Begin();
+        var authority = isDirected ? ViewAuthority.Directory : ViewAuthority.Self;
+        using var story = new Story(3, s => s with { Protocol = protocol, Authority = authority, WaitForSlowDisks = true }).Begin();
         var slow = story.Backup;
         var cut = story.Simulation.Network.Isolate(slow);
         Write(story, Seconds(4));

@@ -9,8 +9,8 @@ internal static class DiskAdvice
     /// <summary>With any of these, a member makes no progress.</summary>
     public const ReplicaCondition Halted = ReplicaCondition.DiskStalls | ReplicaCondition.DiskStuck;
 
-    /// <summary>With any of these, a member is no spare.</summary>
-    public const ReplicaCondition Bad = Halted | ReplicaCondition.DiskDamaged;
+    /// <summary>With any of these, a member may stop when those with good disks are enough.</summary>
+    public const ReplicaCondition Bad = Halted | ReplicaCondition.DiskDamaged | ReplicaCondition.DiskFull | ReplicaCondition.DiskSlow;
 
     public const string MakeSpace = "enlarge the volume, or delete data with 'actors delete'";
 
@@ -48,10 +48,13 @@ internal static class DiskAdvice
         var replace = $"start a new node, and run 'actors nodes decommission {node}'";
         if (Has(ReplicaCondition.DiskDamaged))
         {
+            var wayBack = replicas.Exists(replica => replica.Role is ReplicaRole.OutOfService)
+                ? "; but if a group is stuck without it, delete store/damaged in its data folder and restart it"
+                : "";
             yield return replicas.TrueForAll(replica => replica.Role is ReplicaRole.Outside or ReplicaRole.OutOfService)
-                ? $"{disk} has a damaged file: stop {node}, run 'actors repair --config FILE' there, and start it; "
-                    + "but if a group is stuck without it, delete store/damaged in its data folder and restart it"
-                : $"{disk} has a damaged file, and {node} serves until its groups can do without it: start missing nodes, or {replace}";
+                ? $"{disk} has a damaged file: stop {node}, run 'actors repair --config FILE' there, and start it{wayBack}"
+                : $"{disk} has a damaged file, and {node} serves until its groups can do without it: start missing nodes, or {replace}"
+                    + wayBack;
             yield break;
         }
 

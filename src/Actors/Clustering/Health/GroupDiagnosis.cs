@@ -32,10 +32,11 @@ internal sealed class GroupDiagnosis
     /// <summary>Null until the group has begun.</summary>
     public GroupHealth? Health => Trouble?.Kind is TroubleKind.NotBegun
         ? null
-        : new GroupHealth(Name, Trouble is null ? Math.Max(0, Undamaged - Needed) : -1, Copies);
+        : new GroupHealth(Name, Trouble is null ? Math.Max(0, Working.Count(IsSpare) - Needed) : -1, Copies);
 
     /// <summary>True when the members with good disks can serve alone, and are more than one copy.</summary>
-    public bool HasEnoughGoodDisks => Trouble is null && Undamaged >= Math.Max(2, Needed);
+    public bool HasEnoughGoodDisks =>
+        Trouble is null && Working.Count(replica => !replica.HasAny(DiskAdvice.Bad)) >= Math.Max(2, Needed);
 
     /// <summary>Null unless the group serves, but refuses more data.</summary>
     public Trouble? LackOfSpace
@@ -62,9 +63,7 @@ internal sealed class GroupDiagnosis
 
     private int Live => Members.Count - _missing.Count;
 
-    private int Undamaged => Live - Members.Except(_missing).Intersect(NodesWith(ReplicaCondition.DiskDamaged).Union(Exhausted)).Count();
-
-    private IEnumerable<NodeId> Exhausted => _answers.Where(DiskAdvice.MayBeExhausted).Select(replica => replica.Node);
+    private IEnumerable<ReplicaStatus> Working => _answers.Where(Votes).IntersectBy(Members, replica => replica.Node);
 
     // After an accepted loss, a group that decides itself serves with fewer members than min-in-view.
     private int Needed => IsDirected
@@ -87,6 +86,12 @@ internal sealed class GroupDiagnosis
         && replica.Role is not (ReplicaRole.Joining or ReplicaRole.Learner or ReplicaRole.OutOfService or ReplicaRole.Outside);
 
     private static string Names(IEnumerable<NodeId> nodes) => string.Join(", ", nodes.Order());
+
+    private bool IsSpare(ReplicaStatus member)
+    {
+        var isFarBehind = member.HasAny(ReplicaCondition.DiskSlow) && _newest!.CommitIndex - member.LastIndex > _settings.MaxLagEntries;
+        return !DiskAdvice.MayBeExhausted(member) && !isFarBehind && !member.HasAny(ReplicaCondition.DiskDamaged);
+    }
 
     private IEnumerable<NodeId> NodesWith(ReplicaCondition condition) =>
         _answers.Where(replica => replica.HasAny(condition)).Select(replica => replica.Node);

@@ -56,7 +56,6 @@ internal sealed class NodeProbes(ILocalGroups self, Examination examination, Loc
         var report = await examination.RunAsync(null).ConfigureAwait(false);
         var own = report.Replicas.Where(replica => replica.Node == self.Id && IsMember(replica))
             .Where(replica => !(replica.HasAny(DiskAdvice.Bad) && report.WithEnoughGoodDisks.Contains(replica.Group)))
-            .Where(replica => !(DiskAdvice.MayBeExhausted(replica) && report.WithEnoughGoodDisks.Contains(replica.Group)))
             .Select(replica => replica.Group);
         return
         [

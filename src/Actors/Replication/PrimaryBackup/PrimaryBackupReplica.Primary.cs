@@ -135,7 +135,9 @@ internal sealed partial class PrimaryBackupReplica
         NoteTick();
         if (DiskStalls)
         {
-            _logger.Warning("[{0}] the disk of {1} has not finished a write for {2} ms; falling silent, so that another member takes over", _settings.Id, _environment.Node, ForDisks(_settings.KickAfter).TotalMilliseconds);
+            _logger.Warning(
+                "[{0}] the disk of {1} has not finished a write for {2} ms; falling silent, so that another member takes over",
+                _settings.Id, _environment.Node, ForDisks(_settings.KickAfter).TotalMilliseconds);
             EnterBackup(default);
             return;
         }

@@ -23,7 +23,7 @@ internal abstract partial class Replica
     /// <summary>True while the log ends with a change entry whose fate is unknown. An entry after it shows that the change was given up.</summary>
     protected bool IsClosed => _closedAt == _log.Last;
 
-    private bool IsOverdue => Now - _closedSince >= _settings.KickAfter;
+    private bool IsOverdue => Now - _closedSince >= ForDisks(_settings.KickAfter);
 
     /// <summary>At the leader: true when the view is in force, and no member is known to be silent.</summary>
     protected abstract bool IsSettled { get; }
@@ -152,7 +152,7 @@ internal abstract partial class Replica
         if (!IsClosed || m.At != _log.Last)
             return;
         if (!m.IsGivenUp)
-            _closedSince = Now - _settings.KickAfter;       // the next tick asks again
+            _closedSince = Now - ForDisks(_settings.KickAfter);       // the next tick asks again
         else if (IsLeader)
             AppendChange([]);       // it opens the logs of all members, also after a restart
         else

@@ -7,10 +7,7 @@ namespace Actors.Replication;
 /// <summary>How long a replica waits for others on slow disks and on a busy machine.</summary>
 internal abstract partial class Replica
 {
-    protected DiskReport OwnDisk => (_environment.Syncs.At(Now)?.Report ?? default) with
-    {
-        IsFull = _environment.DiskCondition.HasFlag(ReplicaCondition.DiskFull),
-    };
+    protected DiskReport OwnDisk => _environment.Syncs.At(Now)?.Report ?? default;
 
     /// <summary>The time of a sync that the group has to put up with.</summary>
     protected virtual TimeSpan GroupSync => OwnDisk.Sync;

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;

@@ -10,6 +10,7 @@ public sealed class FailedSeedsTests
     [Theory]
     [InlineData("bank", 6000152)]           // a shard that ran once got a copy on a node with the release before the switch
     [InlineData("slow-disks", 74)]      // a slow learner kept its place from a node that returned
+    [InlineData("slow-disks", 1661)]    // a client left the slow head of a chain for a dead node, again and again
     [InlineData("broadcast", 50)]           // a cut dropped waiting messages without a word
     [InlineData("broadcast", 80)]           // a member gave up its state while the givers were only behind
     [InlineData("broadcast", 6610192)]      // each acknowledgement checked all waiting messages, so a busy group got slower and slower

@@ -16,6 +16,11 @@ internal sealed partial class GroupClient
     /// <summary>The copies of more messages than this may fill a slow link themselves.</summary>
     private const int FewMessages = 8;
 
+    /// <summary>With a time-out up to this, a client soon leaves a wrong target by itself.</summary>
+    private static readonly TimeSpan CheapGuess = TimeSpan.FromSeconds(1);
+
+    private NodeId _guess;      // the target that was chosen only because the one before was silent
+
     private void OnReplies(Replies m)
     {
         _isLossy = m.IsLossy;
@@ -38,12 +43,22 @@ internal sealed partial class GroupClient
 
             if (reply.Kind is not (RequestKind.StaleRead or RequestKind.Read))
                 _heardUpTo = _number;     // in a chain, the tail answers requests that were sent to the head
+            if (call.IsOrdered && reply.Result.Outcome is Outcome.Ok)
+                DropGuess(m.From);
             OnReply(call, reply, offer, m.Number, now);
         }
 
         AwaitCallers(m.Items.Count);
         if (_queue.Count > 0 || _toSend.Count > 0)
             PumpSoon();
+    }
+
+    // The leader was only slow. The guessed node may be dead, while the one that has answered leads or knows the leader.
+    private void DropGuess(NodeId answerer)
+    {
+        if (_target == _guess && _roundTrip.Timeout > CheapGuess && _nodes.Contains(answerer))
+            _target = answerer;
+        _guess = default;
     }
 
     /// <summary>Notes that the near replica has not answered a stale read. The read asks the target from now on.</summary>
@@ -312,6 +327,7 @@ internal sealed partial class GroupClient
         if (_home.IsNone && (++_silences % SilencesPerBackoff == 0 || _unanswered.Count > FewMessages))
             _roundTrip.Expired();
         _target = _home.IsNone || _target == _home ? NextOpenAfter(_target, isSilent: true) : _home;
+        _guess = _target == _home ? default : _target;
         _heardUpTo = _number;
     }
 

@@ -63,6 +63,7 @@ internal sealed class FailoverSwarm
         }
 
         _simulation.Heal();
+        _simulation.After(Limit / 2, _roster.RestartOrphans);
         _simulation.RunUntil(_roster.AllServe, Limit);
     }
 

@@ -57,6 +57,13 @@ internal sealed class SimRoster
         node.Restart();
     }
 
+    /// <summary>Restarts each removed run that no member has known, as an operator must. Such a run is a second Akka cluster.</summary>
+    public void RestartOrphans()
+    {
+        foreach (var node in Nodes.Where(node => !this[node].All.Keys.Any(_cluster.ContainsKey)).ToList())
+            Restart(node);
+    }
+
     /// <summary>Akka downs and removes a member, with or without a verdict.</summary>
     public void Remove(string run)
     {

@@ -11,15 +11,21 @@ public sealed class FailoverSwarmTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly NodeId Fourth = SimRoster.Nodes[3], Fifth = SimRoster.Nodes[4];
 
+    // Under the test's synchronization context, a restart between two steps would continue a job on another thread.
     [Fact]
-    public void An_evicted_member_has_no_lease_under_all_faults_and_a_seed_repeats_its_run()
+    public Task An_evicted_member_has_no_lease_under_all_faults_and_a_seed_repeats_its_run() => Task.Run(() =>
     {
         var runs = SeedsAttribute.Swept(25).AsParallel().Select(seed => Run(seed)).ToList();
 
         Assert.All(runs, run => Assert.True(run.Failure is null, run.Failure?.Message));
         Assert.Equal(runs[0].TraceHash, Run(runs[0].Seed).TraceHash);
         Assert.All(runs[0].Sometimes.Keys, what => Assert.Contains(runs, run => run.Sometimes[what] > 0));
-    }
+    });
+
+    [Theory]
+    [InlineData(7100283)]
+    [InlineData(7100454)]
+    public Task Members_of_separate_akka_clusters_serve_after_a_restart(long seed) => Task.Run(() => Assert.Null(Run(seed).Failure));
 
     [Fact]
     public Task A_calm_cluster_writes_nothing_and_no_lease_lapses() => Story((simulation, roster) =>

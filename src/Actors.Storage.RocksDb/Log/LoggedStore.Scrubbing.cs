@@ -1,6 +1,6 @@
 namespace Actors.Storage;
 
-// The next start reads each record, also those whose entries are removed. So all of them are checked.
+// The next start reads each record, even if its entries are removed. So all of them are checked.
 internal sealed partial class LoggedStore
 {
     /// <summary>Reads the present records, and returns their sizes. Writes may run meanwhile, and no file is kept for it.</summary>

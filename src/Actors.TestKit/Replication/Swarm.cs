@@ -27,7 +27,7 @@ public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?,
     /// <summary>One disk or all disks of a group become slow.</summary>
     internal static readonly Swarm SlowDisks = new("slow-disks", SlowDiskSwarm.Run) { HasMembers = false };
 
-    /// <summary>A group whose data fills some or all of its disks.</summary>
+    /// <summary>A group that fills some or all of its disks.</summary>
     internal static readonly Swarm FullDisks = new("full-disks", SpaceSwarm.Run) { HasMembers = false };
 
     /// <summary>Reliable links between two actors; see <see cref="DeliverySwarm"/>.</summary>

@@ -2,7 +2,7 @@ using Actors.Benchmarks.Systems;
 
 namespace Actors.Benchmarks.Limping;
 
-/// <summary>Machines whose syncs can be delayed while their servers run. <c>slow-syncs.c</c> says how.</summary>
+/// <summary>Delays the syncs of running servers. <c>slow-syncs.c</c> says how.</summary>
 internal sealed class SlowDisks
 {
     private readonly string _folder;

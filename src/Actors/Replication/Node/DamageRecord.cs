@@ -31,7 +31,7 @@ internal sealed class DamageRecord
     public string? WhyOutOfService(GroupId group) => _groups.Contains(group.Value) ? _reason : null;
 
     /// <param name="reason">One line.</param>
-    /// <param name="stopped">The groups whose replicas must not serve again.</param>
+    /// <param name="stopped">The groups that this node must not serve again.</param>
     public void Add(string reason, params IEnumerable<GroupId> stopped)
     {
         using var saving = _saving.EnterScope();

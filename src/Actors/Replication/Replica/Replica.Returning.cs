@@ -29,8 +29,8 @@ internal abstract partial class Replica
         var start = _log.Base.Position.Index;
         if (m.Previous.Index >= start && _log.At(m.Previous.Index).Position != m.Previous)
         {
-            SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, _log.LastAtOrBefore(m.Previous.Epoch, Math.Max(0, m.Previous.Index - 1)))
-            { Space = SpaceReport });
+            var last = _log.LastAtOrBefore(m.Previous.Epoch, Math.Max(0, m.Previous.Index - 1));
+            SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last) { Space = SpaceReport });
             return false;
         }
 

@@ -75,7 +75,9 @@ internal sealed class ApiMount(string prefix, IServiceProvider services)
             using var admission = guard.Admit(request, route, MayBeOpen);
             if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
                 size.MaxRequestBodySize = null;     // each route has its own limit
-            using var ticket = route.Right is Right.Write ? new BodyAdmission.Ticket(request.Get<BodyAdmission>()) : null;
+            using var ticket = route.Right is Right.Write
+                ? new BodyAdmission.Ticket(request.Get<BodyAdmission>(), request.ScopeOfPath?.Name ?? "")
+                : null;
             context.Features.Set(ticket);
             await route.Handle(request);
         }

@@ -18,16 +18,17 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
 
     private readonly Lock _gate = new();
     private readonly LinkedList<Waiter> _waiters = [];
+    private readonly Dictionary<string, int> _requests = [];     // by group or keyspace: large ones that hold room or wait for it
     private long _admitted;
     private long _waiting;
 
-    private async ValueTask<bool> TryTakeAsync(long bytes, CancellationToken cancellation)
+    private async ValueTask<bool> TryTakeAsync(long bytes, bool isAlone, CancellationToken cancellation)
     {
         LinkedListNode<Waiter> place;
         lock (_gate)
         {
-            var limit = bytes <= SmallBytes + Overhead ? budget.Bodies / 4 * 5 : budget.Bodies;
-            if (_admitted < limit)
+            var mayOverdraw = isAlone || bytes <= SmallBytes + Overhead;
+            if (_admitted < (mayOverdraw ? budget.Bodies / 4 * 5 : budget.Bodies))
             {
                 _admitted += bytes;
                 return true;
@@ -46,6 +47,17 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
             if (!turn.IsCompleted)
                 Remove(place);
             return turn.IsCompleted;
+        }
+    }
+
+    private int CountRequests(string target, int change)
+    {
+        lock (_gate)
+        {
+            var count = _requests[target] = _requests.GetValueOrDefault(target) + change;
+            if (count == 0)
+                _requests.Remove(target);
+            return count;
         }
     }
 
@@ -70,14 +82,18 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
     }
 
     /// <summary>What one request holds until it is answered. It is a feature of the request.</summary>
-    internal sealed class Ticket(BodyAdmission admission) : IDisposable
+    /// <param name="target">The group or keyspace. Its only request may overdraw too, because a stuck group can hold all room.</param>
+    internal sealed class Ticket(BodyAdmission admission, string target = "") : IDisposable
     {
         private long _held;
+        private bool _isCounted;
 
         /// <exception cref="ProblemException">There is no room for a body of this length.</exception>
         public async ValueTask TakeAsync(long length, CancellationToken cancellation)
         {
-            if (!await admission.TryTakeAsync(length + Overhead, cancellation))
+            _isCounted = length > SmallBytes;
+            var isAlone = _isCounted && admission.CountRequests(target, 1) == 1;
+            if (!await admission.TryTakeAsync(length + Overhead, isAlone, cancellation))
                 throw new ProblemException(Problem.Of(Outcome.Overloaded, RequestBudget.Refusal));
             _held += length + Overhead;
         }
@@ -90,7 +106,13 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
                 admission.Add(bytes);
         }
 
-        public void Dispose() => Adjust(-_held);
+        public void Dispose()
+        {
+            Adjust(-_held);
+            if (_isCounted)
+                admission.CountRequests(target, -1);
+            _isCounted = false;
+        }
     }
 
     private sealed record Waiter(long Bytes)

@@ -30,6 +30,21 @@ public sealed class BodyAdmissionTests
     }
 
     [Fact]
+    public async Task A_stuck_group_leaves_room_for_one_large_body_after_another_to_a_second_group()
+    {
+        using var stuck = await TakeAsync(2 * MiB);
+        var waiting = TakeAsync(MiB);
+
+        for (var i = 0; i < 3; i++)
+        {
+            using var other = new BodyAdmission.Ticket(_admission, "other");
+            Assert.True(other.TakeAsync(MiB, CancellationToken.None).AsTask().IsCompletedSuccessfully);
+        }
+
+        Assert.False(waiting.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_full_queue_refuses_at_once_and_clients_that_leave_it_hold_nothing()
     {
         using var all = await TakeAsync(2 * MiB);

@@ -57,15 +57,15 @@ public sealed class DirectedPartsTests
     public void Reads_that_arrive_while_a_batch_is_on_its_way_share_the_next_one()
     {
         var batches = new ReadBatches();
-        Assert.Empty(batches.TakeNext(Ms(0), 1_000));
+        Assert.Null(batches.TakeNext(Ms(0), 1_000));
         batches.Add("a", Read(1));
-        Assert.Equal([1L], batches.TakeNext(Ms(0), 1_000).Select(read => read.Sequence));
+        Assert.Equal([1L], batches.TakeNext(Ms(0), 1_000)!.Select(read => read.Sequence));
         batches.Add("b", Read(2));
         batches.Add("c", Read(3));
-        Assert.Empty(batches.TakeNext(Ms(1), 1_000));
+        Assert.Null(batches.TakeNext(Ms(1), 1_000));
         Assert.False(batches.End(batches.Number + 1));      // another batch
         Assert.True(batches.End(batches.Number));
-        Assert.Equal(["b", "c"], batches.TakeNext(Ms(2), 1_000).Select(read => read.ReplyTo));
+        Assert.Equal(["b", "c"], batches.TakeNext(Ms(2), 1_000)!.Select(read => read.ReplyTo));
         Assert.False(batches.End(batches.Number));          // no reads wait
     }
 
@@ -75,9 +75,9 @@ public sealed class DirectedPartsTests
         var batches = new ReadBatches();
         for (var i = 1; i <= 3; i++)
             batches.Add("a", Read(i));
-        Assert.Single(batches.TakeNext(Ms(0), maxBytes: 1));
+        Assert.Single(batches.TakeNext(Ms(0), maxBytes: 1)!);
         batches.End(batches.Number);
-        Assert.Equal(2, batches.TakeNext(Ms(0), maxBytes: 2 * (10 + 64)).Count);
+        Assert.Equal(2, batches.TakeNext(Ms(0), maxBytes: 2 * (10 + 64))!.Count);
     }
 
     [Fact]

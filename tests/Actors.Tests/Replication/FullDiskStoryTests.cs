@@ -101,6 +101,22 @@ public sealed class FullDiskStoryTests
         Assert.True(story.Ended(story.Increment(story.Backup, "count", "new")).Reply!.Value.IsDiskFull);
     }
 
+    [Theory, MemberData(nameof(Modes))]
+    public void A_leader_that_cannot_confirm_its_epoch_refuses_no_token(string mode)
+    {
+        using var story = Begin(mode);
+        var leader = story.Primary;
+        story.Ended(story.Put(leader, "session", "1"));
+        LeaveFree(story, 0.9, story.Settings.InitialMembers);
+        foreach (var node in story.Backups)
+            story.Node(node).Crash();
+
+        var (plain, withToken) = (story.Increment(leader, "count"), story.Increment(leader, "count", "once"));
+
+        Assert.True(story.Ended(plain).Reply!.Value.IsDiskFull);
+        Assert.Equal(Outcome.Unknown, story.Ended(withToken).Outcome);
+    }
+
     [Fact]
     public void A_token_that_waits_in_the_log_is_not_refused()
     {

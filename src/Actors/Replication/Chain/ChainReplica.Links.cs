@@ -130,9 +130,15 @@ internal sealed partial class ChainReplica
         return null;
     }
 
+    protected override long DemandReadRound()
+    {
+        _batches.Demand();
+        return _batches.Number;
+    }
+
     private void PassNextBatch()
     {
-        if (_batches.TakeNext(Now, GroupSettings.MaxBatchBytes) is { Count: > 0 } reads)
+        if (_batches.TakeNext(Now, GroupSettings.MaxBatchBytes) is { } reads)
             Pass(new PassReads(_settings.Id, Epoch, Id, default, _batches.Number, _entered, reads));
     }
 
@@ -175,6 +181,7 @@ internal sealed partial class ChainReplica
 
     private void OnReadsPassed(ReadsPassed m)
     {
+        ReleaseRefusals(m.Batch);
         if (_batches.End(m.Batch))
             PumpSoon();
     }

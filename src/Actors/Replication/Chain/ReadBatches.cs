@@ -8,6 +8,7 @@ internal sealed class ReadBatches
     private readonly HashSet<(string ReplyTo, long Sequence)> _open = [];            // at the head: the reads that wait or are on their way
     private List<CallerRead> _out = [];
     private TimeSpan _leftAt;
+    private bool _isDemanded;
 
     /// <summary>The number of reads that wait at the head.</summary>
     public int Count => _waiting.Count;
@@ -18,6 +19,8 @@ internal sealed class ReadBatches
     /// <summary>True while the last batch is on its way.</summary>
     public bool IsOut { get; private set; }
 
+    private bool IsDue => _isDemanded || _waiting.Count > 0;
+
     /// <summary>Adds a read, unless it is a copy of an open one. The copies of slow reads would keep the tail busy.</summary>
     public void Add(string replyTo, Request request)
     {
@@ -25,11 +28,15 @@ internal sealed class ReadBatches
             _waiting.Enqueue((replyTo, request));
     }
 
-    /// <summary>Takes the next batch, of at most <paramref name="maxBytes"/>. Empty when no reads wait, or while the last batch is on its way.</summary>
-    public IReadOnlyList<CallerRead> TakeNext(TimeSpan now, int maxBytes)
+    /// <summary>Lets the next batch leave even without a read.</summary>
+    public void Demand() => _isDemanded = true;
+
+    /// <summary>Takes the next batch, of at most <paramref name="maxBytes"/>. Null when none is due, or one is on its way.</summary>
+    public IReadOnlyList<CallerRead>? TakeNext(TimeSpan now, int maxBytes)
     {
-        if (IsOut || _waiting.Count == 0)
-            return [];
+        if (IsOut || !IsDue)
+            return null;
+        _isDemanded = false;
         var items = new List<CallerRead>();
         for (var bytes = 0; _waiting.TryPeek(out var next) && (items.Count == 0 || bytes + next.Request.Payload.Length + 64 <= maxBytes);)
         {
@@ -51,7 +58,7 @@ internal sealed class ReadBatches
         IsOut = false;
         _out.ForEach(read => _open.Remove((read.ReplyTo, read.Sequence)));
         _out = [];
-        return _waiting.Count > 0;
+        return IsDue;
     }
 
     /// <summary>True when the batch has been on its way for so long that it must be lost.</summary>
@@ -79,7 +86,7 @@ internal sealed class ReadBatches
         _waiting.Clear();
         _open.Clear();
         _held.Clear();
-        IsOut = false;
+        IsOut = _isDemanded = false;
         return clients;
     }
 }

@@ -22,6 +22,9 @@ internal sealed class ReadRounds
         IsDue = true;
     }
 
+    /// <summary>Makes a round due without a read.</summary>
+    public void Demand() => IsDue = true;
+
     /// <summary>True when the next round may begin. A quorum has answered message <paramref name="answered"/>.</summary>
     public bool MayBegin(long answered) => IsDue && answered > Round;
 

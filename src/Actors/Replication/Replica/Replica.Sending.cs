@@ -83,11 +83,19 @@ internal abstract partial class Replica
         return null;
     }
 
+    /// <summary>Asks for a round without a read. A round above the returned number confirms that this replica leads now.</summary>
+    protected virtual long DemandReadRound()
+    {
+        _reads.Demand();
+        return _number;
+    }
+
     protected void AdvanceReads()
     {
-        if (_reads.Count == 0 || !MayAnswerReads)
+        if (_reads.Count + _heldRefusals.Count == 0 || !MayAnswerReads)
             return;
         var answered = AnsweredByQuorum;
+        ReleaseRefusals(answered);
         SendReplies(_reads.Answer(answered, ReadNow));
         if (_reads.MayBegin(answered))
             PumpSoon();

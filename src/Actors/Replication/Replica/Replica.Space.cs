@@ -8,6 +8,7 @@ namespace Actors.Replication;
 internal abstract partial class Replica
 {
     private readonly DataGrowth _growth;
+    private readonly Queue<(Epoch Epoch, long After, string ReplyTo, long Number, Reply Refusal)> _heldRefusals = new();
     private readonly bool _ignoresSpace;        // the cluster's own groups use the reserve, and a lossy group stores no data
     private (MemberId Member, Epoch Epoch, TimeSpan Since) _overflow;       // an exhausted member for which data was ordered
 
@@ -59,7 +60,7 @@ internal abstract partial class Replica
         return isOverdue || !SpaceRule.TakesData(members, _settings) ? SpaceRule.RefusalFor(members) : null;
     }
 
-    /// <summary>False when the request must not be ordered. Without a <paramref name="refusal"/>, the client asks again.</summary>
+    /// <summary>False when the request must not be ordered. Without a <paramref name="refusal"/>, one follows later.</summary>
     private bool HasSpaceFor(Requests m, in Request request, out Reply? refusal)
     {
         refusal = null;
@@ -80,19 +81,30 @@ internal abstract partial class Replica
         // A client knows the earlier copies within its session, but not the earlier uses of a token.
         if (!request.Token.IsEmpty && MayRepeatToken(request))
             return true;
-        if (request.Token.IsEmpty || SeesAllTokens)
+        if (request.Token.IsEmpty)
             refusal = Refused(m, request, Outcome.Overloaded, why);
+        else
+            HoldRefusal(m, Refused(m, request, Outcome.Overloaded, why));
         return false;
     }
 
-    /// <summary>False when another leader may have ordered entries that this log lacks.</summary>
-    private bool SeesAllTokens
+    // A newer leader may have applied the token. So the refusal waits for a round, as a barrier read does.
+    private void HoldRefusal(Requests m, Reply refusal)
     {
-        get
+        if (_heldRefusals.Count >= _settings.MaxPendingEntries)
+            _heldRefusals.Dequeue();
+        _heldRefusals.Enqueue((Epoch, DemandReadRound(), m.ReplyTo, m.Number, refusal));
+        PumpSoon();
+    }
+
+    /// <summary>Sends the refusals from before the round with the number <paramref name="confirmed"/>.</summary>
+    protected void ReleaseRefusals(long confirmed)
+    {
+        while (_heldRefusals.TryPeek(out var held) && (held.After < confirmed || held.Epoch != Epoch))
         {
-            var members = View!.Members;
-            var heard = members.Count(id => id == Id || Now - (NextLink ?? _followers.Find(id))?.HeardAt < _settings.ElectionTimeout);
-            return KnowsReplies && heard >= Quorum.Majority(members.Count);
+            _heldRefusals.Dequeue();
+            if (held.Epoch == Epoch)
+                SendReplies(held.ReplyTo, held.Number, [held.Refusal]);
         }
     }
 

@@ -27,6 +27,9 @@ internal static class ThroughputRun
 
         public double ClientMicros => Median(r => r.ClientMicrosPerOperation);
 
+        public string RatioTo(Row peer, Func<DriveResult, double> value) =>
+            Statistics.Ratio(Rounds.Select(value), peer.Rounds.Select(value));
+
         private double Median(Func<DriveResult, double> value) => Statistics.Median(Rounds.Select(value));
     }
 
@@ -96,13 +99,13 @@ internal static class ThroughputRun
         if (pairs.Any())
         {
             Report.Table(
-                "Ratios of these medians",
+                "Ratios within a round: median (least to greatest)",
                 ["outstanding", "pair", "copies synced", $"{operation}s/s", "p50", "p99", "server CPU"],
                 pairs.Select(p => new[]
                 {
                     $"{p.row.Outstanding}", $"{ours} ÷ {p.peer.Target}", $"{p.row.Synced} and {p.peer.Synced}",
-                    $"{p.row.PerSecond / p.peer.PerSecond:f2}", $"{p.row.P50Ms / p.peer.P50Ms:f2}",
-                    $"{p.row.P99Ms / p.peer.P99Ms:f2}", $"{p.row.ServerMicros / p.peer.ServerMicros:f2}",
+                    p.row.RatioTo(p.peer, r => r.PerSecond), p.row.RatioTo(p.peer, r => r.P50Ms),
+                    p.row.RatioTo(p.peer, r => r.P99Ms), p.row.RatioTo(p.peer, r => r.ServerMicrosPerOperation),
                 }));
         }
     }

@@ -12,12 +12,14 @@ internal sealed class Database : SafeHandle
 
     private readonly RocksDb _db;
     private readonly ColumnFamilyHandle[] _tables;
+    private readonly string[] _names;
 
     /// <param name="db">The native database to keep open and to close.</param>
     /// <param name="tables">The column families in the order of <see cref="Table"/>.</param>
-    public Database(RocksDb db, IEnumerable<string> tables) : base(IntPtr.Zero, ownsHandle: true)
+    public Database(RocksDb db, string[] tables) : base(IntPtr.Zero, ownsHandle: true)
     {
         _db = db;
+        _names = tables;
         _tables = [.. tables.Select(db.GetColumnFamily)];
         SetHandle(db.Handle);
 #pragma warning disable CA1816 // not Dispose: the finalizer of the database would close it while it is still in use
@@ -41,20 +43,51 @@ internal sealed class Database : SafeHandle
         _db.Write(batch, options);
     }
 
-    /// <summary>About how many bytes a range takes, in table files and in memory.</summary>
-    public unsafe long EstimateBytes(Table table, byte[] from, byte[] to)
+    /// <summary>About how many bytes a range takes in the compressed table files, and optionally in memory.</summary>
+    public unsafe long StoredBytes(Table table, byte[] from, byte[] to, bool withMemory)
     {
-        const byte FilesAndMemory = 3;
+        const byte Files = 2, FilesAndMemory = 3;
         using var use = new Use(this);
         ulong bytes = 0;
         fixed (byte* first = from, end = to)
         {
             var (firsts, ends, lengths) = ((nint)first, (nint)end, (First: (nint)from.Length, End: (nint)to.Length));
             Native.Instance.rocksdb_approximate_sizes_cf_with_flags(
-                handle, this[table].Handle, 1, (nint)(&firsts), (nint)(&lengths.First), (nint)(&ends), (nint)(&lengths.End), FilesAndMemory, (nint)(&bytes));
+                handle, this[table].Handle, 1, (nint)(&firsts), (nint)(&lengths.First), (nint)(&ends), (nint)(&lengths.End),
+                withMemory ? FilesAndMemory : Files, (nint)(&bytes));
         }
 
         return (long)bytes;
+    }
+
+    /// <summary>A number that changes whenever the files of the table do.</summary>
+    public ulong VersionOf(Table table) =>
+        ulong.Parse(Using(() => _db.GetProperty("rocksdb.current-super-version-number", this[table])), CultureInfo.InvariantCulture);
+
+    public unsafe List<TableFile> FilesOf(Table table)
+    {
+        using var use = new Use(this);
+        var native = Native.Instance;
+        var live = native.rocksdb_livefiles(handle);
+        try
+        {
+            return
+            [
+                .. from i in Enumerable.Range(0, native.rocksdb_livefiles_count(live))
+                   where Marshal.PtrToStringUTF8(native.rocksdb_livefiles_column_family_name(live, i)) == _names[(int)table]
+                   select FileAt(i),
+            ];
+        }
+        finally
+        {
+            native.rocksdb_livefiles_destroy(live);
+        }
+
+        TableFile FileAt(int i) => new(
+            Path.GetFileName(Marshal.PtrToStringUTF8(native.rocksdb_livefiles_name(live, i))!),
+            (long)native.rocksdb_livefiles_size(live, i),
+            new Span<byte>((void*)native.rocksdb_livefiles_smallestkey(live, i, out var first), (int)first).ToArray(),
+            new Span<byte>((void*)native.rocksdb_livefiles_largestkey(live, i, out var last), (int)last).ToArray());
     }
 
     /// <summary>Writes everything to table files that is only in memory.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using RocksDbSharp;
 
 namespace Actors.Storage;
@@ -22,6 +23,7 @@ internal sealed class RocksDbTables : ITables
 
     private readonly string _folder;
     private readonly Database _database;
+    private readonly UncompressedSizes[] _sizes;    // in the order of Table
     private readonly bool _isLogged;
     private readonly Lock _flushing = new();
     private readonly List<(byte[] From, byte[] To)> _largeRanges = [];      // that the present write deletes
@@ -37,6 +39,7 @@ internal sealed class RocksDbTables : ITables
     {
         (_folder, Path, _isLogged) = (folder, path, isLogged);
         _database = new Database(Open(path, create: false, memory, reserve), Names);
+        _sizes = [.. Enum.GetValues<Table>().Select(table => new UncompressedSizes(_database, table, path))];
     }
 
     /// <summary>Raised after a write has deleted a large range of <see cref="Table.State"/>.</summary>
@@ -67,7 +70,7 @@ internal sealed class RocksDbTables : ITables
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => new Scan(_database, table, from, to, snapshot: null, ReadFailed);
 
-    public long EstimateBytes(Table table, byte[] from, byte[] to) => _database.EstimateBytes(table, from, to);
+    public long EstimateBytes(Table table, byte[] from, byte[] to) => _sizes[(int)table].Estimate(from, to);
 
     public IStoreSnapshot Snapshot() => new StoreSnapshot(_database, ReadFailed);
 
@@ -202,13 +205,36 @@ internal sealed class RocksDbTables : ITables
             .SetCacheIndexAndFilterBlocks(true)
             .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex);
         Native.Instance.rocksdb_block_based_options_set_partition_filters(format.Handle, 1);
+        Native.Instance.rocksdb_block_based_options_set_enable_index_compression(format.Handle, 0);
+        var options = Compressed();
         if (filter is not null)
+        {
             format.SetFilterPolicy(filter);
-        return new ColumnFamilyOptions()
+
+            // The rows in memory get a filter too, because each write of a new key first looks for it.
+            Native.Instance.rocksdb_options_set_memtable_whole_key_filtering(options.Handle, 1);
+            Native.Instance.rocksdb_options_set_memtable_prefix_bloom_size_ratio(options.Handle, 0.02);
+        }
+
+        return options
             .SetBlockBasedTableFactory(format)
-            .SetCompression(Compression.No)         // several nodes may share a machine, where processor time is scarcer than disk space
             .SetWriteBufferSize(writeBuffer)
             .SetMaxWriteBufferNumber(2);
+    }
+
+    /// <summary>The quick LZ4 for files that are soon written again, and the denser ZSTD for the last level with most rows.</summary>
+    /// <remarks>
+    /// A block stays as it is unless it shrinks by a quarter. Among such blocks, RocksDB tries only some, so random values cost little.
+    /// </remarks>
+    private static unsafe ColumnFamilyOptions Compressed()
+    {
+        const string WhereItPays = "max_compressed_bytes_per_kb=768;auto_skip=true;auto_skip_min_sample_every=16";
+        const string Text = "compression=kLZ4Compression;compression_opts={" + WhereItPays + "};"
+            + "bottommost_compression=kZSTD;bottommost_compression_opts={enabled=true;level=1;" + WhereItPays + "}";
+        var options = new ColumnFamilyOptions();
+        fixed (byte* text = Encoding.ASCII.GetBytes(Text + '\0'))
+            Native.Instance.rocksdb_get_options_from_string(options.Handle, (nint)text, options.Handle);
+        return options;
     }
 
     /// <summary>Options for the state. Its new files have a few MiB, because the write-ahead log flushes them often.</summary>

@@ -82,10 +82,10 @@ public sealed class DeletedDataTests
         Assert.All(await Task.WhenAll(names.Select(name => keys.PutAsync(name, Bytes(Secret)))), put => Assert.True(put.Changed));
         await keyspace.MergeAsync(keyspace.Shards[0]);
         Assert.All(await Task.WhenAll(names.Select(name => keys.DeleteAsync(name))), delete => Assert.True(delete.Changed));
-        Assert.NotEmpty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
+        Assert.NotEmpty(StoredFiles.With(nodes.FolderOf(1), Secret));
 
         await nodes[1].PurgeAsync(Limit, default);
-        Assert.Empty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
+        Assert.Empty(StoredFiles.With(nodes.FolderOf(1), Secret));
     }
 
     [Fact]
@@ -97,17 +97,20 @@ public sealed class DeletedDataTests
         foreach (var tokens in Enumerable.Range(0, PurgeStep.Tokens + 100).Chunk(300))
             await Task.WhenAll(tokens.Select(n => keys.CompareAndSetAsync(Key, Bytes("wrong"), Bytes("new"), token: Bytes($"{n}"))));
         await keys.DeleteAsync(Key);
+        Assert.NotEmpty(StoredFiles.With(nodes.FolderOf(1), Secret));
         await nodes[1].PurgeAsync(Limit, default);
-        Assert.Empty(TemporaryFolder.FilesWith(nodes.FolderOf(1), Secret));
+        Assert.Empty(StoredFiles.With(nodes.FolderOf(1), Secret));
     }
 
     [LongFact]
     public async Task Four_fifths_of_the_folder_are_free_after_all_keys_were_deleted_although_the_node_was_restarted()
     {
         await using var nodes = await new EmbeddedNodes(1).StartAsync();
+        var value = new byte[60_000];
+        new Random(1).NextBytes(value);     // compression must not free the space
         var names = Enumerable.Range(0, 800).Select(i => Bytes($"key{i}")).Chunk(20).ToList();
         foreach (var some in names)
-            await Task.WhenAll(some.Select(name => nodes.Keys(1).PutAsync(name, new byte[60_000])));
+            await Task.WhenAll(some.Select(name => nodes.Keys(1).PutAsync(name, value)));
         var full = Storing.BytesIn(nodes.FolderOf(1));
         foreach (var some in names)
             await Task.WhenAll(some.Select(name => nodes.Keys(1).DeleteAsync(name)));
@@ -120,7 +123,7 @@ public sealed class DeletedDataTests
     }
 
     private static List<int> Holders(EmbeddedNodes nodes, int count = 3) =>
-        [.. Enumerable.Range(1, count).Where(node => TemporaryFolder.FilesWith(nodes.FolderOf(node), Secret).Count > 0)];
+        [.. Enumerable.Range(1, count).Where(node => StoredFiles.With(nodes.FolderOf(node), Secret).Count > 0)];
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -30,6 +30,7 @@ public sealed class ReclaimerTests : IDisposable
             Write(store, (writes, table) => writes.Delete(table, Bytes($"z-{Secret}-1")));
             Write(store, (writes, table) => writes.DeleteRange(table, Bytes($"z-{Secret}-2"), Bytes($"z-{Secret}-3")));
             Assert.Contains(_folder.FilesWith(Secret), file => file.Contains("MANIFEST", StringComparison.Ordinal));
+            Assert.Contains(_folder.FilesWith(Secret), file => file.EndsWith(".sst", StringComparison.Ordinal));
             await store.EraseAsync();
             Assert.Empty(_folder.FilesWith(Secret));
         }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Actors.Membership;
 using Actors.Storage;
 
@@ -24,13 +23,7 @@ internal sealed class TemporaryFolder : IDisposable
     public string Log => Path.Combine(Data, "store", "log");
 
     /// <summary>The files of the data folder that contain <paramref name="text"/>.</summary>
-    public List<string> FilesWith(string text) => FilesWith(Data, text);
-
-    public static List<string> FilesWith(string folder, string text) =>
-    [
-        .. Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
-            .Where(file => Portable.ReadOpenFile(file).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0),
-    ];
+    public List<string> FilesWith(string text) => StoredFiles.With(Data, text);
 
     /// <summary>Creates an empty store in an earlier format.</summary>
     public void Create(int format)

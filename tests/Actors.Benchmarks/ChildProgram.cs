@@ -20,9 +20,15 @@ internal static class ChildProgram
     /// <param name="order">Its argument.</param>
     /// <param name="cancellation">Terminates the child, which gets 20 s to clean up.</param>
     /// <exception cref="BenchmarkException">The child failed. It has already written the reason to standard error.</exception>
-    public static async Task<TResult> RunAsync<TOrder, TResult>(Systems.Machine machine, string command, TOrder order, CancellationToken cancellation)
+    public static Task<TResult> RunAsync<TOrder, TResult>(
+        Systems.Machine machine, string command, TOrder order, CancellationToken cancellation) =>
+        RunAsync<TOrder, TResult>(machine, CommandLine, command, order, cancellation);
+
+    /// <summary>The same with the command line of another build.</summary>
+    public static async Task<TResult> RunAsync<TOrder, TResult>(
+        Systems.Machine machine, string[] program, string command, TOrder order, CancellationToken cancellation)
     {
-        var line = machine.CommandLine([.. CommandLine, command, JsonSerializer.Serialize(order)]);
+        var line = machine.CommandLine([.. program, command, JsonSerializer.Serialize(order)]);
         using var child = Process.Start(new ProcessStartInfo(line[0], line.Skip(1)) { RedirectStandardOutput = true })!;
         try
         {

@@ -9,12 +9,14 @@ internal static class NewKeysRun
 {
     private const int ValueBytes = 100;
     private const int KeysReadBack = 100;
+    private const int KeysPerScan = 10;
     private const double LeastFreeMemory = 0.15;
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
     private static readonly int TicksOfStall = (int)(TimeSpan.FromMinutes(1) / Tick);
 
-    /// <param name="Keys">The application gets writes until it has this many keys.</param>
-    public sealed record Options(IReadOnlyList<string> Systems, int Seconds, int Keys, int Outstanding, int? WarmupSeconds);
+    /// <param name="Keys">With one round, the application gets writes until it has this many keys.</param>
+    public sealed record Options(
+        IReadOnlyList<string> Systems, int Seconds, int Keys, int Outstanding, int? WarmupSeconds, int Rounds, int Scans);
 
     private sealed record Point(double Seconds, int Keys);
 
@@ -22,6 +24,8 @@ internal static class NewKeysRun
     /// <param name="EarlyEnd">Why the run has ended before its time, or null.</param>
     private sealed record Sample(LoadTarget Target, string Version, DriveResult Result, List<Point> Course, string? EarlyEnd)
     {
+        public DriveResult? Scans { get; init; }
+
         public double LastTenthPerSecond => Rate(Course.Last(point => point.Seconds <= 0.9 * Course[^1].Seconds), Course[^1]);
 
         public double PerSecondUntil(int seconds) => Rate(Course[0], Course.Find(point => point.Seconds >= seconds) ?? Course[^1]);
@@ -35,7 +39,7 @@ internal static class NewKeysRun
         var samples = new List<Sample>();
         try
         {
-            foreach (var name in options.Systems)
+            foreach (var name in Enumerable.Repeat(options.Systems, options.Rounds).SelectMany(round => round))
             {
                 using var system = SystemCatalog.Create<ILoadable>(name, Site.Loopback(report.DataFolder));
                 report.Measured(system.Version);
@@ -66,8 +70,12 @@ internal static class NewKeysRun
             .WarmUpAsync(options.Outstanding, options.WarmupSeconds);
         var (last, written) = (LoadClients.Keys, 0);
         var course = new List<Point> { new(0, 0) };
-        var keys = target.Name == EmbeddedSystem.ApplicationName ? options.Keys : 0;
+        var keys = target.Name == EmbeddedSystem.ApplicationName && options.Rounds == 1 ? options.Keys : 0;
         var following = FollowAsync(course, () => Volatile.Read(ref written), new Point(options.Seconds, keys), cancellation);
+        var scanning = client is ActorsLoadClient ours && options.Scans > 0
+            ? new Driver(() => ours.ScanAsync(YcsbRecords.KeyOf(Random.Shared.Next()), KeysPerScan), [], cancellation)
+                .MeasureAsync(options.Scans, _ => following.IsCompleted)
+            : null;
         var result = await new Driver(WriteAsync, [.. system.Servers.Select(server => server.Pid)], cancellation)
             .MeasureAsync(options.Outstanding, _ => following.IsCompleted);
         try
@@ -80,7 +88,9 @@ internal static class NewKeysRun
             throw new BenchmarkException($"{target.Name}: a read of a written key failed with: {e.Message}");
         }
 
-        return new Sample(target, system.Version, result, course, await following);
+        var scans = scanning is null ? null : await scanning;
+        scans?.RequireNoErrors(target.Name);
+        return new Sample(target, system.Version, result, course, await following) { Scans = scans };
 
         async Task WriteAsync()
         {
@@ -106,32 +116,44 @@ internal static class NewKeysRun
         return null;
     }
 
+    private static void PrintRatios(ILookup<string, Sample> rounds, int seconds)
+    {
+        var ours = rounds.FirstOrDefault(system => system.Key == EmbeddedSystem.ApplicationName) ?? rounds.First();
+        Report.Table(
+            Statistics.RatiosTitle,
+            ["pair", $"writes/s in the first {seconds} s", "p50", "p99", "server CPU", "scans/s"],
+            rounds.Where(peer => peer != ours).Select(peer => new[]
+            {
+                $"{ours.Key} ÷ {peer.Key}", Ratio(peer, s => s.PerSecondUntil(seconds)), Ratio(peer, s => s.Result.P50Ms),
+                Ratio(peer, s => s.Result.P99Ms), Ratio(peer, s => s.Result.ServerMicrosPerOperation),
+                ours.Concat(peer).Any(s => s.Scans is null) ? "" : Ratio(peer, s => s.Scans!.PerSecond),
+            }));
+
+        string Ratio(IEnumerable<Sample> peer, Func<Sample, double> value) => Statistics.Ratio(ours.Select(value), peer.Select(value));
+    }
+
     private static void Print(List<Sample> samples, Options options)
     {
-        var etcd = samples.Find(sample => sample.Target.Name == "etcd");
         Report.Table(
             $"Writes of {ValueBytes} bytes to new random keys, {options.Outstanding} outstanding",
             [
-                "system", "version", "copies synced", "seconds", "keys", "writes/s", "in the last tenth", "÷ etcd", "p50 ms", "p99 ms",
-                "longest ms", "server CPU µs", "client CPU µs", "other programs %",
+                "system", "version", "copies synced", "seconds", "keys", "writes/s", "in the last tenth", "p50 ms", "p99 ms",
+                "longest ms", "server CPU µs", "client CPU µs", "other programs %", "scans/s", "their p99 ms",
             ],
             samples.Select(s => new[]
             {
                 s.Target.Name, s.Version, $"{s.Target.Synced}", $"{s.Result.Seconds:f0}", $"{s.Result.Operations:n0}",
-                $"{s.Result.PerSecond:n0}", $"{s.LastTenthPerSecond:n0}", $"{s.Result.PerSecond / etcd?.Result.PerSecond:f2}",
+                $"{s.Result.PerSecond:n0}", $"{s.LastTenthPerSecond:n0}",
                 $"{s.Result.P50Ms:f2}", $"{s.Result.P99Ms:f2}", $"{s.Result.MaxMs:f0}", $"{s.Result.ServerMicrosPerOperation:f1}",
-                $"{s.Result.ClientMicrosPerOperation:f1}", $"{s.Result.OtherPercentOfMachine:f0}",
+                $"{s.Result.ClientMicrosPerOperation:f1}", $"{s.Result.OtherPercentOfMachine:f0}", $"{s.Scans?.PerSecond:n0}",
+                $"{s.Scans?.P99Ms:f2}",
             }));
+        PrintRatios(samples.ToLookup(sample => sample.Target.Name), options.Seconds);
         Console.WriteLine();
-        if (samples.Find(sample => sample.Target.Name == EmbeddedSystem.ApplicationName) is { } application)
-        {
-            var ratio = application.PerSecondUntil(options.Seconds) / samples[0].PerSecondUntil(options.Seconds);
-            Console.WriteLine($"application ÷ tool ({samples[0].Target.Name}), in the first {options.Seconds} s of each: {ratio:f2}");
-        }
-
+        foreach (var target in samples.Select(sample => sample.Target).DistinctBy(target => target.Name))
+            Console.WriteLine($"{target.Name}: {target.Meaning}");
         foreach (var (target, _, result, _, earlyEnd) in samples)
         {
-            Console.WriteLine($"{target.Name}: {target.Meaning}");
             if (earlyEnd is not null)
                 Console.WriteLine($"{target.Name} ended early: {earlyEnd}");
             if (result.Errors > 0)

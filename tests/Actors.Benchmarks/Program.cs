@@ -161,14 +161,21 @@ internal static class Program
     {
         var against = Names("--against", "The systems to measure after the tool", "application,etcd,redis");
         var seconds = Number("--seconds", "Length of each measurement in seconds", 120);
-        var keys = Number("--keys", "The system 'application' gets writes until it has this many keys", 10_000_000);
+        var keys = Number("--keys", "With one round, 'application' gets writes until it has this many keys", 10_000_000);
         var outstanding = Number("--outstanding", "Writes in flight", 256);
         var warmup = WarmupOption();
-        var command = new Command("new-keys", "Minutes of writes to new random keys") { against, seconds, keys, outstanding, warmup };
+        var rounds = Number("--rounds", "How many times the systems take turns, each time with an empty state", 1);
+        var scans = Number("--scans", "Scans of ten keys in flight beside the writes, on the systems of this library", 0, least: 0);
+        var noTool = new Option<bool>("--no-tool") { Description = "Measure only the systems of --against" };
+        var command = new Command("new-keys", "Minutes of writes to new random keys")
+        {
+            against, seconds, keys, outstanding, warmup, rounds, scans, noTool,
+        };
         return Run(command, args, (parsed, report, cancellation) => NewKeysRun.RunAsync(
             new NewKeysRun.Options(
-                parsed.GetRequiredValue(against), parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(keys),
-                parsed.GetRequiredValue(outstanding), parsed.GetValue(warmup)),
+                [.. parsed.GetRequiredValue(against).Skip(parsed.GetValue(noTool) ? 1 : 0)], parsed.GetRequiredValue(seconds),
+                parsed.GetRequiredValue(keys), parsed.GetRequiredValue(outstanding), parsed.GetValue(warmup),
+                parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(scans)),
             report, cancellation));
     }
 
@@ -387,13 +394,21 @@ internal static class Program
 
     private static Command PersistenceCommand(string[] args)
     {
-        var against = Names("--against", "The journals to compare with: postgresql, sqlite, or backup for ours with the actors on a backup's node", "backup,postgresql");
+        var against = Names(
+            "--against", "The journals to compare with: postgresql, sqlite, other-build, or backup for actors on a backup's node",
+            "backup,postgresql");
+        var rounds = Number("--rounds", "How many times the journals take turns", 1);
         var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
         var warmup = Number("--warmup", "Seconds of load before the first measurement that are not counted", 12);
         var entities = Number("--entities", "The number of remembered entities", 10_000);
-        return Run(new Command("persistence", "Persistent actors and remembered entities, beside Akka.Persistence.Sql") { against, seconds, warmup, entities }, args,
-            (parsed, report, cancellation) => JournalRun.RunAsync(
-                parsed.GetRequiredValue(against), new JournalOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(entities)), report, cancellation));
+        var command = new Command("persistence", "Persistent actors and remembered entities, beside Akka.Persistence.Sql")
+        {
+            against, seconds, warmup, entities, rounds,
+        };
+        return Run(command, args, (parsed, report, cancellation) => JournalRun.RunAsync(
+            parsed.GetRequiredValue(against), parsed.GetRequiredValue(rounds),
+            new JournalOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(entities)),
+            report, cancellation));
     }
 
     private static Command GrowthCommand(string[] args)

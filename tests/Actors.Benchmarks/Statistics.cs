@@ -3,6 +3,8 @@ namespace Actors.Benchmarks;
 /// <summary>Summaries of a handful of values.</summary>
 internal static class Statistics
 {
+    public const string RatiosTitle = "Ratios within a round: median (least to greatest)";
+
     /// <summary>The middle value, or the mean of the two middle ones.</summary>
     public static double Median(IEnumerable<double> values)
     {

@@ -99,7 +99,7 @@ internal static class ThroughputRun
         if (pairs.Any())
         {
             Report.Table(
-                "Ratios within a round: median (least to greatest)",
+                Statistics.RatiosTitle,
                 ["outstanding", "pair", "copies synced", $"{operation}s/s", "p50", "p99", "server CPU"],
                 pairs.Select(p => new[]
                 {

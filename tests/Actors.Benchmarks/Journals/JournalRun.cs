@@ -7,30 +7,35 @@ namespace Actors.Benchmarks.Journals;
 /// <summary>Runs the same application on each journal, and prints the table.</summary>
 internal static class JournalRun
 {
-    public static async Task RunAsync(IReadOnlyList<string> journals, JournalOrder order, Report report, CancellationToken cancellation)
+    public static async Task RunAsync(
+        IReadOnlyList<string> journals, int rounds, JournalOrder order, Report report, CancellationToken cancellation)
     {
-        if (journals.Except(["actors", "backup", "postgresql", "sqlite"]).FirstOrDefault() is { } unknown)
-            throw new BenchmarkException($"--against: '{unknown}' is not a journal: write backup, postgresql or sqlite");
+        if (journals.Except(["actors", "backup", "other-build", "postgresql", "sqlite"]).FirstOrDefault() is { } unknown)
+            throw new BenchmarkException($"--against: '{unknown}' is not a journal: write backup, other-build, postgresql or sqlite");
 
         UseRuntimeOfNodes();
-        var results = new Dictionary<string, JournalResult>();
-        foreach (var journal in journals)
+        var results = new List<KeyValuePair<string, JournalResult>>();
+        foreach (var journal in Enumerable.Repeat(journals, rounds).SelectMany(round => round))
         {
-            var here = order with { Folder = Directory.CreateDirectory(Path.Combine(report.DataFolder, journal)).FullName, Ports = Site.FreePorts(3) };
-            results[journal] = await (journal switch
+            var folder = Directory.CreateDirectory(Path.Combine(report.DataFolder, $"{journal}-{results.Count}"));
+            var here = order with { Folder = folder.FullName, Ports = Site.FreePorts(3) };
+            var result = await (journal switch
             {
                 "postgresql" => OnPostgresAsync<JournalResult>(here, report, cancellation),
                 "sqlite" => OnSqliteAsync(here, report, cancellation),
+                "other-build" => OnReplicasAsync<JournalResult>(
+                    ["dotnet", NodeProgram.OfOtherBuild("Actors.Benchmarks")], here with { Primary = 1 }, cancellation),
                 _ => OnReplicasAsync<JournalResult>(here with { Primary = journal == "backup" ? 2 : 1 }, cancellation),
             });
-            Report.Progress($"{journal}: {JsonSerializer.Serialize(results[journal])}");
+            results.Add(new(journal, result));
+            Report.Progress($"{journal}: {JsonSerializer.Serialize(result)}");
         }
 
         Report.Table(
             "Persistent actors with events of 100 bytes",
             ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
             results.Select(IReadOnlyList<string> (row) =>
-                [row.Key, row.Key is "actors" or "backup" ? "3" : "1", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
+                [row.Key, row.Key is "postgresql" or "sqlite" ? "1" : "3", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
         Report.Table(
             "1,000 actors",
             ["journal", "CPU for an event", "events/s with tags and deletions", "recovery of a mixed event"],
@@ -41,7 +46,21 @@ internal static class JournalRun
                 $"{row.Value.TidyEventsPerSecond:n0}",
                 $"{row.Value.MixedRecoveryMicroseconds:f1} µs",
             ]));
+        Report.Table(
+            Statistics.RatiosTitle,
+            ["pair", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), "with tags and deletions", "recovery time"],
+            journals.Skip(1).Select(IReadOnlyList<string> (peer) =>
+            [
+                $"{journals[0]} ÷ {peer}", .. JournalApplication.Writers.Select((_, i) => Ratio(peer, result => result.EventsPerSecond[i])),
+                Ratio(peer, result => result.TidyEventsPerSecond), Ratio(peer, result => result.RecoveryMs),
+            ]));
         report.Close(results);
+
+        string Ratio(string peer, Func<JournalResult, double> value)
+        {
+            var values = results.ToLookup(row => row.Key, row => value(row.Value));
+            return Statistics.Ratio(values[journals[0]], values[peer]);
+        }
     }
 
     public static void UseRuntimeOfNodes()
@@ -54,14 +73,18 @@ internal static class JournalRun
     private static Task<T> MeasureAsync<T>(JournalOrder order, CancellationToken cancellation)
         => ChildProgram.RunAsync<JournalOrder, T>(Machine.Loopback, order.Command, order, cancellation);
 
-    public static async Task<T> OnReplicasAsync<T>(JournalOrder order, CancellationToken cancellation)
+    public static Task<T> OnReplicasAsync<T>(JournalOrder order, CancellationToken cancellation) =>
+        OnReplicasAsync<T>(ChildProgram.CommandLine, order, cancellation);
+
+    private static async Task<T> OnReplicasAsync<T>(string[] program, JournalOrder order, CancellationToken cancellation)
     {
         using ServerProcess second = Replica(2), third = Replica(3);
         second.Start();
         third.Start();
-        return await MeasureAsync<T>(order, cancellation);
+        return await ChildProgram.RunAsync<JournalOrder, T>(Machine.Loopback, program, order.Command, order, cancellation);
 
-        ServerProcess Replica(int node) => new($"n{node}", [.. ChildProgram.CommandLine, order.Command, JsonSerializer.Serialize(order with { Node = node })]);
+        ServerProcess Replica(int node) =>
+            new($"n{node}", [.. program, order.Command, JsonSerializer.Serialize(order with { Node = node })]);
     }
 
     private static async Task<JournalResult> OnSqliteAsync(JournalOrder order, Report report, CancellationToken cancellation)

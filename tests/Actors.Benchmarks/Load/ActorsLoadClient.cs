@@ -69,6 +69,13 @@ internal sealed class ActorsLoadClient : IRecordClient
         return result.Value.Length;
     }
 
+    public async Task ScanAsync(byte[] after, int limit)
+    {
+        var page = await _client.ScanAsync(ReadOnlyMemory<byte>.Empty, after, limit);
+        if (page.Outcome is not Outcome.Ok)
+            throw new InvalidDataException($"actors: {page.Outcome}: {page.Error}");
+    }
+
     public async ValueTask DisposeAsync() => await _system.Terminate();
 
     /// <summary>The address of this machine at which the server of <paramref name="endpoint"/> can reach it. Sends nothing.</summary>

@@ -42,6 +42,6 @@ internal sealed class YcsbRecords
             throw new InvalidDataException($"record {record} does not hold what was written");
     }
 
-    private static byte[] KeyOf(int record) =>
+    public static byte[] KeyOf(int record) =>
         Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"user{unchecked((ulong)record * Scatter)}"));
 }

@@ -8,6 +8,9 @@ namespace Actors.Benchmarks.Systems;
 internal sealed class EmbeddedSystem : ILoadable
 {
     public const string ApplicationName = "application";
+    public const string OtherApplicationName = "other-application";
+
+    private const string Project = "Actors.Benchmarks.Servers";
 
     private static readonly string Built = typeof(EmbeddedSystem).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(attribute => attribute.Key == "Servers").Value!;
@@ -26,7 +29,7 @@ internal sealed class EmbeddedSystem : ILoadable
         Func<int, string, string[]> arguments)
     {
         (Version, _writes, _readMeaning, _folder) = (version, writes, readMeaning, site.NewFolder(writes.Name));
-        var program = Path.Combine(Built, "Actors.Benchmarks.Servers.dll");
+        var program = writes.Name == OtherApplicationName ? NodeProgram.OfOtherBuild(Project) : Path.Combine(Built, $"{Project}.dll");
         Servers = [.. Enumerable.Range(0, servers).Select(i => new ServerProcess(
             $"{writes.Name}-{i + 1}", ["env", .. runtime, "dotnet", program, .. arguments(i, Path.Combine(_folder, $"n{i + 1}"))]))];
     }
@@ -36,17 +39,17 @@ internal sealed class EmbeddedSystem : ILoadable
     public IReadOnlyList<ServerProcess> Servers { get; }
 
     /// <summary>This library with its defaults and those of the runtime, whatever the variables of this process say.</summary>
-    public static EmbeddedSystem Application(Site site)
+    public static EmbeddedSystem Application(Site site, string name)
     {
         var nodes = Addresses(Site.FreePorts(Site.Servers));
         var unset = Environment.GetEnvironmentVariables().Keys.Cast<string>()
-            .Where(name => name.Split('_')[0] is "DOTNET" or "COMPlus").Select(name => $"--unset={name}");
+            .Where(variable => variable.Split('_')[0] is "DOTNET" or "COMPlus").Select(variable => $"--unset={variable}");
         var writes = new LoadTarget(
-            ApplicationName, ActorsLoadClient.Kind, [.. nodes.Select((node, i) => $"n{i + 1}={node}")], Synced: nodes.Length,
+            name, ActorsLoadClient.Kind, [.. nodes.Select((node, i) => $"n{i + 1}={node}")], Synced: nodes.Length,
             "a write is synced by all three applications, which have the defaults of the library and of .NET");
         return new EmbeddedSystem(
-            site, NodeProgram.Version, writes, "a read confirmed by a majority (barrier)", nodes.Length, unset,
-            (i, folder) => ["application", folder, nodes[i], .. nodes]);
+            site, name == ApplicationName ? NodeProgram.Version : "another build", writes, "a read confirmed by a majority (barrier)",
+            nodes.Length, unset, (i, folder) => ["application", folder, nodes[i], .. nodes]);
     }
 
     public static EmbeddedSystem DotNext(Site site)

@@ -11,6 +11,15 @@ internal static class NodeProgram
     public static string OtherBuild => Environment.GetEnvironmentVariable("ACTORS_OTHER_BUILD")
         ?? throw new BenchmarkException("other-build needs the path of its Actors.Node.dll in the variable ACTORS_OTHER_BUILD");
 
+    /// <summary>A program of the benchmarks in the checkout of <see cref="OtherBuild"/>, in the same configuration.</summary>
+    public static string OfOtherBuild(string project)
+    {
+        var output = new FileInfo(OtherBuild).Directory!;
+        var checkout = Path.GetFullPath("../../../../..", output.FullName);
+        var path = $"{checkout}/tests/{project}/bin/{output.Parent?.Name}/{output.Name}/{project}.dll";
+        return File.Exists(path) ? path : throw new BenchmarkException($"{path} is missing: build the benchmarks of ACTORS_OTHER_BUILD");
+    }
+
     public static string[] CommandLine(params string[] arguments) => ["dotnet", Built, .. arguments];
 
     public static string ConfigOf(string file) => Path.Combine(AppContext.BaseDirectory, "config", file);

@@ -6,7 +6,8 @@ internal static class SystemCatalog
     private static readonly Dictionary<string, Func<Site, ISystemUnderTest>> Factories = new()
     {
         ["actors"] = site => new ActorsCluster(site),
-        [EmbeddedSystem.ApplicationName] = EmbeddedSystem.Application,
+        [EmbeddedSystem.ApplicationName] = site => EmbeddedSystem.Application(site, EmbeddedSystem.ApplicationName),
+        [EmbeddedSystem.OtherApplicationName] = site => EmbeddedSystem.Application(site, EmbeddedSystem.OtherApplicationName),
         ["other-build"] = site => new ActorsCluster(site, program: NodeProgram.OtherBuild),
         ["keyspace"] = site => new ActorsCluster(site, shards: 0),
         ["keyspace-24"] = site => new ActorsCluster(site, shards: 24),

@@ -18,7 +18,7 @@ public sealed class RocksDbStore : IStore
     private readonly SpaceKeeper _spaceKeeper;
     private readonly Lock _formatGate = new();
     private int _format;
-    private string? _failure;           // why a write failed; after that, all others are refused
+    private volatile string? _failure;  // why a write failed; after that, all others are refused
     private volatile bool _disposed;
 
     private RocksDbStore(DataFolder folder, Incarnation incarnation, int format, MemoryBudget memory, long reserve)
@@ -46,12 +46,13 @@ public sealed class RocksDbStore : IStore
         try
         {
             ManifestLength.Note(folder.Database);
-            var limits = new LogLimits { IndexedEntries = memory.LogIndex / LogIndex.BytesPerKey };
-            var log = _files is null ? null : LoggedStore.Open(tables, _files, Task.Run, limits.Within(Volume.LogBytes));
+            var limits = new LogLimits { IndexedEntries = memory.LogIndex / LogIndex.BytesPerKey, QueuedBytes = memory.InsertQueue };
+            var log = _files is null ? null : LoggedStore.Open(tables, _files, OnOwnThread, limits.Within(Volume.LogBytes));
             _spaceKeeper = new SpaceKeeper(Volume, log, _reclaimer);
             _store = log ?? (IStore)tables;
             _reclaimer.Start(log);
             Scrubber = new Scrubber(tables, log, Damage);
+            log?.Queue.StartThread();
         }
         catch
         {
@@ -192,8 +193,15 @@ public sealed class RocksDbStore : IStore
         return _store.SnapshotOfState();
     }
 
+    IStore IStore.InsertedState(byte[] prefix) => _store.InsertedState(prefix);
+
     /// <inheritdoc/>
-    public void Write(WriteSet writes, bool sync)
+    public void Write(WriteSet writes, bool sync) => Write(writes, () => _store.Write(writes, sync));
+
+    void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted) =>
+        Write(writes, () => _store.WriteAhead(writes, sync, inserted is null ? null : e => inserted(e is null ? null : WriteFailed(e))));
+
+    private void Write(WriteSet writes, Action write)
     {
         ArgumentNullException.ThrowIfNull(writes);
         ObjectDisposedException.ThrowIf(_disposed, this);
@@ -201,16 +209,21 @@ public sealed class RocksDbStore : IStore
             throw new StoreFailedException($"{_failure}; the store takes no more writes until it is opened again");
         try
         {
-            _store.Write(writes, sync);
+            write();
             _spaceKeeper.Written(writes.Bytes);
         }
         catch (Exception e) when (e is RocksDbException or IOException)
         {
-            _failure = $"data folder {_folder.FullPath}: write failed: {OneLine(e)}";
-            if (RocksDbTables.IsCorruption(e))
-                Damage.Add(_failure);       // a compaction has found it
-            throw new StoreFailedException(_failure, e);
+            throw WriteFailed(e);
         }
+    }
+
+    private StoreFailedException WriteFailed(Exception e)
+    {
+        var failure = _failure = $"data folder {_folder.FullPath}: write failed: {OneLine(e)}";
+        if (RocksDbTables.IsCorruption(e))
+            Damage.Add(failure);        // a compaction has found it
+        return new StoreFailedException(failure, e);
     }
 
     /// <summary>Closes the store. Running scans can still end.</summary>
@@ -230,6 +243,10 @@ public sealed class RocksDbStore : IStore
         LoggedStore.Create(new LogFiles(_folder.Log, format));
         _folder.Require(_format = format);
     }
+
+    // The work waits for the disk, and replicas need the few threads of the pool.
+    private static Task OnOwnThread(Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private static string OneLine(Exception e) => e.Message.ReplaceLineEndings(" ").Trim();
 }

@@ -54,9 +54,13 @@ internal sealed class FaultSwitch : IFaults
 
         IStoreSnapshot IStore.SnapshotOfState() => store.SnapshotOfState();
 
-        public void Write(WriteSet writes, bool sync)
+        IStore IStore.InsertedState(byte[] prefix) => store.InsertedState(prefix);
+
+        public void Write(WriteSet writes, bool sync) => store.Write(writes, sync);
+
+        void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
         {
-            store.Write(writes, sync);
+            store.WriteAhead(writes, sync, inserted);
             if (sync && faults._isSlow)
                 Thread.Sleep(SlowSync);
         }

@@ -26,7 +26,11 @@ internal sealed partial class LoggedStore
             return _log.End.Segment;
         });
         while (Step(() => MoveBefore(first)))
+        {
+            Queue.Drain();
             yield return true;
+        }
+
         var start = Step(() => new LogStart(FirstInUse, _log.End));
         Flush(start);
         while (!Step(() => Release(start)))
@@ -70,8 +74,8 @@ internal sealed partial class LoggedStore
 
     private void RequireNoFailure()
     {
-        if (_failure is not null)
-            ExceptionDispatchInfo.Throw(_failure);
+        if ((_failure ?? Queue.Failure) is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
     }
 
     // While the log is too long, each write moves the entries of some older bytes. So no write has to wait for a whole segment.
@@ -103,8 +107,8 @@ internal sealed partial class LoggedStore
             if (operation.Kind is WriteSet.Kind.Put && IsIndexed(operation.Table, operation.Key.Span)
                 && _index.Find(operation.Key.Span) == place)
             {
-                Add(operation);
-                WriteRest();
+                _rest.Put(operation.Table, operation.Key.ToArray(), operation.Value.ToArray());     // the next segment takes the buffer
+                QueueRest();
                 _index.Remove(operation.Key.Span);
             }
         }
@@ -129,6 +133,7 @@ internal sealed partial class LoggedStore
             return;     // a later flush was faster
         try
         {
+            Queue.Drain();
             _tables.Flush();
             _files.SetStart(start);
             _start = start;

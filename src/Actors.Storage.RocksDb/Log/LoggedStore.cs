@@ -21,6 +21,9 @@ internal sealed record LogLimits(
     /// <summary>When the index has more entries, the oldest ones also move to the tables.</summary>
     public long IndexedEntries { get; init; } = long.MaxValue;
 
+    /// <summary>When more bytes wait for the tables, the next write waits too.</summary>
+    public long QueuedBytes { get; init; } = long.MaxValue;
+
     /// <summary>The files of a log of full length, with the segments that wait for a flush.</summary>
     public int MostFiles => (int)((LogBytes + 2 * FlushBytes) / SegmentBytes);
 
@@ -68,7 +71,11 @@ internal sealed partial class LoggedStore : IStore
     {
         (_tables, _files, _background, _limits) = (tables, files, background, limits);
         _log = new WriteAheadLog(files, background, limits.SegmentBytes) { MostFiles = limits.MostFiles };
+        Queue = new InsertQueue(tables);
     }
+
+    /// <summary>Each operation reaches the tables through this queue, so none passes an earlier one.</summary>
+    public InsertQueue Queue { get; }
 
     /// <summary>Creates an empty log for tables that are durable.</summary>
     /// <remarks>Its first record has no operations. So a log without any record has lost its files.</remarks>
@@ -96,7 +103,8 @@ internal sealed partial class LoggedStore : IStore
         {
             foreach (var (operation, place) in LogRecord.Operations(record))
                 store.Apply(operation, place, isInTables: place.CompareTo(start.From) < 0);
-            store.WriteRest();
+            store.QueueRest();
+            store.Queue.Drain();
             if (LogRecord.PlaceOf(record.Span).CompareTo(start.From) >= 0)
                 store._unflushed += record.Length;
         });
@@ -123,15 +131,16 @@ internal sealed partial class LoggedStore : IStore
                 return value;
         }
 
-        return _tables.Get(table, key);
+        return TablesFor(table).Get(table, key);
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to)
     {
         if (table is not Table.Log)
-            return _tables.Scan(table, from, to);
+            return TablesFor(table).Scan(table, from, to);
+        Queue.DrainFor(table);      // so writes hardly wait for the lock
         lock (_gate)
-            return Merged(_index.Copy(from, to), _tables.Scan(table, from, to));
+            return Merged(_index.Copy(from, to), TablesFor(table).Scan(table, from, to));
     }
 
     public long EstimateBytes(Table table, byte[] from, byte[] to) => _tables.EstimateBytes(table, from, to);
@@ -139,13 +148,34 @@ internal sealed partial class LoggedStore : IStore
     public IStoreSnapshot Snapshot()
     {
         lock (_gate)
+        {
+            foreach (var table in Enum.GetValues<Table>())
+                Queue.DrainFor(table);
             return new View(this, _tables.Snapshot(), _index.Copy([], null));
+        }
     }
 
-    IStoreSnapshot IStore.SnapshotOfState() => _tables.Snapshot();
+    IStoreSnapshot IStore.SnapshotOfState() => TablesFor(Table.State).Snapshot();
+
+    IStore IStore.InsertedState(byte[] prefix) => TablesFor(Table.State);
 
     /// <exception cref="IOException">The disk is full or fails. The store must not be used any more.</exception>
     public void Write(WriteSet writes, bool sync)
+    {
+        Append(writes);
+        Queue.Drain();
+    }
+
+    /// <inheritdoc cref="Write" path="/exception"/>
+    public void WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    {
+        if (Queue.Bytes > _limits.QueuedBytes)
+            Queue.Drain();
+        Append(writes);
+        Queue.Proceed(inserted);
+    }
+
+    private void Append(WriteSet writes)
     {
         if (writes.Count == 0)
             return;
@@ -161,7 +191,7 @@ internal sealed partial class LoggedStore : IStore
                 place += LogRecord.SizeOf(operation);
             }
 
-            WriteRest();
+            QueueRest();
         }
 
         var bytes = LogRecord.SizeOf(writes);
@@ -176,6 +206,7 @@ internal sealed partial class LoggedStore : IStore
         _oldest?.Dispose();
         if (_flush is var (flush, _))
             Task.WhenAny(flush).Wait();
+        Queue.Dispose();
         _log.Dispose();
         _tables.Dispose();
     }
@@ -208,11 +239,17 @@ internal sealed partial class LoggedStore : IStore
         }
     }
 
-    private void WriteRest()
+    private ITables TablesFor(Table table)
+    {
+        Queue.DrainFor(table);
+        return _tables;
+    }
+
+    private void QueueRest()
     {
         if (_rest.Count == 0)
             return;
-        _tables.Write(_rest, sync: false);
+        Queue.Add(_rest);
         _rest.Clear();
     }
 

@@ -43,6 +43,18 @@ public interface IStore : IDisposable
     /// <exception cref="StoreFailedException">The write or the sync failed. The store refuses all writes until it is opened again, because a repeated sync can
     /// report success for lost data.</exception>
     void Write(WriteSet writes, bool sync);
+
+    /// <summary>As <see cref="Write"/>, but the store may insert the rows into its tables later. A read waits for that.</summary>
+    /// <param name="writes">The bytes of its keys and values must not change until they are inserted.</param>
+    /// <param name="inserted">Called on any thread, in the order of the writes, with the failure or null. Not after an exception.</param>
+    internal void WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    {
+        Write(writes, sync);
+        inserted?.Invoke(null);
+    }
+
+    /// <summary>A reader of the state under a prefix that never waits. It shows later writes only when they are inserted.</summary>
+    internal IStore InsertedState(byte[] prefix) => this;
 }
 
 /// <summary>The content of a store at one moment. Reads may come from any thread. The store keeps this data on disk until the snapshot is disposed.</summary>

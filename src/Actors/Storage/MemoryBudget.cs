@@ -27,6 +27,9 @@ internal sealed record MemoryBudget(long Bytes)
     /// <summary>The places of the entries in the write-ahead log.</summary>
     public long LogIndex => Bytes / 16;
 
+    /// <summary>The rows that wait for RocksDB. Nearly all of them are counted in a <see cref="GroupMemory"/> already.</summary>
+    public long InsertQueue => Bytes / 16;
+
     public static MemoryBudget For(long available, bool isLimited) =>
         new(Math.Clamp(available / 4, Least, isLimited ? long.MaxValue : MostWithoutLimit));
 

@@ -11,7 +11,11 @@ namespace Actors.Storage;
 /// <param name="Sync">True when the write must be durable before the completion is sent.</param>
 /// <param name="ReplyTo">The actor that gets <paramref name="Completion"/> or <see cref="StoreFailed"/>.</param>
 /// <param name="Completion">The message to send after the write.</param>
-internal sealed record StoreWrite(WriteSet Writes, bool Sync, IActorRef ReplyTo, object Completion) : INoSerializationVerificationNeeded;
+internal sealed record StoreWrite(WriteSet Writes, bool Sync, IActorRef ReplyTo, object Completion) : INoSerializationVerificationNeeded
+{
+    /// <summary>True when the completion need not wait until the store has inserted the rows. It may then pass earlier ones.</summary>
+    public bool CompletesEarly { get; init; }
+}
 
 /// <summary>The store has failed. The write may or may not be on disk. No later write will be.</summary>
 /// <param name="Reason">One line that says what failed and where.</param>
@@ -96,10 +100,12 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
     {
         var sync = _waiting.Exists(w => w.Sync);
         var start = _clock.Elapsed;
+        var late = _waiting.FindAll(w => !w.CompletesEarly);
+        using var cork = Cork.Begin();
         try
         {
             _watch?.WriteBegins(start);
-            _store.Write(_batch, sync);
+            _store.WriteAhead(_batch, sync, late.Count == 0 ? null : Completer(late, Self));
             _watch?.WriteSucceeds();
             if (sync)
                 NoteSync(start, _clock.Elapsed);
@@ -111,15 +117,24 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
             _log.Error(e, "the store failed and takes no more writes: {0}", e.Message);
         }
 
-        using (Cork.Begin())
+        foreach (var write in _waiting)
         {
-            foreach (var write in _waiting)
+            if (write.CompletesEarly || _failure is not null)
                 write.ReplyTo.Tell(_failure ?? write.Completion);
         }
 
         _waiting.Clear();
         _batch.Clear();
     }
+
+    private static Action<Exception?> Completer(List<StoreWrite> writes, IActorRef writer) => failure =>
+    {
+        using var cork = Cork.Begin();
+        foreach (var write in writes)
+            write.ReplyTo.Tell(failure is null ? write.Completion : new StoreFailed(failure.Message), writer);
+        if (failure is not null)
+            writer.Tell(new Probe(), writer);       // it fails too, which the log and the disk watch then show
+    };
 
     private void NoteSync(TimeSpan start, TimeSpan now)
     {

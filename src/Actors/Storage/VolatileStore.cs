@@ -19,23 +19,35 @@ internal sealed class VolatileStore(IStore durable) : IStore
 
     IStoreSnapshot IStore.SnapshotOfState() => new Both(durable.SnapshotOfState(), _memory.Snapshot());
 
+    IStore IStore.InsertedState(byte[] prefix) => IsVolatile(prefix) ? this : durable.InsertedState(prefix);
+
     public void Write(WriteSet writes, bool sync)
     {
-        if (!writes.Operations.Any(o => IsVolatile(o.Key.Span)))
-        {
-            durable.Write(writes, sync);
-            return;
-        }
-
-        var (kept, forgotten) = (new WriteSet(), new WriteSet());
-        foreach (var operation in writes.Operations)
-            (IsVolatile(operation.Key.Span) ? forgotten : kept).Add(operation);
-        if (kept.Count > 0)
+        if (WriteVolatilePart(writes) is { } kept)
             durable.Write(kept, sync);
-        _memory.Write(forgotten, sync);
+    }
+
+    void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    {
+        // Even a write without durable rows must not be reported before earlier ones.
+        var kept = WriteVolatilePart(writes);
+        if (kept is not null || inserted is not null)
+            durable.WriteAhead(kept ?? new WriteSet(), sync && kept is not null, inserted);
     }
 
     public void Dispose() => durable.Dispose();
+
+    /// <summary>Returns the durable part. Null when all operations are volatile.</summary>
+    private WriteSet? WriteVolatilePart(WriteSet writes)
+    {
+        if (!writes.Operations.Any(o => IsVolatile(o.Key.Span)))
+            return writes;
+        var (kept, forgotten) = (new WriteSet(), new WriteSet());
+        foreach (var operation in writes.Operations)
+            (IsVolatile(operation.Key.Span) ? forgotten : kept).Add(operation);
+        _memory.Write(forgotten, sync: false);
+        return kept.Count > 0 ? kept : null;
+    }
 
     private IStore Holder(ReadOnlySpan<byte> key) => IsVolatile(key) ? _memory : durable;
 

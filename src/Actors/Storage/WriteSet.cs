@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Actors.Storage;
 
 /// <summary>Puts and deletes that take effect together, in the order in which they were added.</summary>
@@ -60,6 +62,30 @@ public sealed class WriteSet
     {
         _operations.Clear();
         Bytes = 0;
+    }
+
+    /// <summary>Adds the operations of <paramref name="other"/> in the order of their keys, as far as their effect is the same.</summary>
+    internal void AppendSorted(WriteSet other)
+    {
+        var operations = other._operations;
+        var order = Enumerable.Range(0, operations.Count).ToArray();
+        for (int from = 0, to = 0; to <= order.Length; to++)
+        {
+            if (to < order.Length && operations[to].Kind is not Kind.DeleteRange)
+                continue;
+            order.AsSpan(from..to).Sort(Compare);
+            from = to + 1;
+        }
+
+        foreach (var i in order)
+            Add(operations[i]);
+
+        int Compare(int a, int b)
+        {
+            var all = CollectionsMarshal.AsSpan(operations);
+            var byKey = all[a].Key.Span.SequenceCompareTo(all[b].Key.Span);
+            return byKey != 0 ? byKey : a - b;
+        }
     }
 
     internal void Add(Operation operation)

@@ -8,10 +8,19 @@ internal abstract partial class Replica
 {
     private const int LeastChunkBytes = 4 << 10;
 
+    /// <summary>A batch of state shares a sync with entries. At this size, it hardly delays them.</summary>
+    private const int SmallBatchBytes = 256 << 10;
+
     private GroupMemory _memory = GroupMemory.Unlimited;
 
     // One batch of changes gathers while the one before it is written.
-    private long FlushBytes => Math.Min(GroupSettings.StateFlushBytes, _memory.Changes / 2);
+    private long LargestBatch => Math.Min(GroupSettings.StateFlushBytes, _memory.Changes / 2);
+
+    // A batch has each key once. So it may grow while that saves much work.
+    private bool IsBatchFull => _applier.ChangedBytes > Math.Min(LargestBatch, SmallBatchBytes + (4 * _applier.OverwrittenBytes));
+
+    /// <summary>True when new entries are acknowledged only after the last batch is inserted, so that clients wait.</summary>
+    private bool IsStateBehind => _applier.ChangedBytes > LargestBatch;
 
     // Each receiver has some chunks on their way, as pieces and as bytes.
     private int ChunkBytes => (int)Math.Min(

@@ -256,7 +256,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _records.AddTo(writes, save, _commit);
         _history.AddTo(writes);
         TakeOwnWrites(writes);
-        _writer.Tell(new StoreWrite(writes, true, Self, new Saved(save)));
+        _writer.Tell(new StoreWrite(writes, true, Self, new Saved(save)) { CompletesEarly = !IsStateBehind });
     }
 
     /// <summary>True when the derived class has changes that are not on their way to the store.</summary>
@@ -279,6 +279,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     private void OnSaved(Saved m)
     {
+        if (m.Number < _saves.Durable)
+            return;     // it has waited for the state, and a later save has not
         _saves.End(m.Number, Now);
         _log.Synced(m.Number);
         _traces.Saved(_log.Durable);
@@ -328,7 +330,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         AnswerQuestions();
         _applier.Events.Trim();
         AnswerFreezes();
-        if (_applier.ChangedBytes > FlushBytes)
+        if (IsBatchFull)
             FlushState();
         else
             FlushLater();
@@ -366,6 +368,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _applier.Flushed();
         CutLog();
         EraseWhenDue();
+        if (IsBatchFull)
+            FlushState();
         if (_applier.NeedsFlush || OwesCut)
             FlushLater();
     }
@@ -382,7 +386,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         FlushState();
     }
 
-    // All groups of a node flush at the same moments, so that one write to the store takes the state of all. Entries wait while the store writes state.
+    // All groups of a node flush at the same moments, so that one write to the store takes the state of all.
     private void FlushLater()
     {
         if (!Timers.IsTimerActive(FlushTick.Instance))

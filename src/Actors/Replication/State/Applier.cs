@@ -174,6 +174,9 @@ internal sealed class Applier
     /// <summary>Bytes changed since the last flush.</summary>
     public long ChangedBytes => _space.ChangedBytes;
 
+    /// <inheritdoc cref="ChangedRows.OverwrittenBytes"/>
+    public long OverwrittenBytes => _space.OverwrittenBytes;
+
     /// <inheritdoc cref="StateSpace.DeletedBytes"/>
     public long DeletedBytes => _space.DeletedBytes;
 

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using Actors.Storage;
 
 namespace Actors.Replication;
@@ -21,12 +19,16 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public const byte BacklogSpace = 5;
     public const byte MachineSpace = 16;
 
+    /// <summary>The replica adds a few rows to a batch, which must not double its list.</summary>
+    private const int RowsBesideState = 32;
+
     private static readonly byte[] AnnexKey = [CoreSpace, 13];
 
+    private readonly IStore _store = store.InsertedState(keys.Of([]));     // the last batch hides what it may still lack
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
     private readonly HashSet<byte[]> _unstored = new(BytesComparer.Instance);      // changed keys that the store is known to lack
-    private Dictionary<byte[], byte[]?> _changes = new(BytesComparer.Instance);
-    private Dictionary<byte[], byte[]?>? _lastBatch;      // saves the busy keys a read of the store after each flush
+    private ChangedRows _changes = new();
+    private ChangedRows? _lastBatch;      // saves the busy keys a read of the store after each flush
     private bool _inCommand;
     private long _hashOfWrites;
     private StateSpace? _under;     // only in an overlay
@@ -35,10 +37,13 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public bool IsOverlay => _under is not null;
 
     /// <summary>The changed keys that no flush has taken yet.</summary>
-    public int Changes => _changes.Count;
+    public int Changes => _changes.All.Count;
 
     /// <summary>The approximate size of the changes that no flush has taken yet.</summary>
-    public long ChangedBytes { get; private set; }
+    public long ChangedBytes => _changes.Bytes;
+
+    /// <inheritdoc cref="ChangedRows.OverwrittenBytes"/>
+    public long OverwrittenBytes => _changes.OverwrittenBytes;
 
     /// <summary>About how many bytes the pairs had that this run has removed.</summary>
     public long DeletedBytes { get; private set; }
@@ -56,7 +61,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public Backlog.BacklogIndex? Backlog { get; set; }
 
     /// <summary>A space that reads through to this one. It is never flushed, because this one gets the same changes later.</summary>
-    public StateSpace Overlay() => new(store, keys) { _under = this, _lastBatch = new(BytesComparer.Instance), IsFlushing = true };
+    public StateSpace Overlay() => new(_store, keys) { _under = this, _lastBatch = new(), IsFlushing = true };
 
     /// <summary>Drops changes of an overlay that the space under it has by now. They go in batches, so a row needs no index.</summary>
     /// <param name="applied">The index of the space under the overlay.</param>
@@ -65,9 +70,9 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         if (applied < _lastBatchEnd)
             return;
-        _lastBatch = applied < ahead ? _changes : new(BytesComparer.Instance);
+        _lastBatch = applied < ahead ? _changes : new();
         _lastBatchEnd = ahead;
-        _changes = new(BytesComparer.Instance);
+        _changes = new();
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key) => GetFull([MachineSpace, .. key]);
@@ -89,7 +94,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>See <see cref="IStateSpace.Add"/>.</summary>
     public void AddFull(byte[] key, byte[] value)
     {
-        if (!IsOverlay && !_changes.ContainsKey(key))       // the space under an overlay will get the key
+        if (!IsOverlay && !_changes.TryGet(key, out _))      // the space under an overlay will get the key
             _unstored.Add(key);
         Set(key, value);
     }
@@ -101,75 +106,54 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     }
 
     /// <summary>About how many bytes the keys and values between two keys take in the store. Changes that are not written yet do not count.</summary>
-    public long EstimateBytes(byte[] from, byte[] to) => store.EstimateBytes(Table.State, keys.Of([MachineSpace, .. from]), keys.Of([MachineSpace, .. to]));
+    public long EstimateBytes(byte[] from, byte[] to) =>
+        _store.EstimateBytes(Table.State, keys.Of([MachineSpace, .. from]), keys.Of([MachineSpace, .. to]));
 
     /// <summary>Reads a value by its full key, which begins with the byte for the part of the state.</summary>
     public byte[]? GetFull(byte[] key)
     {
         if (TryGetChange(key, out var value))
             return value;
-        return _under is null ? store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
+        return _under is null ? _store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
     }
 
     /// <summary>Sets a value by its full key. Null removes it.</summary>
     public void Set(byte[] key, byte[]? value)
     {
-        if (value is null && _unstored.Remove(key) && _changes.Remove(key, out var added))
+        if (value is null && _unstored.Remove(key) && _changes.Forget(key, out var added))
         {
             if (_inCommand)
                 _undo.Add((key, true, added));
-            ChangedBytes -= key.Length + added!.Length;
             return;
         }
 
         if (value is null && !IsOverlay && GetFull(key) is { } removed)
             DeletedBytes += key.Length + removed.Length;
-        ref var change = ref CollectionsMarshal.GetValueRefOrAddDefault(_changes, key, out var was);
-        var old = change;
+        var was = _changes.Set(key, value, out var old);
         if (_inCommand)
             _undo.Add((key, was, old));
-        change = value;
-        ChangedBytes += (value?.Length ?? 0) - (old?.Length ?? 0) + (was ? 0 : key.Length);
     }
 
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key, including unwritten changes.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> ScanFull(byte[] from, byte[] to)
-        => Merged(ScanUnder(from, to), keys, Ordered(Unwritten(), from, to));
+    {
+        var changes = _changes.Between(from, to);
+        return Merged(ScanUnder(from, to), keys, IsFlushing ? ChangedRows.Merged(_lastBatch!.Between(from, to), changes) : changes);
+    }
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
-    public FrozenState Freeze() => new(store.SnapshotOfState(), keys, [.. WithUnder(Unwritten())]);
+    public FrozenState Freeze() => new(_store.SnapshotOfState(), keys, [.. WithUnder(Unwritten())]);
 
     private IEnumerable<KeyValuePair<byte[], byte[]?>> WithUnder(IEnumerable<KeyValuePair<byte[], byte[]?>> changes) =>
         _under is null ? changes : changes.UnionBy(_under.Unwritten(), change => change.Key, BytesComparer.Instance);
 
     // The latest change of each key.
     private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() =>
-        IsFlushing ? _changes.Concat(_lastBatch!.Where(change => !_changes.ContainsKey(change.Key))) : _changes;
+        IsFlushing ? _changes.All.Concat(_lastBatch!.All.Where(change => !_changes.All.ContainsKey(change.Key))) : _changes.All;
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> ScanUnder(byte[] from, byte[] to) => _under is null
-        ? store.Scan(Table.State, keys.Of(from), keys.Of(to))
+        ? _store.Scan(Table.State, keys.Of(from), keys.Of(to))
         : _under.ScanFull(from, to).Select(pair => KeyValuePair.Create(keys.Of(pair.Key), pair.Value));
-
-    /// <summary>A copy of the changes between two keys, in the order of the keys.</summary>
-    /// <remarks>Most scans end after one page. So a heap sorts only the changes that are read.</remarks>
-    public static IEnumerable<KeyValuePair<byte[], byte[]?>> Ordered(IEnumerable<KeyValuePair<byte[], byte[]?>> changes, byte[] from, byte[] to)
-    {
-        var between = new List<(byte[]? Value, byte[] Key)>();
-        foreach (var (key, value) in changes)
-        {
-            if (BytesComparer.Instance.Compare(key, from) >= 0 && BytesComparer.Instance.Compare(key, to) < 0)
-                between.Add((value, key));
-        }
-
-        return InOrder();
-
-        IEnumerable<KeyValuePair<byte[], byte[]?>> InOrder()
-        {
-            var heap = new PriorityQueue<byte[]?, byte[]>(between, BytesComparer.Instance);
-            while (heap.TryDequeue(out var value, out var key))
-                yield return new(key, value);
-        }
-    }
 
     /// <summary>Merges the pairs of the store with the ordered changes in <paramref name="changed"/>, in the order of full keys.</summary>
     public static IEnumerable<KeyValuePair<byte[], byte[]>> Merged(
@@ -230,8 +214,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
             var (key, was, old) = _undo[i];
             if (was)
                 Set(key, old);
-            else if (_changes.Remove(key, out var value))
-                ChangedBytes -= key.Length + (value?.Length ?? 0);
+            else
+                _changes.Forget(key, out _);
         }
 
         _undo.Clear();
@@ -241,9 +225,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public WriteSet TakeFlush()
     {
         InvariantViolation.Require(!IsFlushing, "a second state flush began before the first had ended");
-        var writes = new WriteSet(_changes.Count);
-        // RocksDB inserts ordered keys faster.
-        foreach (var (key, value) in _changes.OrderBy(change => change.Key, BytesComparer.Instance))
+        var writes = new WriteSet(Changes + RowsBesideState);
+        foreach (var (key, value) in _changes.All)
         {
             if (value is null)
                 writes.Delete(Table.State, keys.Of(key));
@@ -252,7 +235,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         }
 
         _unstored.Clear();
-        (IsFlushing, _lastBatch, _changes, ChangedBytes) = (true, _changes, new(BytesComparer.Instance), 0);
+        (IsFlushing, _lastBatch, _changes) = (true, _changes, new(Changes));
         return writes;
     }
 
@@ -266,7 +249,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         {
             if (key[0] != MachineSpace)
                 continue;
-            _changes.TryGetValue(key, out var value);
+            _changes.TryGet(key, out var value);
             _hashOfWrites += RunningHash.OfWrite(key, value);
         }
     }
@@ -277,11 +260,11 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         Set([MachineSpace, .. key], value);
     }
 
-    private bool TryGetChange(byte[] key, [NotNullWhen(false)] out byte[]? value)
+    private bool TryGetChange(byte[] key, out byte[]? value)
     {
-        if (_changes.TryGetValue(key, out value))
+        if (_changes.TryGet(key, out value))
             return true;
-        return _lastBatch is not null && _lastBatch.TryGetValue(key, out value);
+        return _lastBatch is not null && _lastBatch.TryGet(key, out value);
     }
 }
 
@@ -290,7 +273,7 @@ internal sealed class FrozenState(IStoreSnapshot snapshot, StateKeys keys, KeyVa
 {
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] to)
-        => StateSpace.Merged(snapshot.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, StateSpace.Ordered(changed, from, to));
+        => StateSpace.Merged(snapshot.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, ChangedRows.Ordered(changed, from, to));
 
     public void Dispose() => snapshot.Dispose();
 }

@@ -34,6 +34,7 @@ internal static class Program
             ThroughputCommand("reads", "Throughput, latency and server CPU of linearizable reads", Operation.Read, args),
             ApplicationCommand(args),
             NewKeysCommand(args),
+            KillsCommand(args),
             HttpCommand(args),
             YcsbCommand(args),
             FailoverCommand(args),
@@ -176,6 +177,22 @@ internal static class Program
                 [.. parsed.GetRequiredValue(against).Skip(parsed.GetValue(noTool) ? 1 : 0)], parsed.GetRequiredValue(seconds),
                 parsed.GetRequiredValue(keys), parsed.GetRequiredValue(outstanding), parsed.GetValue(warmup),
                 parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(scans)),
+            report, cancellation));
+    }
+
+    private static Command KillsCommand(string[] args)
+    {
+        var against = Names("--against", "Further systems of this library", Ours);
+        var strikes = Number("--strikes", "How often nodes are killed in a round", 100);
+        var allEvery = Number("--all-every", "One of so many strikes kills all nodes", 4);
+        var keys = Number("--keys", "The mean number of answered writes between two strikes", 10_000);
+        var rounds = Number("--rounds", "How many times the systems take turns", 1);
+        var seed = Number("--seed", "Chooses the victims and the moments", Random.Shared.Next(1, 1_000_000));
+        var command = new Command("kills", "Kills under writes to new keys") { against, strikes, allEvery, keys, rounds, seed };
+        return Run(command, args, (parsed, report, cancellation) => KillsRun.RunAsync(
+            new KillsRun.Options(
+                parsed.GetRequiredValue(against), parsed.GetRequiredValue(strikes), parsed.GetRequiredValue(allEvery),
+                parsed.GetRequiredValue(keys), parsed.GetRequiredValue(rounds), parsed.GetRequiredValue(seed)),
             report, cancellation));
     }
 

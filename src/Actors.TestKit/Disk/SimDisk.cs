@@ -18,8 +18,10 @@ public sealed class SimDisk
     private long _writes;
     private long _stalledUntil;
     private bool _failNextSync;
+    private long _insertionEnds;
     private long _syncBegan;
     private long _syncEnds;
+    private Queue<Action> _insertions = new();      // of the open store
 
     internal SimDisk(SimNode node, SeededRandom random)
     {
@@ -42,6 +44,9 @@ public sealed class SimDisk
 
     /// <summary>The shortest time of a sync, whatever <see cref="Faults"/> say. Default 0.</summary>
     public TimeSpan SyncsTake { get; set; }
+
+    /// <summary>The shortest time between a write and the report that the tables have it.</summary>
+    internal TimeSpan InsertsTake { get; set; }
 
     /// <summary>True while the disk is full: every write fails. The store stays failed until it is opened again with this set to false.</summary>
     public bool IsFull { get; set; }
@@ -112,7 +117,7 @@ public sealed class SimDisk
     public void Heal()
     {
         Faults = new DiskFaults();
-        SyncsTake = TimeSpan.Zero;
+        SyncsTake = InsertsTake = TimeSpan.Zero;
         IsFull = false;
         _stalledUntil = 0;
         _failNextSync = false;
@@ -126,6 +131,7 @@ public sealed class SimDisk
         if (HasFailed)
             LoseUnsynced();
         _open?.Dispose();
+        _insertions = new();
         return _open = new SimStore(this, _node.Id);
     }
 
@@ -205,6 +211,24 @@ public sealed class SimDisk
 
         Syncs++;
         _syncs.Enqueue((world.LocalNow, _writes));
+    }
+
+    /// <summary>Reports an insertion, after the earlier ones. It is slow as often as a sync, but blocks no actor.</summary>
+    internal void Insert(Action report)
+    {
+        var isSlow = Faults.Slow > 0 && _random.Chance(Faults.Slow);
+        var takes = InsertsTake + (isSlow ? _random.Between(Faults.MinSync, Faults.SlowSync) : TimeSpan.Zero);
+        var waiting = _insertions;
+        if (takes == TimeSpan.Zero && waiting.Count == 0)
+        {
+            report();
+            return;
+        }
+
+        waiting.Enqueue(report);
+        var world = _node.World;
+        _insertionEnds = Math.Max(waiting.Count > 1 ? _insertionEnds : 0, world.LocalNow + takes.Ticks);
+        world.After(_insertionEnds - world.LocalNow, new ActionEvent(() => waiting.Dequeue()()) { Owner = world.RunningLife });
     }
 
     /// <summary>Makes all writes so far durable at once, as an operating system does after a while.</summary>

@@ -50,5 +50,12 @@ internal sealed class SimStore(SimDisk disk, NodeId node) : IStore
         }
     }
 
+    void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    {
+        Write(writes, sync);
+        if (inserted is not null)
+            disk.Insert(() => inserted(null));
+    }
+
     public void Dispose() => _closed = true;
 }

@@ -114,6 +114,8 @@ internal sealed partial class PrimaryBackupReplica
     protected override void AdvanceCommit()
     {
         var index = Math.Min(_views.Committable(_settings.Commit, DurableAt), _log.Last.Index);
+        if (IsStateBehind)
+            index = Math.Min(index, _log.Durable);      // a majority of backups must not outrun this store
 
         // Only an entry of the present epoch may be committed by counting replicas (Raft, section 5.4.2). It commits all entries before it.
         if (index <= _commit || _log.At(index).Position.Epoch != Epoch)

@@ -20,7 +20,7 @@ internal abstract partial class Replica
     private bool IsBatchFull => _applier.ChangedBytes > Math.Min(LargestBatch, SmallBatchBytes + (4 * _applier.OverwrittenBytes));
 
     /// <summary>True when new entries are acknowledged only after the last batch is inserted, so that clients wait.</summary>
-    private bool IsStateBehind => _applier.ChangedBytes > LargestBatch;
+    protected bool IsStateBehind => _applier.ChangedBytes > LargestBatch;
 
     // Each receiver has some chunks on their way, as pieces and as bytes.
     private int ChunkBytes => (int)Math.Min(

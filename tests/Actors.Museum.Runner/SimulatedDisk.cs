@@ -156,6 +156,9 @@ internal sealed class SimulatedTables : ITables
     private readonly InMemoryStore _durable = new();
     private InMemoryStore _present = new();
 
+    /// <summary>Runs before each write. It may wait or throw.</summary>
+    public Action? BeforeWrite { get; set; }
+
     public byte[]? Get(Table table, ReadOnlySpan<byte> key) => _present.Get(table, key);
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to) => _present.Scan(table, from, to);
@@ -164,6 +167,7 @@ internal sealed class SimulatedTables : ITables
 
     public void Write(WriteSet writes, bool sync)
     {
+        BeforeWrite?.Invoke();
         var copy = new WriteSet();
         foreach (var (kind, table, key, value) in writes.Operations)
             copy.Add(new WriteSet.Operation(kind, table, key.ToArray(), value.ToArray()));

@@ -1,0 +1,29 @@
+using Actors.Replication;
+
+namespace Actors.Tests.ReplicationTests;
+
+public sealed class SlowTablesStoryTests
+{
+    private static readonly string Value = new('x', 60_000);
+
+    [Theory]
+    [InlineData(Protocol.PrimaryBackup, CommitRule.All, 3)]
+    [InlineData(Protocol.PrimaryBackup, CommitRule.Majority, 1)]
+    [InlineData(Protocol.Chain, CommitRule.All, 3)]
+    public void Clients_wait_for_slow_tables_only_when_the_next_batch_is_full(Protocol protocol, CommitRule commit, int slowNodes)
+    {
+        var authority = protocol is Protocol.Chain ? ViewAuthority.Directory : ViewAuthority.Self;
+        using var story = new Story(3, s => s with { Protocol = protocol, Commit = commit, Authority = authority }).Begin();
+        var (leader, epoch, delay) = (story.Primary, story.Epoch, TimeSpan.FromMilliseconds(900));
+        story.Ended(story.Put(leader, "session", "1"));
+        foreach (var node in story.Backups.Prepend(leader).Take(slowNodes))
+            story.Node(node).Disk.InsertsTake = delay;
+
+        var writes = Enumerable.Range(0, 80).Select(i => story.Ended(story.Put(leader, $"k{i}", Value))).ToList();
+
+        Assert.All(writes, write => Assert.Equal(Outcome.Ok, write.Outcome));
+        var bytesWithoutWait = writes.FindIndex(write => write.Took > delay / 10) * Value.Length;
+        Assert.InRange(bytesWithoutWait, GroupSettings.StateFlushBytes, GroupSettings.StateFlushBytes + 500_000);
+        Assert.Equal(epoch, story.Epoch);
+    }
+}

@@ -53,6 +53,7 @@ public sealed class RocksDbStore : IStore
             _reclaimer.Start(log);
             Scrubber = new Scrubber(tables, log, Damage);
             log?.Queue.StartThread();
+            _spaceKeeper.WatchForQuiet(_files, tables);
         }
         catch
         {
@@ -231,6 +232,7 @@ public sealed class RocksDbStore : IStore
     {
         _disposed = true;
         Scrubber.Dispose();
+        _spaceKeeper.Dispose();
         _reclaimer.Dispose();
         _store.Dispose();
         _folder.Dispose();

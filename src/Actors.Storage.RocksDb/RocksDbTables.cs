@@ -28,6 +28,7 @@ internal sealed class RocksDbTables : ITables
     private readonly Lock _flushing = new();
     private readonly List<(byte[] From, byte[] To)> _largeRanges = [];      // that the present write deletes
     private readonly WriteBatch _batch = new();     // every write clears and reuses it
+    private long _cutEntryBytes;
 
     /// <param name="folder">The data folder, for messages.</param>
     /// <param name="path">The database, which exists.</param>
@@ -49,6 +50,9 @@ internal sealed class RocksDbTables : ITables
     public string Path { get; }
 
     public Database Database => _database;
+
+    /// <summary>About how many stored bytes of <see cref="Table.Log"/> this run has deleted as ranges.</summary>
+    public long CutEntryBytes => Volatile.Read(ref _cutEntryBytes);
 
     /// <summary>Creates an empty database.</summary>
     public static void Create(string path) => Open(path, create: true, MemoryBudget.Default, reserve: null).Dispose();
@@ -130,6 +134,8 @@ internal sealed class RocksDbTables : ITables
                 {
                     if (operation.Table is Table.State && EstimateBytes(Table.State, key.ToArray(), value.ToArray()) >= LargeRangeBytes)
                         _largeRanges.Add((key.ToArray(), value.ToArray()));
+                    if (operation.Table is Table.Log)
+                        _cutEntryBytes += _database.StoredBytes(Table.Log, key.ToArray(), value.ToArray(), withMemory: true);
                     fixed (byte* from = key)
                     fixed (byte* to = value)
                         _batch.DeleteRange(from, (ulong)key.Length, to, (ulong)value.Length, table);

@@ -104,7 +104,7 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? MachineLevel { get; init; }
 
-    /// <summary>About how many bytes a copy of the group's state takes on disk.</summary>
+    /// <summary>About how many bytes a copy of the group's state takes, before compression.</summary>
     public long StateBytes { get; init; }
 
     /// <summary>How many log entries the group commits per second.</summary>

@@ -73,7 +73,7 @@ internal static class StatusCommand
         if (status.Stuck?.Count(trouble => trouble is { Kind: "no-quorum" or "lost", HasAllWrites: false }) > 1)
             yield return "'actors accept-loss --all' takes these groups in the right order";
         foreach (var retired in status.Retired ?? [])
-            yield return $"{retired.Line} ({Sizes.Size(retired.Bytes)} on disk)";
+            yield return $"{retired.Line} ({Sizes.Size(retired.Bytes)} of data)";
     }
 
     private static IEnumerable<string> Losses(GroupEntry group)

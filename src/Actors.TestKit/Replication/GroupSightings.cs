@@ -8,6 +8,7 @@ internal sealed class GroupSightings
 {
     private const string Transferred = "a state was sent to the end";
     private const string Resumed = "a transfer went on where an earlier one had ended";
+    private const string Compressed = "a chunk of state was compressed";
     private const string Promoted = "a learner became a member";
     private const string Kicked = "a member was kicked";
     private const string TooSlow = "a member that answered but lagged was kicked";
@@ -41,7 +42,7 @@ internal sealed class GroupSightings
     public GroupSightings(Simulation simulation, GroupSettings settings, GroupKeys keys)
     {
         (_simulation, _settings, _keys) = (simulation, settings, keys);
-        string[] all = [Transferred, Resumed, Repeated, Expired, Removed, Joined];
+        string[] all = [Transferred, Resumed, Compressed, Repeated, Expired, Removed, Joined];
         string[] ofPrimaryBackup = [Promoted, Kicked, TooSlow, GaveWay, CameBack, Truncated, SteppedDown, HandedOver, ReadByLease, LeaseWasOver, LeaseEndedInPause];
         simulation.Sometimes(DiskFull, () => simulation.Nodes.Any(node => node.Disk is { IsFull: true, HasFailed: true }));
         string[] ofChain = [.. all, ReadByLease];
@@ -125,6 +126,8 @@ internal sealed class GroupSightings
 
     private void OnStateChunk(StateChunk m)
     {
+        if (m.Compressed is not null)
+            _simulation.Reached(Compressed);
         if (m.Next is null)
             _simulation.Reached(Transferred);
         if (m.SameAs is not null && !_fresh.Contains((m.To, m.Position)))

@@ -27,6 +27,9 @@ public static class GroupSwarm
     /// <summary>The minimum of faults that take effect in a run. A fault has no effect on a node that is down, or when there is no leader to hit.</summary>
     private const int MinFaults = 3;
 
+    /// <summary>The seeds up to here keep their settings, because they are known to find rare mistakes.</summary>
+    private const int RecordedSeeds = 400;
+
     private static readonly TimeSpan LostPhase = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LivenessLimit = TimeSpan.FromMinutes(2);
 
@@ -166,11 +169,28 @@ public static class GroupSwarm
         };
     }
 
+    /// <summary>Lets the short logs and pauses of a run suffice for the trimming of a quiet group.</summary>
+    private static GroupSettings WithQuietTrimming(Simulation simulation, GroupSettings settings)
+    {
+        var keys = new GroupKeys(settings.Id);
+        if (settings.LogLimitBytes > settings.QuietLogBytes)        // no run reaches such a limit
+        {
+            simulation.Sometimes(
+                "a quiet group trimmed its log",
+                () => simulation.Nodes.Any(node => node.Disk.GetDurable(Storage.Table.Meta, keys.Base) is not null));
+        }
+
+        var bytes = 200 + simulation.RandomFor("trimming").Next(4_000);
+        return settings with { QuietLogBytes = bytes, QuietLogInterval = settings.ElectionTimeout };
+    }
+
     /// <summary>Creates the group. Some or all of its nodes also have clients, like those of an embedding application or a gateway. Half of the runs have watchers.</summary>
     private static SimGroup AddGroup(Simulation simulation, SimGroupOptions wiring, KeyValueLoad load, SwarmOptions options, SeededRandom random)
     {
         var rest = simulation.RandomFor("rest");
         var settings = DrawSettings(options, random) with { QuietHeartbeats = 1 + rest.Next(10) };     // few, so that the group can become idle between two operations
+        if (simulation.Seed > RecordedSeeds && simulation.Seed % 5 == 0 && !options.IsLossy)
+            settings = WithQuietTrimming(simulation, settings);
         var authority = simulation.RandomFor("authority");
         if (options is { Protocol: Protocol.PrimaryBackup, IsLossy: false } && (options.Authority ?? (authority.Chance(0.2) ? ViewAuthority.Directory : ViewAuthority.Self)) is ViewAuthority.Directory)
             settings = settings with { Authority = ViewAuthority.Directory, Commit = CommitRule.All, Reads = ReadGuard.Barrier, MinInView = authority.Chance(0.5) ? 1 : settings.MinInView };

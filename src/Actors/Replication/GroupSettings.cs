@@ -252,6 +252,12 @@ public sealed record GroupSettings
     /// <summary>The number of heartbeats without work before a group goes idle, so that work that comes and goes does not start and stop timers. Only simulations use fewer.</summary>
     internal int QuietHeartbeats { get; init; } = 4;
 
+    /// <summary>A group that appends fewer bytes in a <see cref="QuietLogInterval"/> is quiet, and trims its log to this size.</summary>
+    internal long QuietLogBytes { get; init; } = 1 << 20;
+
+    /// <summary>Only simulations change it, together with <see cref="QuietLogBytes"/>.</summary>
+    internal TimeSpan QuietLogInterval { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The region of each node, for a group that must survive the loss of a region; otherwise null.</summary>
     internal Func<NodeId, string>? RegionOf { get; init; }
 

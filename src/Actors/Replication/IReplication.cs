@@ -91,7 +91,7 @@ public sealed record ReplicaStatus(
     /// <summary>The positions at which the group went on without lost entries, oldest first. At most the 32 latest are kept.</summary>
     public IReadOnlyList<Loss> Losses { get; init; } = [];
 
-    /// <summary>About how many bytes the group's state takes on this node's disk.</summary>
+    /// <summary>About how many bytes the group's state takes in this node's store, before compression.</summary>
     public long StateBytes { get; init; }
 
     /// <summary>How many log entries the replica has committed per second, since an earlier status at least a second ago.</summary>

@@ -28,6 +28,7 @@ public interface IStore : IDisposable
     IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to);
 
     /// <summary>About how many bytes the pairs with <paramref name="from"/> ≤ key &lt; <paramref name="to"/> take; 0 when the store cannot tell.</summary>
+    /// <remarks>A store that compresses them counts their size before compression.</remarks>
     long EstimateBytes(Table table, byte[] from, byte[] to) => 0;
 
     /// <summary>The content of the store at this moment, for long reads.</summary>

@@ -119,7 +119,7 @@ public sealed class CatalogApiTests
 
         await RunAsync(node, "group delete carts", 2, "nothing was done: add --yes");
         await RunAsync(node, "status", 0, "group 'carts' is retired: delete it with 'actors group delete carts --yes'");
-        await RunAsync(node, "status", 0, "kB on disk)");
+        await RunAsync(node, "status", 0, "kB of data)");
         await RunAsync(node, "projections delete carts", 2, "add --yes");
         await RunAsync(node, "projections delete carts --yes", 2, "there is no projection 'carts'");
         await RunAsync(node, "group delete carts --yes", 0, "group carts is deleted");

@@ -207,6 +207,19 @@ public sealed class ReplicationCodecTests
             Assert.Equal(old, ReplicationCodec.Decode("a", bytes.AsMemory(0, bytes.Length - (3 * sizeof(long)))));
         });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void The_index_that_all_nodes_hold_comes_after_all_that_older_programs_read(long mode)
+    {
+        var old = (Append)Messages[0] with { ModeSince = new Epoch(mode) };
+        var (before, bytes) = (ReplicationCodec.Encode(old), ReplicationCodec.Encode(old with { HeldByAll = 3 }));
+        var read = (Append)ReplicationCodec.Decode("A", bytes);
+
+        Assert.Equal((3, mode), (read.HeldByAll, read.ModeSince.Value));
+        Assert.Equal(before, bytes[..before.Length]);
+    }
+
     [Fact]
     public void A_message_of_version_0_1_0_lacks_later_fields()
     {

@@ -103,7 +103,7 @@ function showMargin() {
   const lasting = [awaitedRestore, twin, failure && `the last scheduled backup has failed: ${failure}`].filter(Boolean);
   const shown = performance.now() - wholeAt < STUCK_AFTER_MS ? lasting : [...lasting, ...lines];
   keyed(byId("stuck"), shown, (_, i) => i, () => html("li", {}), say);
-  const retired = cluster.retired.map(group => `${group.line} (${bytes(group.bytes)} on disk)`);
+  const retired = cluster.retired.map(group => `${group.line} (${bytes(group.bytes)} of data)`);
   keyed(byId("retired"), retired, (_, i) => i, () => html("li", {}), say);
   keyed(byId("backlogs"), cluster.backlogs, (_, i) => i, () => html("li", {}), say);
 }

@@ -17,6 +17,10 @@ internal sealed partial class ChainReplica
 
     protected override long HeldByFollowers => _down?.Match ?? long.MaxValue;
 
+    // Every member has the committed entries.
+    protected override long HeldByAllNodes =>
+        _serving && View is { } view && view.Nodes.All(node => view.Members.Any(member => member.Node == node)) ? _commit : 0;
+
     protected override Progress? NextLink => _down;
 
     protected override Progress? ProgressOf(MemberId id) => _down?.Id == id ? _down : null;

@@ -28,6 +28,9 @@ internal sealed class ReplicatedLog
     private const int MarksPerLimit = 8;
     private const int MaxStamps = 32;
 
+    /// <summary>With more entries of an earlier run, the estimate of their size may be wrong by many MiB.</summary>
+    private const int FewEntries = 256;
+
     /// <summary>The cache keeps this many bytes even when no reader is known. A new primary sends these entries first.</summary>
     private const int RecentBytes = 32 << 10;
 
@@ -48,6 +51,7 @@ internal sealed class ReplicatedLog
     private readonly Deque<(LogBase Base, long Bytes)> _marks = new();
     private long _markedBytes;      // of all marks
     private long _bytesSinceMark;
+    private long _estimatedUpTo;    // the size of the entries up to here is not measured
 
     /// <param name="store">The store that holds the entries.</param>
     /// <param name="keys">The keys of the group in that store.</param>
@@ -85,6 +89,9 @@ internal sealed class ReplicatedLog
     /// <summary>About how many bytes the entries have.</summary>
     public long Bytes => _markedBytes + _bytesSinceMark;
 
+    /// <summary>The bytes that this run has added, including those that are cut.</summary>
+    public long AppendedBytes { get; private set; }
+
     /// <summary>The bytes of entries above which the log may be cut.</summary>
     public long BytesLimit { get; set; }
 
@@ -120,6 +127,7 @@ internal sealed class ReplicatedLog
         if (position != from || hashThere != hash)
             throw Damaged(from.Index, $"it has position {position}, but the state was applied up to {from}");
         (Last, LastHash, LastTimestamp) = (from, hash, timestamp);
+        _estimatedUpTo = from.Index;
         Mark((from.Index - Base.Position.Index) * applied.Bytes);      // an estimate, because the entries before it are not read
         foreach (var (_, frame) in _store.Scan(Table.Log, _keys.Entry(from.Index + 1), _keys.Entry(long.MaxValue)))
         {
@@ -288,6 +296,42 @@ internal sealed class ReplicatedLog
         BeginAt(new LogBase(entry.Position, entry.Hash, entry.Timestamp, Base.Generation));
     }
 
+    /// <summary>True when the log is longer than <paramref name="bytes"/>, or its size is uncertain after a restart.</summary>
+    public bool MayExceed(long bytes) => Bytes > bytes || _estimatedUpTo - Base.Position.Index > FewEntries;
+
+    /// <summary>As <see cref="CutAll"/>, but keeps as many of the last covered entries as fit <paramref name="bytes"/>.</summary>
+    public void CutAllBut(long bytes, long covered)
+    {
+        if (covered < Base.Position.Index)
+            return;
+        var kept = Tail(Base.Position.Index, covered, bytes);
+        CutAll(kept.After);
+
+        // The marks are too far apart to tell the size of so short a log.
+        var rest = Tail(covered, Last.Index, bytes);
+        if (rest.After > covered)
+            return;
+        while (_marks.Count > 0)
+            _markedBytes -= _marks.PopFront().Bytes;
+        Mark(kept.Bytes + rest.Bytes);
+        _estimatedUpTo = 0;
+    }
+
+    /// <summary>The last entries of a range that fit <paramref name="maxBytes"/>: the index before them, and their size.</summary>
+    private (long After, long Bytes) Tail(long after, long last, long maxBytes)
+    {
+        var bytes = 0L;
+        for (var index = last; index > after; index--)
+        {
+            var entry = index >= FirstCached ? Read(index) : Stored(index);
+            if (bytes + entry.Bytes > maxBytes)
+                return (index, bytes);
+            bytes += entry.Bytes;
+        }
+
+        return (after, bytes);
+    }
+
     private void BeginAt(LogBase start)
     {
         _writes.DeleteRange(Table.Log, _keys.Entry(Base.Position.Index + 1), _keys.Entry(start.Position.Index + 1));
@@ -343,6 +387,7 @@ internal sealed class ReplicatedLog
         _cache.PushBack(entry);
         _cacheBytes += entry.Bytes;
         (Last, LastHash, LastTimestamp) = (entry.Position, entry.Hash, entry.Timestamp);
+        AppendedBytes += entry.Bytes;
         _bytesSinceMark += entry.Bytes;
         if (_bytesSinceMark >= BytesLimit / MarksPerLimit)
             Mark(_bytesSinceMark);

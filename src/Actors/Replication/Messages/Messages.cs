@@ -60,6 +60,9 @@ internal sealed record Append(
 
     /// <summary>In place of entries: a part of the entry after <see cref="Previous"/>. Callers and traces belong to that entry.</summary>
     internal EntryPart? Part { get; init; }
+
+    /// <summary>Every node of the group has the entries up to here, so a quiet replica may trim them. 0 from an older program.</summary>
+    internal long HeldByAll { get; init; }
 }
 
 /// <summary>The client that waits for the reply to an entry. It is sent beside the entry, and is never part of the log.</summary>
@@ -168,7 +171,11 @@ internal sealed record StateOffer(GroupId Group, Epoch Epoch, MemberId From, Mem
 /// <param name="At">The place where the chunks should begin.</param>
 /// <param name="Held">A range that the receiver has from an earlier transfer. If the offered state has the same range, the answer is a chunk without pieces.</param>
 internal sealed record FetchState(GroupId Group, Epoch Epoch, MemberId From, LogPosition Position, StateCursor At, HeldRange? Held)
-    : ReplicaMessage(Group, Epoch, From);
+    : ReplicaMessage(Group, Epoch, From)
+{
+    /// <summary>True when the receiver reads <see cref="StateChunk.Compressed"/>. False from an older program.</summary>
+    internal bool ReadsCompressed { get; init; }
+}
 
 /// <summary>Primary → receiver: the state from <paramref name="At"/> to <paramref name="Next"/>. There are no other pairs in between.</summary>
 /// <param name="Left">The number of chunks of the same fetch that follow.</param>
@@ -178,7 +185,11 @@ internal sealed record FetchState(GroupId Group, Epoch Epoch, MemberId From, Log
 /// <param name="Checksum">See <see cref="StateRange.Checksum"/>.</param>
 internal sealed record StateChunk(
     GroupId Group, Epoch Epoch, MemberId From, MemberId To, LogPosition Position, int Left, StateCursor At, StateCursor? Next, UInt128? SameAs,
-    IReadOnlyList<StatePiece> Pieces, UInt128 Checksum) : ReplicaMessage(Group, Epoch, From);
+    IReadOnlyList<StatePiece> Pieces, UInt128 Checksum) : ReplicaMessage(Group, Epoch, From)
+{
+    /// <summary>Travels in place of the pieces, unless it is null.</summary>
+    internal CompressedPieces? Compressed { get; init; }
+}
 
 /// <summary>A replica without a membership → all nodes: are you empty, or is there a group?</summary>
 /// <param name="Cluster">The cluster of the asking node. Nodes of another cluster ignore the message.</param>

@@ -120,7 +120,10 @@ internal static partial class ReplicationCodec
                 w.Bool(m.SameAs is not null);
                 if (m.SameAs is { } same)
                     w.UInt128(same);
-                StateRange.Write(w, m.Pieces);
+                if (m.Compressed is { } compressed)
+                    compressed.Write(w);
+                else
+                    StateRange.Write(w, m.Pieces);
                 w.UInt128(m.Checksum);
                 break;
             default:
@@ -135,7 +138,7 @@ internal static partial class ReplicationCodec
 
     private static bool HasEpoch(string manifest)
         => manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W"
-            or "I" or "i" or "B";
+            or "I" or "i" or "B" or "C";
 
     private static ReplicaMessage ReadWithEpoch(string manifest, GroupId group, ref ByteReader r)
     {
@@ -163,9 +166,8 @@ internal static partial class ReplicationCodec
             "o" => new StateOffer(group, epoch, from, Fields.ReadId(ref r), CheckedPosition(ref r), r.Block()),
             "O" => new StateOffer(group, epoch, from, Fields.ReadId(ref r), CheckedPosition(ref r), r.Block()) { Level = r.Byte() },
             "f" => new FetchState(group, epoch, from, CheckedPosition(ref r), Cursor(ref r), r.Bool() ? new HeldRange(r.Block().ToArray(), r.UInt128()) : null),
-            "c" => new StateChunk(
-                group, epoch, from, Fields.ReadId(ref r), CheckedPosition(ref r), r.Int32(), Cursor(ref r), r.Bool() ? Cursor(ref r) : null, r.Bool() ? r.UInt128() : null,
-                StateRange.Read(ref r), r.UInt128()),
+            "c" => ReadChunk(ref r, group, epoch, from, isCompressed: false),
+            "C" => ReadChunk(ref r, group, epoch, from, isCompressed: true),
             _ => new TakeOver(group, epoch, from, Fields.ReadId(ref r)),
         };
         var losses = r.Remaining > 0 ? Fields.ReadLosses(ref r) : null;
@@ -192,6 +194,16 @@ internal static partial class ReplicationCodec
         if (callers.Length > 0 && callers.Length != (hasPart ? 1 : entries.Length))
             throw new MalformedException($"{callers.Length} callers come with {entries.Length} entries");
         return append with { Callers = callers, Applied = r.Int64(), Part = hasPart ? EntryPart.Read(ref r) : null };
+    }
+
+    private static StateChunk ReadChunk(ref ByteReader r, GroupId group, Epoch epoch, MemberId from, bool isCompressed)
+    {
+        var (to, position, left, at) = (Fields.ReadId(ref r), CheckedPosition(ref r), r.Int32(), Cursor(ref r));
+        StateCursor? next = r.Bool() ? Cursor(ref r) : null;
+        UInt128? sameAs = r.Bool() ? r.UInt128() : null;
+        var compressed = isCompressed ? CompressedPieces.Read(ref r) : null;
+        var pieces = compressed?.Decompress() ?? StateRange.Read(ref r);
+        return new StateChunk(group, epoch, from, to, position, left, at, next, sameAs, pieces, r.UInt128()) { Compressed = compressed };
     }
 
     private static PassReads ReadPassReads(ref ByteReader r, GroupId group, Epoch epoch, MemberId from)

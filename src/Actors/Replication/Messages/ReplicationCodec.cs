@@ -12,6 +12,8 @@ namespace Actors.Replication;
 /// </remarks>
 internal static partial class ReplicationCodec
 {
+    private const int ReadsCompressedFlag = 1;
+
     /// <summary>The letter of <paramref name="message"/>.</summary>
     public static string Manifest(ReplicationMessage message) => message switch
     {
@@ -31,7 +33,8 @@ internal static partial class ReplicationCodec
         StateOffer { Level: GroupLevel.First } => "o",
         StateOffer => "O",
         FetchState => "f",
-        StateChunk => "c",
+        StateChunk { Compressed: null } => "c",
+        StateChunk => "C",
         PassReads => "k",
         ReadsPassed => "K",
         AskVersion => "E",
@@ -81,8 +84,13 @@ internal static partial class ReplicationCodec
         else
             WriteWithoutEpoch(w, message);
         var space = SpaceIn(message);
-        if (message.ModeSince > Epoch.Zero || HasHash(message) || space != default)
+        var heldByAll = message is Append { Losses: not null } append ? append.HeldByAll : 0;
+        if (message.ModeSince > Epoch.Zero || HasHash(message) || space != default || heldByAll > 0)
             w.Int64(message.ModeSince.Value);
+        if (heldByAll > 0)
+            w.Int64(heldByAll);
+        if (message is FetchState { Losses: not null, ReadsCompressed: true })
+            w.Int32(ReadsCompressedFlag);
         if (HasPromise(message))
             w.Int32((int)(uint)((Appended)message).Promise.TotalMicroseconds);       // four bytes, so that no program takes them for a mode
         if (HasHash(message))
@@ -103,6 +111,10 @@ internal static partial class ReplicationCodec
         var message = HasEpoch(manifest) ? ReadWithEpoch(manifest, group, ref r) : ReadWithoutEpoch(manifest, group, ref r);
         if (r.Remaining >= sizeof(long) && message.NamesItsMode)
             message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
+        if (message is Append append && r.Remaining >= sizeof(long))
+            return append with { HeldByAll = r.Int64() };
+        if (message is FetchState fetch && r.Remaining >= sizeof(int))
+            return fetch with { ReadsCompressed = (r.Int32() & ReadsCompressedFlag) != 0 };
         if (message is Mismatch mismatch)
             return mismatch with { Space = SpaceReport.ReadIfPresent(ref r) };
         if (r.Remaining < sizeof(int) || message is not Appended appended)

@@ -122,6 +122,7 @@ internal abstract partial class Replica
     {
         if (!MaySend)
             return;
+        NoteHeldByAll(HeldByAllNodes);
         var lately = Now - (_settings.HeartbeatInterval / 4);       // so a silence is at most a quarter longer
         foreach (var follower in _followers.All)
             Ship(follower, greet: follower.SentAt < lately || follower.HeardAt < lately);
@@ -181,6 +182,7 @@ internal abstract partial class Replica
             IdleRun = IdleRunToldBy(_number),
             Floor = Floor,
             Applied = _applier.Position.Index,
+            HeldByAll = _heldByAll,
             Part = progress.Outgoing?.Probe,
         };
     }

@@ -34,6 +34,7 @@ internal abstract partial class Replica
             _log.CutAll(Math.Min(_applier.ReplayBarrier, MayCutUpTo));
         _log.Cut(MayCutUpTo);
         Save();
+        TrimWhenQuiet();
     }
 
     /// <summary>The log after this index is kept, because a follower with the state up to this index needs it.</summary>

@@ -198,6 +198,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case LogShortened: _environment.Reclaimer?.ReclaimLogs(); break;
             case RootChanged: break;        // only a replica that waits for its group acts on it
             case DeletionTick m: OnDeletionTick(m); break;
+            case TrimTick m: OnTrimTick(m); break;
             case PurgeTick: OnPurgeTick(); break;
             case HistoryDropped m: OnHistoryDropped(m); break;
             case Erased m: OnErased(m); break;
@@ -227,6 +228,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         if (OwesCut)
             CutLog();
         EraseWhenDue();
+        TrimWhenQuiet();
     }
 
     /// <summary>The stored state has <paramref name="view"/> as committed at <paramref name="index"/>.</summary>

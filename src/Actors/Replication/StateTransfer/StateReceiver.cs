@@ -69,7 +69,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
         if (_askWhenWritten)
             return;
         _held = _at.Offset > 0 ? null : Held();
-        _send(new FetchState(_offer.Group, _offer.Epoch, _offer.To, _offer.Position, _at, _held));
+        _send(new FetchState(_offer.Group, _offer.Epoch, _offer.To, _offer.Position, _at, _held) { ReadsCompressed = true });
         Timers.StartSingleTimer(RetryTick.Instance, RetryTick.Instance, _retryAfter);
     }
 

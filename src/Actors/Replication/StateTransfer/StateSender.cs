@@ -68,7 +68,7 @@ internal sealed class StateSender : UntypedActor, IWithTimers
         {
             var pieces = new List<StatePiece>();
             from = StateRange.Take(pairs, start, _chunkBytes, pieces);
-            Send(from is null ? 0 : left, start, from, sameAs: null, pieces);
+            Send(from is null ? 0 : left, start, from, sameAs: null, pieces, m.ReadsCompressed);
         }
     }
 
@@ -82,8 +82,12 @@ internal sealed class StateSender : UntypedActor, IWithTimers
             yield return new(_keys.Inner(key), value);
     }
 
-    private void Send(int left, StateCursor from, StateCursor? next, UInt128? sameAs, IReadOnlyList<StatePiece> pieces)
-        => _send(new StateChunk(_offer.Group, _offer.Epoch, _offer.From, _offer.To, _offer.Position, left, from, next, sameAs, pieces, StateRange.Checksum(pieces)));
+    private void Send(
+        int left, StateCursor from, StateCursor? next, UInt128? sameAs, IReadOnlyList<StatePiece> pieces, bool compress = false)
+        => _send(new StateChunk(_offer.Group, _offer.Epoch, _offer.From, _offer.To, _offer.Position, left, from, next, sameAs, pieces, StateRange.Checksum(pieces))
+        {
+            Compressed = compress ? CompressedPieces.Of(pieces) : null,
+        });
 
     private void StartPatience() => Timers.StartSingleTimer(PatienceTick.Instance, PatienceTick.Instance, Patience);
 

@@ -177,7 +177,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
         var withCertificates = 0;
         foreach (var file in files)
         {
-            var bytes = File.ReadAllBytes(file.FullName);
+            var bytes = StoredFiles.Decoded(file.FullName);
             withCertificates += bytes.AsSpan().IndexOf("BEGIN CERTIFICATE"u8) >= 0 ? 1 : 0;
             foreach (var mark in (string[])["PRIVATE KEY", "\u0030\u006b\u0002\u0001\u0001\u0004\u0020", "AgEAMBMGByqGSM49", "MHcCAQEEI"])
                 Assert.True(bytes.AsSpan().IndexOf(Encoding.ASCII.GetBytes(mark)) < 0, $"{file} has a private key");

@@ -18,10 +18,12 @@ public sealed class PurgeTests : JournalNode
         await WriteAsync(JournalPlugins.Replicated, "other", 1, 1);
         var customer = await JournalAsync("customer");
         await customer.SaveSnapshotAsync("customer", 2, DateTime.UnixEpoch, Encoding.UTF8.GetBytes(large));
+        await Replication.PurgeAsync(Limit, CancellationToken.None);        // moves the rows to compressed files
+        await WriteAsync(JournalPlugins.Replicated, "customer", 3, 1, Secret);
         await customer.DeleteSnapshotsAsync("customer", new SnapshotRange(0, long.MaxValue, DateTime.MinValue, DateTime.MaxValue));
-        await customer.DeleteAsync("customer", 2);
+        await customer.DeleteAsync("customer", 3);
         await (await JournalAsync("order")).DeleteAsync("order", 1);
-        Assert.NotEmpty(FilesWithSecret());
+        Assert.Superset(new HashSet<string?> { ".sst", ".wal" }, FilesWithSecret().Select(Path.GetExtension).ToHashSet());
 
         await Replication.PurgeAsync(Limit, CancellationToken.None);
 
@@ -30,9 +32,5 @@ public sealed class PurgeTests : JournalNode
         Assert.Equal("other 1", await TextsAsync(Queries.CurrentAllEvents(Akka.Persistence.Query.Offset.NoOffset())));
     }
 
-    private List<string> FilesWithSecret() =>
-    [
-        .. Directory.EnumerateFiles(Path.Combine(Folder, "n1", "store"), "*", SearchOption.AllDirectories)
-            .Where(file => Portable.ReadOpenFile(file).AsSpan().IndexOf(Encoding.UTF8.GetBytes(Secret)) >= 0),
-    ];
+    private List<string> FilesWithSecret() => StoredFiles.With(Path.Combine(Folder, "n1", "store"), Secret);
 }

@@ -84,7 +84,9 @@ internal sealed class StateSender : UntypedActor, IWithTimers
 
     private void Send(
         int left, StateCursor from, StateCursor? next, UInt128? sameAs, IReadOnlyList<StatePiece> pieces, bool compress = false)
-        => _send(new StateChunk(_offer.Group, _offer.Epoch, _offer.From, _offer.To, _offer.Position, left, from, next, sameAs, pieces, StateRange.Checksum(pieces))
+        => _send(new StateChunk(
+            _offer.Group, _offer.Epoch, _offer.From, _offer.To, _offer.Position, left, from, next, sameAs, pieces,
+            StateRange.Checksum(pieces))
         {
             Compressed = compress ? CompressedPieces.Of(pieces) : null,
         });

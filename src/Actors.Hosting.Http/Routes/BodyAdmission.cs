@@ -20,17 +20,21 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
     private readonly LinkedList<Waiter> _waiters = [];
     private readonly Dictionary<string, int> _requests = [];     // by group or keyspace: large ones that hold room or wait for it
     private long _admitted;
+    private long _large;        // the part of the admitted bytes that large bodies hold
     private long _waiting;
+
+    private static bool IsLarge(long bytes) => bytes > SmallBytes + Overhead;
 
     private async ValueTask<bool> TryTakeAsync(long bytes, bool isAlone, CancellationToken cancellation)
     {
         LinkedListNode<Waiter> place;
         lock (_gate)
         {
-            var mayOverdraw = isAlone || bytes <= SmallBytes + Overhead;
-            if (_admitted < (mayOverdraw ? budget.Bodies / 4 * 5 : budget.Bodies))
+            var isLarge = IsLarge(bytes);
+            var overdrawnByOthers = isLarge ? 0 : Math.Max(0, _large - budget.Bodies);
+            if (_admitted - overdrawnByOthers < (isAlone || !isLarge ? budget.Bodies / 4 * 5 : budget.Bodies))
             {
-                _admitted += bytes;
+                Count(bytes, isLarge);
                 return true;
             }
 
@@ -61,15 +65,21 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
         }
     }
 
-    private void Add(long bytes)
+    private void Count(long bytes, bool isLarge)
+    {
+        _admitted += bytes;
+        _large += isLarge ? bytes : 0;
+    }
+
+    private void Add(long bytes, bool isLarge)
     {
         lock (_gate)
         {
-            _admitted += bytes;
+            Count(bytes, isLarge);
             while (_admitted < budget.Bodies && _waiters.First is { } first)
             {
                 Remove(first);
-                _admitted += first.Value.Bytes;
+                Count(first.Value.Bytes, IsLarge(first.Value.Bytes));
                 first.Value.Turn.SetResult();
             }
         }
@@ -86,13 +96,13 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
     internal sealed class Ticket(BodyAdmission admission, string target = "") : IDisposable
     {
         private long _held;
-        private bool _isCounted;
+        private bool _isLarge;
 
         /// <exception cref="ProblemException">There is no room for a body of this length.</exception>
         public async ValueTask TakeAsync(long length, CancellationToken cancellation)
         {
-            _isCounted = length > SmallBytes;
-            var isAlone = _isCounted && admission.CountRequests(target, 1) == 1;
+            _isLarge = IsLarge(length + Overhead);
+            var isAlone = _isLarge && admission.CountRequests(target, 1) == 1;
             if (!await admission.TryTakeAsync(length + Overhead, isAlone, cancellation))
                 throw new ProblemException(Problem.Of(Outcome.Overloaded, RequestBudget.Refusal));
             _held += length + Overhead;
@@ -103,15 +113,15 @@ internal sealed class BodyAdmission(RequestBudget budget, long readAhead, TimePr
         {
             _held += bytes;
             if (bytes != 0)
-                admission.Add(bytes);
+                admission.Add(bytes, _isLarge);
         }
 
         public void Dispose()
         {
             Adjust(-_held);
-            if (_isCounted)
+            if (_isLarge)
                 admission.CountRequests(target, -1);
-            _isCounted = false;
+            _isLarge = false;
         }
     }
 

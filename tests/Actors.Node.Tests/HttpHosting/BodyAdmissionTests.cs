@@ -39,6 +39,7 @@ public sealed class BodyAdmissionTests
         {
             using var other = new BodyAdmission.Ticket(_admission, "other");
             Assert.True(other.TakeAsync(MiB, CancellationToken.None).AsTask().IsCompletedSuccessfully);
+            (await TakeAsync(100)).Dispose();
         }
 
         Assert.False(waiting.IsCompleted);

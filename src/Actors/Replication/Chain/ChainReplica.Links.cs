@@ -9,7 +9,7 @@ namespace Actors.Replication.Chain;
 /// </remarks>
 internal sealed partial class ChainReplica
 {
-    private readonly ReadBatches _batches = new();
+    private readonly ReadBatches _batches;
 
     // ---- Entries ----
 
@@ -185,7 +185,8 @@ internal sealed partial class ChainReplica
 
     private void OnReadsPassed(ReadsPassed m)
     {
-        ReleaseRefusals(m.Batch);
+        if (m.Batch == _batches.Number)
+            ReleaseRefusals(m.Batch);
         if (_batches.End(m.Batch))
             PumpSoon();
     }

@@ -18,8 +18,7 @@ internal sealed partial class ChainReplica : DirectedReplica
     private bool _greeted;              // true when this replica has sent a message to the successor in this view
 
     public ChainReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
-    {
-    }
+        => _batches = new ReadBatches(NewRound());
 
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
         => Akka.Actor.Props.Create(() => new ChainReplica(environment, settings, writer));

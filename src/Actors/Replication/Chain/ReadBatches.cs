@@ -1,7 +1,8 @@
 namespace Actors.Replication.Chain;
 
 /// <summary>Reads on their way down a chain. One batch is on its way at a time, and reads that arrive meanwhile share the next batch.</summary>
-internal sealed class ReadBatches
+/// <param name="lastNumber">It differs between the runs of a head, because an answer may outlive its run.</param>
+internal sealed class ReadBatches(long lastNumber = 0)
 {
     private readonly Queue<(string ReplyTo, Request Request)> _waiting = new();      // at the head: reads that are not on their way yet
     private readonly Queue<(long Floor, PassReads Reads)> _held = new();             // at the tail: batches, each with the index that must be committed first
@@ -14,7 +15,7 @@ internal sealed class ReadBatches
     public int Count => _waiting.Count;
 
     /// <summary>The number of the last batch that left the head.</summary>
-    public long Number { get; private set; }
+    public long Number { get; private set; } = lastNumber;
 
     /// <summary>True while the last batch is on its way.</summary>
     public bool IsOut { get; private set; }

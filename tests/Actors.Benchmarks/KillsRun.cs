@@ -10,6 +10,7 @@ internal sealed class KillsRun(ActorsCluster cluster, CancellationToken cancella
 {
     private const int ValueBytes = 100;
     private const int Outstanding = 256;
+    private const int KeysWhileReturning = 2_000;
 
     /// <summary>Answers of killed nodes arrive within this time, and no node starts within it.</summary>
     private static readonly TimeSpan LastAnswers = TimeSpan.FromMilliseconds(300);
@@ -17,6 +18,7 @@ internal sealed class KillsRun(ActorsCluster cluster, CancellationToken cancella
     private readonly YcsbRecords _records = new(1, ValueBytes);
     private readonly ConcurrentQueue<int> _answered = new();
     private int _last;
+    private volatile int _mostKeys;     // otherwise a slow return of a node would make each later one slower
 
     /// <param name="AllEvery">One of so many strikes kills all nodes, and each other one kills one node.</param>
     /// <param name="Keys">The mean number of answered writes between two strikes.</param>
@@ -80,6 +82,12 @@ internal sealed class KillsRun(ActorsCluster cluster, CancellationToken cancella
 
     private async Task WriteAsync(ActorsLoadClient client)
     {
+        if (_answered.Count >= _mostKeys)
+        {
+            await Task.Delay(LastAnswers, cancellation);
+            return;
+        }
+
         var key = Interlocked.Increment(ref _last);
         await _records.WriteAsync(client, key);
         _answered.Enqueue(key);
@@ -90,6 +98,7 @@ internal sealed class KillsRun(ActorsCluster cluster, CancellationToken cancella
         var (random, restarts) = (new Random(options.Seed), new List<double>());
         for (var strike = 0; strike < options.Strikes; strike++)
         {
+            _mostKeys = int.MaxValue;
             await AnswersAsync((options.Keys / 2) + random.Next(options.Keys));
             var killsAll = strike % options.AllEvery == 0;
             var victims = killsAll ? cluster.Servers : [cluster.Servers[random.Next(cluster.Servers.Count)]];
@@ -100,6 +109,7 @@ internal sealed class KillsRun(ActorsCluster cluster, CancellationToken cancella
             await AnswersAsync(1);
             if (killsAll)
                 restarts.Add(clock.Elapsed.TotalSeconds);
+            _mostKeys = _answered.Count + KeysWhileReturning;
             await cluster.WholeAsync(cancellation);
             Report.Progress($"strike {strike + 1}: whole after {clock.Elapsed.TotalSeconds:f1} s, {_answered.Count:n0} keys");
         }

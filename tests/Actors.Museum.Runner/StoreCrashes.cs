@@ -165,8 +165,8 @@ internal sealed class StoreCrashes(Random random) : IDisposable
             case 1: RequireEqual(Rows(table, _expected.Scan), Rows(table, store.Scan)); break;
             case 2: RequireState(((IStore)store).SnapshotOfState()); break;     // as the sender of a transfer
             case 3: RequireState(((IStore)store).InsertedState([]).Snapshot()); break;      // as a replica that starts again
-            case 4: RequireEqual([Value(_expected)], [Value(store)]); break;
-            case 5: store.Queue.InsertAndReport(); break;
+            case 4: store.Queue.InsertAndReport(); break;
+            default: RequireEqual([Value(_expected)], [Value(store)]); break;
         }
 
         string Value(IStore from) => from.Get(table, key) is { } value ? Convert.ToHexString(value) : "none";

@@ -64,12 +64,22 @@ internal sealed class InsertQueue(IStore tables) : IDisposable
             ExceptionDispatchInfo.Throw(_failure!);
     }
 
-    /// <summary>Returns when a read of this table sees all present operations.</summary>
+    /// <summary>Returns when a scan of this table sees all present operations.</summary>
     /// <exception cref="StoreFailedException">It never will.</exception>
     public void DrainFor(Table table)
     {
         if (!TryInsertUpTo(Volatile.Read(ref _lastOfTable[(int)table])))
             throw new StoreFailedException($"the store cannot be read until it is opened again: {_failure!.Message}", _failure);
+    }
+
+    /// <summary>True when a waiting operation sets or removes the key. Otherwise the tables have its value. It never waits.</summary>
+    public bool TryFind(Table table, ReadOnlySpan<byte> key, out byte[]? value)
+    {
+        value = null;
+        if (Volatile.Read(ref _inserted) >= Volatile.Read(ref _lastOfTable[(int)table]))
+            return false;
+        lock (_gate)
+            return _waiting.TryFind(table, key, out value) || _taken.TryFind(table, key, out value);
     }
 
     /// <summary>One round of the thread. Only it calls back, so that no callback runs under a lock of the store.</summary>
@@ -116,13 +126,14 @@ internal sealed class InsertQueue(IStore tables) : IDisposable
             _sorted.AppendSorted(_taken);       // RocksDB inserts ordered keys faster
             tables.Write(_sorted, sync: false);
             Volatile.Write(ref _inserted, last);
+            lock (_gate)
+                _taken.Clear();
         }
         catch (Exception e)
         {
             _failure = e;
         }
 
-        _taken.Clear();
         _sorted.Clear();
     }
 

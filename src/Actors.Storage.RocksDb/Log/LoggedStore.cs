@@ -131,7 +131,7 @@ internal sealed partial class LoggedStore : IStore
                 return value;
         }
 
-        return TablesFor(table).Get(table, key);
+        return Queue.TryFind(table, key, out var queued) ? queued : _tables.Get(table, key);
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(Table table, byte[] from, byte[]? to)
@@ -147,6 +147,7 @@ internal sealed partial class LoggedStore : IStore
 
     public IStoreSnapshot Snapshot()
     {
+        Queue.DrainFor(Table.State);    // so writes hardly wait for the lock
         lock (_gate)
         {
             foreach (var table in Enum.GetValues<Table>())

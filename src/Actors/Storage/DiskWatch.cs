@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Actors.Timing;
 
 namespace Actors.Storage;
@@ -10,16 +11,24 @@ internal sealed class DiskWatch(IClock clock)
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    private readonly ConcurrentQueue<TimeSpan> _insertions = new();     // when each open one began
     private long _dueAt;
     private long _endedAt;      // a simulated write ends in the future of other actors
 
-    public bool IsStuck => clock.Elapsed.Ticks is var now && now < Volatile.Read(ref _endedAt) && now > Volatile.Read(ref _dueAt);
+    public bool IsStuck => WriteIsStuck || (_insertions.TryPeek(out var began) && clock.Elapsed - began > Patience);
+
+    private bool WriteIsStuck =>
+        clock.Elapsed.Ticks is var now && now < Volatile.Read(ref _endedAt) && now > Volatile.Read(ref _dueAt);
 
     public void WriteBegins(TimeSpan now)
     {
         Volatile.Write(ref _dueAt, (now + Patience).Ticks);
         Volatile.Write(ref _endedAt, long.MaxValue);
     }
+
+    public void InsertionBegins(TimeSpan now) => _insertions.Enqueue(now);
+
+    public void InsertionEnds() => _insertions.TryDequeue(out _);
 
     public void WriteSucceeds() => Volatile.Write(ref _endedAt, clock.Elapsed.Ticks);
 }

@@ -45,7 +45,7 @@ public interface IStore : IDisposable
     /// report success for lost data.</exception>
     void Write(WriteSet writes, bool sync);
 
-    /// <summary>As <see cref="Write"/>, but the store may insert the rows into its tables later. A read waits for that.</summary>
+    /// <summary>As <see cref="Write"/>, but the store may insert the rows into its tables later. A scan waits for that.</summary>
     /// <param name="writes">The bytes of its keys and values must not change until they are inserted.</param>
     /// <param name="inserted">Called on any thread, in the order of the writes, with the failure or null. Not after an exception.</param>
     internal void WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)

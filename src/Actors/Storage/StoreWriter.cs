@@ -13,7 +13,8 @@ namespace Actors.Storage;
 /// <param name="Completion">The message to send after the write.</param>
 internal sealed record StoreWrite(WriteSet Writes, bool Sync, IActorRef ReplyTo, object Completion) : INoSerializationVerificationNeeded
 {
-    /// <summary>True when the completion need not wait until the store has inserted the rows. It may then pass earlier ones.</summary>
+    /// <summary>True when the completion need not wait until the store has inserted the rows.</summary>
+    /// <remarks>Early completions keep their order, and so do the others. One kind may pass the other.</remarks>
     public bool CompletesEarly { get; init; }
 }
 
@@ -105,6 +106,8 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
         try
         {
             _watch?.WriteBegins(start);
+            if (late.Count > 0)
+                _watch?.InsertionBegins(start);
             _store.WriteAhead(_batch, sync, late.Count == 0 ? null : Completer(late, Self));
             _watch?.WriteSucceeds();
             if (sync)
@@ -127,8 +130,9 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
         _batch.Clear();
     }
 
-    private static Action<Exception?> Completer(List<StoreWrite> writes, IActorRef writer) => failure =>
+    private Action<Exception?> Completer(List<StoreWrite> writes, IActorRef writer) => failure =>
     {
+        _watch?.InsertionEnds();
         using var cork = Cork.Begin();
         foreach (var write in writes)
             write.ReplyTo.Tell(failure is null ? write.Completion : new StoreFailed(failure.Message), writer);

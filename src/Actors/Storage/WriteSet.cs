@@ -88,6 +88,26 @@ public sealed class WriteSet
         }
     }
 
+    /// <summary>True when these operations set or remove the key.</summary>
+    internal bool TryFind(Table table, ReadOnlySpan<byte> key, out byte[]? value)
+    {
+        for (var i = Count - 1; i >= 0; i--)
+        {
+            var operation = _operations[i];
+            if (operation.Table != table)
+                continue;
+            var order = key.SequenceCompareTo(operation.Key.Span);
+            if (operation.Kind is Kind.DeleteRange ? order >= 0 && key.SequenceCompareTo(operation.Value.Span) < 0 : order == 0)
+            {
+                value = operation.Kind is Kind.Put ? operation.Value.ToArray() : null;
+                return true;
+            }
+        }
+
+        value = null;
+        return false;
+    }
+
     internal void Add(Operation operation)
     {
         _operations.Add(operation);

@@ -20,7 +20,7 @@ public sealed class InsertQueueTests : IDisposable
     public void Dispose() => _store.Dispose();
 
     [Fact]
-    public async Task Entries_and_the_reads_of_a_replica_do_not_wait_for_tables_that_hang()
+    public async Task Entries_and_reads_of_keys_do_not_wait_for_tables_that_hang()
     {
         using SemaphoreSlim begun = new(0), released = new(0);
         var (state, inserted) = (((IStore)_store).InsertedState([]), new TaskCompletionSource<Exception?>());
@@ -37,7 +37,7 @@ public sealed class InsertQueueTests : IDisposable
         _store.WriteAhead(Put(Table.Meta), sync: true, null);
         _store.WriteAhead(Put(Table.Log), sync: true, null);
 
-        Assert.NotNull(_store.Get(Table.Log, Key));
+        Assert.All(Enum.GetValues<Table>(), table => Assert.NotNull(_store.Get(table, Key)));
         Assert.Null(state.Get(Table.State, Key));
         released.Release();
         Assert.Null(await inserted.Task.WaitAsync(Limit));
@@ -54,7 +54,8 @@ public sealed class InsertQueueTests : IDisposable
         _disk.Tables.BeforeWrite = null;
 
         Assert.IsType<DiskFailure>(reported);
-        Assert.Throws<StoreFailedException>(() => _store.Get(Table.State, Key));
+        Assert.NotNull(_store.Get(Table.State, Key));
+        Assert.Throws<StoreFailedException>(() => _store.Scan(Table.State, [], null));
         Assert.Throws<DiskFailure>(() => _store.WriteAhead(Put(Table.Log), sync: true, null));
         _disk.Restart(lostPower: true);
         using var again = Open();

@@ -29,6 +29,24 @@ public sealed class StoreWriterTests : RealTimeTest
     }
 
     [Fact]
+    public void An_insertion_that_hangs_delays_no_early_completion_and_counts_as_a_stuck_disk()
+    {
+        var watch = new DiskWatch(_clock);
+        var writer = Sys.ActorOf(StoreWriter.Props(_store, _clock, watch));
+        _store.HeldInsertions = [];
+        writer.Tell(Write(0));
+        writer.Tell(Write(1) with { CompletesEarly = true });
+        ExpectMsg(1);
+
+        _clock.Elapsed += TimeSpan.FromMinutes(1);
+        Assert.True(watch.IsStuck);
+        Assert.Single(_store.HeldInsertions)(null);
+
+        ExpectMsg(0);
+        Assert.False(watch.IsStuck);
+    }
+
+    [Fact]
     public void Completions_are_sent_only_after_the_sync()
     {
         var writer = Writer();
@@ -176,6 +194,17 @@ public sealed class StoreWriterTests : RealTimeTest
         public Action? OnWrite { get; set; }
 
         public Exception? Failure { get; set; }
+
+        public List<Action<Exception?>>? HeldInsertions { get; set; }
+
+        void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+        {
+            Write(writes, sync);
+            if (HeldInsertions is null)
+                inserted?.Invoke(null);
+            else if (inserted is not null)
+                HeldInsertions.Add(inserted);
+        }
 
         public void Write(WriteSet writes, bool sync)
         {

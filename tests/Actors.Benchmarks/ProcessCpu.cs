@@ -62,6 +62,21 @@ internal static class ProcessCpu
         }
     }
 
+    /// <summary>The resident memory of a process and all that it started. A shared page is divided among its processes.</summary>
+    public static long ProportionalBytesOfTree(int pid)
+    {
+        try
+        {
+            return TreeOf(pid).SelectMany(process => Read(process, "smaps_rollup").Split('\n'))
+                .Where(line => line.StartsWith("Pss:", StringComparison.Ordinal))
+                .Sum(line => long.Parse(line.Split(' ')[^2], CultureInfo.InvariantCulture) << 10);
+        }
+        catch (BenchmarkException) when (Directory.Exists($"/proc/{pid}"))
+        {
+            return ProportionalBytesOfTree(pid);        // a child has just ended
+        }
+    }
+
     /// <summary>The fourth field; 0 if the process has just ended.</summary>
     private static int ParentOf(Process process)
     {

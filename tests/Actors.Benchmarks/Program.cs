@@ -7,6 +7,7 @@ using Actors.Benchmarks.Caches;
 using Actors.Benchmarks.Delivery;
 using Actors.Benchmarks.Failover;
 using Actors.Benchmarks.Growth;
+using Actors.Benchmarks.Growth.Visits;
 using Actors.Benchmarks.Journals;
 using Actors.Benchmarks.Latency;
 using Actors.Benchmarks.Limping;
@@ -72,6 +73,8 @@ internal static class Program
             Hidden<JournalOrder, ProjectionResult>(ProjectionApplication.Command, ProjectionApplication.RunAsync),
             Hidden<ClientsOrder, double>(ClientsRun.Command, ClientsRun.ServeAsync),
             Hidden<GrowthOrder, GrowthResult>(GrowthNode.Command, GrowthNode.RunAsync),
+            Hidden<JournalOrder, bool>(VisitApplication.Command, VisitApplication.RunAsync),
+            Hidden<JournalBackupOrder, long>(JournalBackup.Command, JournalBackup.WriteAsync),
             Hidden<BacklogOrder, List<string[]>>(BacklogApplication.Command, BacklogApplication.RunAsync),
             Hidden<OnceOrder, List<string[]>>(OnceApplication.Command, OnceApplication.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
@@ -435,12 +438,29 @@ internal static class Program
         var seconds = Number("--seconds", "Length of each measurement in seconds, and of the load before it that is not counted", 5);
         var memory = Number("--memory", "The setting actors.memory in MiB", 256, least: 32);
         var command = new Command("growth", "Processor time, start, memory and disk as the data grows") { keys, ids, seconds, memory };
+        command.Add(VisitsCommand(args));
         return Run(command, args, (parsed, report, cancellation) =>
         {
             return GrowthRun.RunAsync([.. Orders(keys, isJournal: false), .. Orders(ids, isJournal: true)], report, cancellation);
 
             IEnumerable<GrowthOrder> Orders(Option<IReadOnlyList<int>> counts, bool isJournal) => parsed.GetRequiredValue(counts)
                 .Select(count => new GrowthOrder(isJournal, count, parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(memory)));
+        });
+    }
+
+    private static Command VisitsCommand(string[] args)
+    {
+        var ids = Numbers("--ids", $"The numbers of persistence ids, with {OrderEvent.PerId} times as many events", "100000,1000000");
+        var seconds = Number("--seconds", "Length of each measurement in seconds", 3);
+        var rounds = Number("--rounds", "How many turns each journal takes at each size", 7);
+        var warmups = Number("--warmup-rounds", "The rounds before them that are not counted", 4, least: 0);
+        var command = new Command("journal", "A large journal beside PostgreSQL") { ids, seconds, rounds, warmups };
+        return Run(command, args, async (parsed, report, cancellation) =>
+        {
+            var options = new VisitOptions(
+                parsed.GetRequiredValue(ids), parsed.GetValue(seconds), parsed.GetValue(rounds), parsed.GetValue(warmups));
+            using var run = new VisitRun(options, report, cancellation);
+            await run.RunAsync();
         });
     }
 

@@ -39,12 +39,19 @@ internal static class GrowthRun
     }
 
     /// <summary>Brings the files into the page cache, so that the figures do not depend on what the machine has kept.</summary>
-    private static void ReadFiles(string folder)
+    public static void ReadFiles(string folder)
     {
-        foreach (var path in Directory.EnumerateFiles(folder))
+        foreach (var path in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
         {
-            using var file = File.OpenRead(path);
-            file.CopyTo(Stream.Null, 1 << 20);
+            try
+            {
+                using var file = File.OpenRead(path);
+                file.CopyTo(Stream.Null, 1 << 20);
+            }
+            catch (IOException)
+            {
+                // A running server has deleted or locked the file.
+            }
         }
     }
 

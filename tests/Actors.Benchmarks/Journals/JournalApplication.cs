@@ -155,10 +155,14 @@ internal static class JournalApplication
         var cluster = Akka.Cluster.Cluster.Get(system);
         await cluster.JoinAsync(cluster.SelfAddress, cancellation);
         if (order.Provider is null)
-            await Systems.Wait.ForAsync("the journal: no three members", [], async () => await IsWholeAsync(system, order) ? system : null, cancellation);
+            await AwaitPrimaryAsync(system, order, cancellation);
         await measure(system);
         await system.Terminate();
     }
+
+    /// <summary>Waits until the journal has three members, and the primary that the order names.</summary>
+    public static Task AwaitPrimaryAsync(ActorSystem system, JournalOrder order, CancellationToken cancellation) => Systems.Wait.ForAsync(
+        "the journal: no three members", [], async () => await IsWholeAsync(system, order) ? system : null, cancellation);
 
     private static async Task<bool> IsWholeAsync(ActorSystem system, JournalOrder order)
     {

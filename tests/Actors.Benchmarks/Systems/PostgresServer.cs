@@ -1,6 +1,6 @@
 namespace Actors.Benchmarks.Systems;
 
-/// <summary>One PostgreSQL server with its defaults. It syncs each commit.</summary>
+/// <summary>One PostgreSQL server. It syncs each commit.</summary>
 internal sealed class PostgresServer : IDisposable
 {
     private const string Versions = "/usr/lib/postgresql";
@@ -9,7 +9,8 @@ internal sealed class PostgresServer : IDisposable
 
     /// <summary>Creates a database in an empty folder, and starts its server.</summary>
     /// <param name="address">Loopback, or an address in a private network. The server asks for no password.</param>
-    public PostgresServer(string folder, string address, int port, int connections)
+    /// <param name="settings">Lines for <c>postgresql.conf</c>. All other settings have their defaults.</param>
+    public PostgresServer(string folder, string address, int port, int connections, params string[] settings)
     {
         if (!Directory.Exists(Versions))
             throw new BenchmarkException("PostgreSQL is missing: apt-get install postgresql");
@@ -25,6 +26,7 @@ internal sealed class PostgresServer : IDisposable
         env.Run(
             [.. asUser, $"{programs}/initdb", "--no-sync", "--no-locale", "--encoding=UTF8", "--auth=trust", "--username=bench", folder]);
         File.AppendAllText(Path.Combine(folder, "pg_hba.conf"), $"host all bench {address}/24 trust\n");
+        File.AppendAllLines(Path.Combine(folder, "postgresql.conf"), settings);
         Version = env.Run($"{programs}/postgres", "--version").Trim();
         Connection = $"Host={address};Port={port};Username=bench;Database=postgres";
         _server = new ServerProcess(

@@ -46,6 +46,9 @@ internal sealed record EventRecord(Content Content, IReadOnlyList<string> Tags)
 /// <param name="Marks">Its <see cref="SkipMarks"/>.</param>
 internal sealed record StoredEvent(string Id, long Number, long Place, EventRecord Event, IReadOnlyList<SkipMark> Marks);
 
+/// <summary>Events of one id, and the number at which the next page begins.</summary>
+internal readonly record struct EventPage(IReadOnlyList<StoredEvent> Events, long Next);
+
 /// <summary>A snapshot that was read from the journal.</summary>
 internal sealed record StoredSnapshot(long Number, DateTime Time, Content Content);
 

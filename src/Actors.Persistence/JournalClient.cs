@@ -103,26 +103,35 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
     public async Task<long> HighestAsync(string id) => new ByteReader(await QueryAsync(Begin(JournalRequest.ReadHighest, id)).ConfigureAwait(false)).Int64();
 
     /// <summary>Reads the first events of an id from <paramref name="from"/> to <paramref name="to"/>, and the number at which the next page begins.</summary>
-    public async Task<(IReadOnlyList<StoredEvent> Events, long Next)> ReadAsync(string id, long from, long to, bool withSkipped = false)
+    public async Task<EventPage> ReadAsync(string id, long from, long to, bool withSkipped = false)
     {
         var query = Begin(JournalRequest.ReadEvents, id);
         query.Int64(from);
         query.Int64(to);
         query.Bool(withSkipped);
         var page = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
-        var (next, events) = (page.Int64(), new List<StoredEvent>());
-        while (page.Remaining > 0)
-            events.Add(ReadEvent(id, ref page));
-        return (events, next);
+        return ReadPage(id, ref page);
+    }
+
+    /// <summary>Reads the highest number of an id together with the first page of <see cref="ReplayAsync"/>.</summary>
+    public async Task<(long Highest, IAsyncEnumerable<StoredEvent> Events)> RecoverAsync(string id, long from, long to, long max)
+    {
+        var query = Begin(JournalRequest.ReadHighest, id);
+        query.Int64(from);
+        query.Int64(max > 0 ? to : 0);
+        var answer = new ByteReader(await QueryAsync(query).ConfigureAwait(false));
+        var highest = answer.Int64();
+        EventPage? page = answer.Remaining > 0 ? ReadPage(id, ref answer) : null;       // replicas of earlier versions send none
+        return (highest, ReplayAsync(id, from, Math.Min(to, highest), max, page));
     }
 
     /// <summary>Reads the events for a recovery, at most <paramref name="max"/>.</summary>
     /// <exception cref="OperationFailedException">Events were deleted during the recovery, so the actor would get a wrong state.</exception>
-    public async IAsyncEnumerable<StoredEvent> ReplayAsync(string id, long from, long to, long max)
+    public async IAsyncEnumerable<StoredEvent> ReplayAsync(string id, long from, long to, long max, EventPage? firstPage = null)
     {
-        for (var (next, left) = (from, max); left > 0 && next <= to;)
+        for (var (next, left) = (from, max); left > 0 && next <= to; firstPage = null)
         {
-            var (events, after) = await ReadAsync(id, next, to).ConfigureAwait(false);
+            var (events, after) = firstPage ?? await ReadAsync(id, next, to).ConfigureAwait(false);
             var hasGap = (events is [var first, ..] ? first.Number : after) > next;
             if (hasGap && (left < max || await MissesSnapshotAsync().ConfigureAwait(false)) && await IsDeletedAsync(id, next).ConfigureAwait(false))
                 throw DeletedDuringRecovery(id, next);
@@ -245,6 +254,14 @@ internal sealed partial class JournalClient(IReplicatedGroup group, TimeProvider
 
     /// <summary>An index that the group has reached. It has applied everything that was answered before the call.</summary>
     public async Task<long> PresentAsync() => (await ReadLayoutAsync().ConfigureAwait(false)).Index;
+
+    private static EventPage ReadPage(string id, ref ByteReader page)
+    {
+        var (next, events) = (page.Int64(), new List<StoredEvent>());
+        while (page.Remaining > 0)
+            events.Add(ReadEvent(id, ref page));
+        return new EventPage(events, next);
+    }
 
     private static StoredEvent ReadEvent(string id, ref ByteReader reader)
     {

@@ -87,7 +87,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         var request = (JournalRequest)reader.Byte();
         switch (request)
         {
-            case JournalRequest.ReadHighest: answer.Int64(IdRecord.Of(state, reader.Block().Span)?.Highest ?? 0); break;
+            case JournalRequest.ReadHighest: ReadHighest(ref reader, state, answer); break;
             case JournalRequest.ReadEvents: ReadEvents(ref reader, state, answer); break;
             case JournalRequest.ReadPart:
                 answer.Raw(state.Get(JournalKeys.Part(reader.Int64(), reader.Int32()))
@@ -231,12 +231,27 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         return found.Count == MaxSteps || RemoveForgottenParts(context);
     }
 
-    /// <summary>Reads a page of an actor's events. The answer has the number at which the next page begins.</summary>
+    /// <summary>Reads the highest number of an id. If the query names a range of events, their first page follows.</summary>
+    private static void ReadHighest(ref ByteReader reader, IStateReader state, ByteWriter answer)
+    {
+        var id = reader.Block();
+        var record = IdRecord.Of(state, id.Span) ?? IdRecord.New;
+        answer.Int64(record.Highest);
+        if (reader.Remaining > 0)
+            ReadPage(ref reader, state, id, record, answer);
+    }
+
     private static void ReadEvents(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var id = reader.Block();
+        ReadPage(ref reader, state, id, IdRecord.Of(state, id.Span) ?? IdRecord.New, answer);
+    }
+
+    /// <summary>Reads a page of an actor's events. The answer has the number at which the next page begins.</summary>
+    private static void ReadPage(ref ByteReader reader, IStateReader state, ReadOnlyMemory<byte> id, IdRecord record, ByteWriter answer)
+    {
         var (from, to, withSkipped) = (reader.Int64(), reader.Int64(), reader.Remaining > 0 && reader.Bool());
-        var (record, rows) = (IdRecord.Of(state, id.Span) ?? IdRecord.New, new EventRows(state, id));
+        var rows = new EventRows(state, id);
         var number = Math.Max(from, record.Deleted + 1);
         to = Math.Min(to, record.Highest);
         var page = new ByteWriter();

@@ -22,6 +22,9 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     /// <summary>For writes. Null unless the settings let a circuit breaker act before the journal's own time-out.</summary>
     private readonly CircuitBreaker? _breaker;
 
+    /// <summary>False when the settings ask for something that only Akka's own way of a recovery has.</summary>
+    private readonly bool _recoversDirectly;
+
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
     {
@@ -31,6 +34,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         var callTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
         if (maxFailures < int.MaxValue || callTimeout < config.GetTimeSpan("timeout"))
             _breaker = new(Context.System.Scheduler, maxFailures, callTimeout, config.GetTimeSpan("circuit-breaker.reset-timeout"));
+        _recoversDirectly = _breaker is null && !CanPublish && config.GetString("replay-filter.mode") == "off";
     }
 
     /// <summary>Healthy while each group of the journal commits a command.</summary>
@@ -44,10 +48,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         if (await _data.ReaderAsync(persistenceId).ConfigureAwait(false) is not { } journal)
             return;
         await foreach (var stored in journal.ReplayAsync(persistenceId, fromSequenceNr, toSequenceNr, max).ConfigureAwait(false))
-        {
-            var content = await journal.FindBytesAsync(stored.Event.Content).ConfigureAwait(false);
-            recoveryCallback(Decode(stored, content ?? throw JournalClient.DeletedDuringRecovery(persistenceId, stored.Number)));
-        }
+            recoveryCallback(await DecodeAsync(journal, stored).ConfigureAwait(false));
     }
 
     /// <inheritdoc/>
@@ -69,14 +70,45 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
         => ChangeAsync(persistenceId, journal => journal.DeleteAsync(persistenceId, toSequenceNr));
 
-    /// <summary>Answers a write directly. Akka's way costs a timer, several tasks and a second actor for each write.</summary>
+    /// <summary>Answers writes and recoveries directly. Akka's way costs a timer, several tasks, and a second actor or read.</summary>
     /// <remarks>Akka would also reject an event whose adapter fails, and the actor would continue after a gap in its numbers.</remarks>
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (message is not WriteMessages request)
-            return base.AroundReceive(receive, message);
-        _ = _replies.SendAsync(request, AdaptAndWriteAsync(request));
-        return true;
+        switch (message)
+        {
+            case WriteMessages request: _ = _replies.SendAsync(request, AdaptAndWriteAsync(request)); return true;
+            case ReplayMessages request when _recoversDirectly: _ = RecoverAsync(request); return true;
+            default: return base.AroundReceive(receive, message);
+        }
+    }
+
+    private async Task RecoverAsync(ReplayMessages request)
+    {
+        try
+        {
+            request.PersistentActor.Tell(new RecoverySuccess(await SendEventsAsync(request).ConfigureAwait(false)), ActorRefs.NoSender);
+        }
+        catch (Exception e)
+        {
+            request.PersistentActor.Tell(new ReplayMessagesFailure(e), ActorRefs.NoSender);
+        }
+    }
+
+    /// <returns>The highest number of the id.</returns>
+    private async Task<long> SendEventsAsync(ReplayMessages request)
+    {
+        var id = request.PersistenceId;
+        await _pending.EndedAsync(id).ConfigureAwait(false);
+        if (await _data.ReaderAsync(id).ConfigureAwait(false) is not { } journal)
+            return 0;
+        var recovery = await journal.RecoverAsync(id, request.FromSequenceNr, request.ToSequenceNr, request.Max).ConfigureAwait(false);
+        await foreach (var stored in recovery.Events.ConfigureAwait(false))
+        {
+            foreach (var adapted in AdaptFromJournal(await DecodeAsync(journal, stored).ConfigureAwait(false)))
+                request.PersistentActor.Tell(new ReplayedMessage(adapted), ActorRefs.NoSender);
+        }
+
+        return recovery.Highest;
     }
 
     private Task AdaptAndWriteAsync(WriteMessages request)
@@ -121,8 +153,10 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
         async Task RunAsync() => await change(await _data.WriterAsync(id).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    private IPersistentRepresentation Decode(StoredEvent stored, ReadOnlyMemory<byte> content)
+    private async ValueTask<IPersistentRepresentation> DecodeAsync(JournalClient journal, StoredEvent stored)
     {
+        var content = await journal.FindBytesAsync(stored.Event.Content).ConfigureAwait(false)
+            ?? throw JournalClient.DeletedDuringRecovery(stored.Id, stored.Number);
         try
         {
             return _codec.Decode(stored, content);

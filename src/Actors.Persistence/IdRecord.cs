@@ -13,12 +13,18 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
     /// <summary>The record of an id that has stored nothing yet.</summary>
     public static readonly IdRecord New = new(0, 0, 0, -1);
 
+    /// <summary>The log time of the last event in seconds since 1970. It is 0 before the fifth level.</summary>
+    public long WrittenAt { get; init; }
+
     public static IdRecord? Of(IStateReader state, ReadOnlySpan<byte> id)
     {
         if (state.Get(JournalKeys.Id(id)) is not { } bytes)
             return null;
         var reader = new ByteReader(bytes);
-        return new IdRecord(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64());
+        return new IdRecord(reader.Int64(), reader.Int64(), reader.Int64(), reader.Int64())
+        {
+            WrittenAt = reader.Remaining > 0 ? reader.Int64() : 0,
+        };
     }
 
     /// <summary>The record of an id that continues with the event <paramref name="next"/>. Without earlier events, reads and deletions begin there.</summary>
@@ -26,11 +32,13 @@ internal readonly record struct IdRecord(long Highest, long Deleted, long Remove
 
     public void Save(IStateSpace state, ReadOnlySpan<byte> id)
     {
-        var writer = new ByteWriter(32);
+        var writer = new ByteWriter(40);
         writer.Int64(Highest);
         writer.Int64(Deleted);
         writer.Int64(Removed);
         writer.Int64(Snapshot);
+        if (state.Level >= JournalMachine.FifthLevel)
+            writer.Int64(WrittenAt);
         state.Put(JournalKeys.Id(id), writer.ToArray());
     }
 }

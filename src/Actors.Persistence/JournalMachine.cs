@@ -14,6 +14,7 @@ namespace Actors.Persistence;
 /// counted in <see cref="Removals"/>, parts that nothing refers to are removed early, and events can get <see cref="SkipMarks"/>.
 /// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
 /// At the fourth level, a group can hold the <see cref="Roster"/>.
+/// At the fifth level, only the events of busy ids and of long writes share rows.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -22,6 +23,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;
     public const int FourthLevel = 4;
+    public const int FifthLevel = 5;
 
     /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
     public const long RestoredFrom = 1_000_000_000_000_000;
@@ -45,7 +47,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
     private readonly Attendance _attendance = new();
 
-    public byte HighestLevel => FourthLevel;
+    public byte HighestLevel => FifthLevel;
 
     public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
         (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.Motion);
@@ -251,9 +253,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     private static void ReadPage(ref ByteReader reader, IStateReader state, ReadOnlyMemory<byte> id, IdRecord record, ByteWriter answer)
     {
         var (from, to, withSkipped) = (reader.Int64(), reader.Int64(), reader.Remaining > 0 && reader.Bool());
-        var rows = new EventRows(state, id);
         var number = Math.Max(from, record.Deleted + 1);
         to = Math.Min(to, record.Highest);
+        using var rows = new EventCursor(state, id, to);
         var page = new ByteWriter();
         for (var step = 0; step < MaxSteps && number <= to; step++, number++)
         {
@@ -278,6 +280,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         to = Removals.EndOfPage(state, tag.Span, after, Math.Min(to, last));
         var (page, seen) = (new ByteWriter(), Math.Max(after, to));
         var runs = new Dictionary<byte[], EventRows>(BytesComparer.Instance);      // a page often has several events of one run
+        var wasAlone = false;       // most events of a list are stored alike
         foreach (var (place, number, id) in EventLists.Between(state, tag, after, to))
         {
             if (!slice.Contains(id.Span))
@@ -290,7 +293,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
             var key = id.ToArray();
             var rows = runs.GetValueOrDefault(key, new EventRows(state, id));
-            var stored = rows.Get(number);
+            var stored = rows.Get(number, ref wasAlone);
             runs[key] = rows;
             if (SkipMarks.IsSkipped(stored))
                 continue;

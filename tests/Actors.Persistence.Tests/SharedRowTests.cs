@@ -4,7 +4,7 @@ using Actors.Tests.SimulationTests;
 
 namespace Actors.Persistence.Tests;
 
-/// <summary>The third level of the journal: writes share commands, and events share rows.</summary>
+/// <summary>From the third level on, writes share commands and events share rows. The fifth level spares ids that write seldom.</summary>
 public sealed class SharedRowTests
 {
     private static readonly string[] Tags = ["secret red", "secret blue", ""];
@@ -76,6 +76,23 @@ public sealed class SharedRowTests
     }
 
     [Theory]
+    [InlineData(JournalMachine.ThirdLevel, 5_000, 1, 0)]
+    [InlineData(JournalMachine.FifthLevel, 5_000, 1, 16)]
+    [InlineData(JournalMachine.FifthLevel, 5_000, 8, 0)]
+    [InlineData(JournalMachine.FifthLevel, 900, 1, 1)]
+    public async Task At_the_fifth_level_a_short_write_after_a_pause_stores_no_earlier_event(int level, int pauseMs, int events, int alone)
+    {
+        _group.Step = TimeSpan.FromDays(1);
+        _group.RaiseLevel(level);
+        _group.Step = TimeSpan.FromMilliseconds(pauseMs);
+        foreach (var write in Enumerable.Range(1, 16).Select(number => new Event("cart", number, 0, [])).Chunk(events))
+            await _journal.WriteAsync("cart", write[0].Number, [.. write.Select(each => each.Encode())]);
+
+        Assert.Equal(alone, _group.Places.Count(key => key[0] == JournalKeys.Event("cart"u8, 1)[0]));
+        Assert.Equal(16, (await _journal.ReadAsync("cart", 1, 16)).Events.Count);
+    }
+
+    [Theory]
     [Seeds(30)]
     public async Task A_journal_that_reaches_the_level_answers_like_a_list_and_keeps_nothing_that_is_deleted(int seed)
     {
@@ -85,6 +102,9 @@ public sealed class SharedRowTests
         {
             if (step == rise)
                 _group.RaiseLevel(JournalMachine.ThirdLevel);
+            if (step == rise + 20)
+                _group.RaiseLevel(JournalMachine.FifthLevel);
+            _group.Step = TimeSpan.FromMilliseconds(random.Next(1_000));
             var id = $"{random.Next(4)}";
             var highest = await _journal.HighestAsync(id);
             switch (random.Next(12))

@@ -24,7 +24,7 @@ public sealed class StoredRecordsTests
             [
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
-                .. await RosterAsync(),
+                .. await RosterAsync(), .. await FifthLevelAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -61,6 +61,14 @@ public sealed class StoredRecordsTests
         await HeldGroup.TogetherAsync(
             group, "abcd", (journal, id) => journal.WriteAsync($"{id}", 1, [(Bytes(3), ["tag"]), (Bytes(4), [])]));
         return Records("journal at level 3", group);
+    }
+
+    private static async Task<IEnumerable<string>> FifthLevelAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine()) { Step = TimeSpan.FromSeconds(5) };
+        group.RaiseLevel(JournalMachine.FifthLevel);
+        await new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1)).WriteAsync("cart", 1, [(Bytes(3), [])]);
+        return Records("journal at level 5", group);
     }
 
     private static async Task<IEnumerable<string>> RosterAsync()

@@ -6,12 +6,12 @@ namespace Actors.Persistence;
 /// <summary>The stored events of one id. Each has its place, its <see cref="EventRecord"/> and its <see cref="SkipMarks"/>.</summary>
 /// <remarks>
 /// Small events with neighbouring numbers share a row, a run. It grows in memory, so the store gets few rows. It has only one id, so a
-/// recovery reads few rows, and a deletion rewrites at most one. Large and marked events, and those from before the third level, have a
-/// row each.
+/// recovery reads few rows, and a deletion rewrites at most one. Large and marked events, those of an id that writes seldom, and those
+/// from before the third level have a row each.
 /// </remarks>
 internal struct EventRows(IStateReader state, ReadOnlyMemory<byte> id)
 {
-    /// <summary>An actor that writes seldom stores its run again with each event, so runs are short.</summary>
+    /// <summary>Each event copies its run, and may store it again. So runs are short.</summary>
     public const int RunEvents = 8;
     public const int MaxSharedBytes = 512;
 
@@ -41,9 +41,22 @@ internal struct EventRows(IStateReader state, ReadOnlyMemory<byte> id)
     }
 
     /// <returns>Empty if there is no such event.</returns>
-    public ReadOnlyMemory<byte> Get(long number) => Find(number) is var (start, end)
-        ? _run.Row.AsMemory((start + HeadBytes)..end)
-        : state.Get(JournalKeys.Event(id.Span, number));
+    public ReadOnlyMemory<byte> Get(long number) => InRun(number) is { IsEmpty: false } shared ? shared : Alone(number);
+
+    /// <param name="isAlone">A guess whether the event has a row of its own. The call corrects it.</param>
+    public ReadOnlyMemory<byte> Get(long number, ref bool isAlone)
+    {
+        var guessed = isAlone ? Alone(number) : InRun(number);
+        if (!guessed.IsEmpty)
+            return guessed;
+        isAlone = !isAlone;
+        return isAlone ? Alone(number) : InRun(number);
+    }
+
+    public ReadOnlyMemory<byte> InRun(long number) =>
+        Find(number) is var (start, end) ? _run.Row.AsMemory((start + HeadBytes)..end) : default;
+
+    public readonly ReadOnlyMemory<byte> Alone(long number) => state.Get(JournalKeys.Event(id.Span, number));
 
     /// <summary>Removes an event that exists.</summary>
     /// <param name="last">The caller removes all events up to this one, in order. A run among them is not rewritten.</param>

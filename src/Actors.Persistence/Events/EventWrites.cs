@@ -14,6 +14,7 @@ internal sealed class EventWrites
     private readonly Dictionary<string, long> _bits = [];       // by tag, of the new events in the open block
     private readonly ByteWriter _block = new();
     private readonly long _before;
+    private readonly long _now;
     private readonly bool _hadBlocks;
     private long _place;
     private int _accepted;
@@ -21,6 +22,7 @@ internal sealed class EventWrites
     private EventWrites(ApplyContext context)
     {
         (_context, _state) = (context, context.State);
+        _now = context.Timestamp.ToUnixTimeSeconds();
         (_before, _hadBlocks) = (JournalCounters.Of(_state).Events, EventLists.BlocksFrom(_state) is not null);
 
         // The places that follow those of a backup may have been used.
@@ -71,18 +73,29 @@ internal sealed class EventWrites
             _topics.Add(Topics.NewIds);
         }
 
+        var count = reader.Int32();
+        var usesRuns = UsesRuns(record, count);
         record = record.ContinuedAt(number);
-        for (var left = reader.Int32(); left > 0; left--)
-            Add(id, number++, reader.Block());
-        (record with { Highest = number - 1 }).Save(_state, id);
+        for (var left = count; left > 0; left--)
+            Add(id, number++, reader.Block(), usesRuns);
+        (record with { Highest = number - 1, WrittenAt = _now }).Save(_state, id);
         answer.Int64(number - 1);
     }
 
-    private void Add(ReadOnlySpan<byte> id, long number, ReadOnlyMemory<byte> record)
+    /// <summary>A run saves work only if it fills while it is in memory. Otherwise each event would read it and store it again.</summary>
+    private bool UsesRuns(IdRecord record, int events)
+    {
+        if (_state.Level < JournalMachine.FifthLevel)
+            return SharesRows;
+        var isBusy = _now - record.WrittenAt is 0 or 1;
+        return isBusy || events >= EventRows.RunEvents;
+    }
+
+    private void Add(ReadOnlySpan<byte> id, long number, ReadOnlyMemory<byte> record, bool usesRuns)
     {
         if ((_place + 1) % EventLists.BlockPlaces == 0)
             SaveBlock();
-        EventRows.Add(_state, id, number, ++_place, record.Span, SharesRows);
+        EventRows.Add(_state, id, number, ++_place, record.Span, usesRuns);
         if (SharesRows)
         {
             _block.Byte((byte)(_place % EventLists.BlockPlaces));

@@ -20,12 +20,13 @@ internal sealed class JournalBackup : ApplyContext, IStateSpace
 
     private readonly JournalMachine _machine = new();
     private readonly Dictionary<byte[], (nint Address, int Length)> _rows = new(BytesComparer.Instance);
+    private DateTimeOffset _time;
 
     public override IStateSpace State => this;
 
     public override long Index => 1;
 
-    public override DateTimeOffset Timestamp => DateTimeOffset.UnixEpoch;
+    public override DateTimeOffset Timestamp => _time;
 
     public int Level => _machine.HighestLevel;
 
@@ -112,6 +113,7 @@ internal sealed class JournalBackup : ApplyContext, IStateSpace
             command.Block(record.Written);
         }
 
+        _time = events[^1].Time;
         _machine.Apply(command.Written, this, new ArrayBufferWriter<byte>());
     }
 }

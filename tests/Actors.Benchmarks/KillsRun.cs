@@ -49,7 +49,8 @@ internal sealed class KillsRun(ActorsCluster cluster, CancellationToken cancella
             select new[]
             {
                 system.Key, $"{options.Strikes * options.Rounds}", $"{times.Count}", $"{system.Sum(sample => sample.Keys):n0}",
-                $"{Statistics.Median(times):f1}", $"{times.Max():f1}", Statistics.Ratio(systems[0].SelectMany(s => s.Restarts), times),
+                $"{Statistics.Median(times):f1}", $"{times.Max():f1}",
+                system == systems[0] ? "" : Statistics.Ratio(systems[0].SelectMany(sample => sample.Restarts), times),
             });
         report.Close(samples);
     }

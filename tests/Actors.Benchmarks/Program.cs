@@ -112,12 +112,14 @@ internal static class Program
         var rounds = Number("--rounds", "How many times each measurement is repeated", 5);
         var valueBytes = Number("--value-bytes", "Length of the written value in bytes", 100);
         var hotKey = new Option<bool>("--hot-key") { Description = "All requests are for one key, which a second client writes all the time" };
-        return Run(new Command(name, description) { against, outstanding, seconds, warmup, rounds, valueBytes, hotKey }, args, (parsed, report, cancellation) =>
+        var keepRunning = new Option<bool>("--keep-running") { Description = "Start and warm up each system once, for short rounds" };
+        var command = new Command(name, description) { against, outstanding, seconds, warmup, rounds, valueBytes, hotKey, keepRunning };
+        return Run(command, args, (parsed, report, cancellation) =>
             ThroughputRun.RunAsync(
                 new ThroughputRun.Options(
                     operation, parsed.GetRequiredValue(against), parsed.GetRequiredValue(outstanding), parsed.GetRequiredValue(rounds),
                     parsed.GetRequiredValue(seconds), parsed.GetValue(warmup), parsed.GetRequiredValue(valueBytes),
-                    parsed.GetValue(hotKey)),
+                    parsed.GetValue(hotKey), parsed.GetValue(keepRunning)),
                 report, cancellation));
     }
 

@@ -8,7 +8,7 @@ internal static class ThroughputRun
 {
     public sealed record Options(
         Operation Operation, IReadOnlyList<string> Systems, IReadOnlyList<int> Outstanding, int Rounds, int Seconds,
-        int? WarmupSeconds, int ValueBytes, bool HasHotKey);
+        int? WarmupSeconds, int ValueBytes, bool HasHotKey, bool KeepsRunning);
 
     private sealed record Sample(int Round, string Target, int Synced, string Meaning, int Outstanding, DriveResult Result);
 
@@ -36,19 +36,11 @@ internal static class ThroughputRun
     public static async Task RunAsync(Options options, Report report, CancellationToken cancellation)
     {
         SystemCatalog.Check<ILoadable>(options.Systems, Site.Loopback(report.DataFolder));
-        var samples = new List<Sample>();
-        for (var round = 1; round <= options.Rounds; round++)
-        {
-            foreach (var name in options.Systems)
-            {
-                // Each round starts each system again, and only one runs at a time. So no system disturbs another, and a noisy minute affects all of them.
-                using var system = SystemCatalog.Create<ILoadable>(name, Site.Loopback(report.DataFolder));
-                report.Measured(system.Version);
-                await system.StartAsync(cancellation);
-                await MeasureAsync(system, round, options, samples, cancellation);
-            }
-        }
-
+        if (options is { KeepsRunning: true, HasHotKey: true })
+            throw new BenchmarkException("--hot-key needs a client process for each round: leave out --keep-running");
+        var samples = options.KeepsRunning
+            ? await MeasureRunningAsync(options, report, cancellation)
+            : await MeasureAfreshAsync(options, report, cancellation);
         Print([.. samples.GroupBy(s => (s.Outstanding, s.Target)).OrderBy(g => g.Key.Outstanding)
             .Select(g => new Row(g.Key.Target, g.First().Synced, g.Key.Outstanding, [.. g.Select(s => s.Result)]))], options);
         Console.WriteLine();
@@ -59,14 +51,82 @@ internal static class ThroughputRun
         report.Close(samples);
     }
 
+    private static async Task<List<Sample>> MeasureAfreshAsync(Options options, Report report, CancellationToken cancellation)
+    {
+        var samples = new List<Sample>();
+        for (var round = 1; round <= options.Rounds; round++)
+        {
+            foreach (var name in options.Systems)
+            {
+                // Only one system runs at a time. So none disturbs another, and a noisy minute affects all of them.
+                using var system = SystemCatalog.Create<ILoadable>(name, Site.Loopback(report.DataFolder));
+                report.Measured(system.Version);
+                await system.StartAsync(cancellation);
+                await MeasureAsync(system, round, options, samples, cancellation);
+            }
+        }
+
+        return samples;
+    }
+
+    private static async Task<List<Sample>> MeasureRunningAsync(Options options, Report report, CancellationToken cancellation)
+    {
+        var (systems, clients) = (new List<ILoadable>(), new List<ILoadClient>());
+        try
+        {
+            var drivers = new List<(LoadTarget Target, Driver Driver)>();
+            foreach (var name in options.Systems)
+            {
+                var system = SystemCatalog.Create<ILoadable>(name, Site.Loopback(report.DataFolder));
+                systems.Add(system);
+                report.Measured(system.Version);
+                await system.StartAsync(cancellation);
+                foreach (var target in await system.TargetsAsync(options.Operation, cancellation))
+                {
+                    clients.Add(await LoadClients.ConnectAsync(target, options.ValueBytes));
+                    var order = OrderFor(system, target, options.Outstanding.Max(), options);
+                    drivers.Add((target, await Driver.WarmAsync(clients[^1], order, cancellation)));
+                }
+            }
+
+            return await TakeTurnsAsync(drivers, options);
+        }
+        finally
+        {
+            systems.ForEach(system => system.Dispose());
+            foreach (var client in clients)
+                await client.DisposeAsync();
+        }
+    }
+
+    private static async Task<List<Sample>> TakeTurnsAsync(List<(LoadTarget Target, Driver Driver)> drivers, Options options)
+    {
+        var samples = new List<Sample>();
+        var turns = from round in Enumerable.Range(1, options.Rounds)
+                    from outstanding in options.Outstanding
+                    from each in drivers
+                    select (round, outstanding, each.Target, each.Driver);
+        foreach (var (round, outstanding, target, driver) in turns)
+        {
+            var result = await driver.MeasureAsync(outstanding, options.Seconds);
+            result.RequireNoErrors(target.Name);
+            samples.Add(new Sample(round, target.Name, target.Synced, target.Meaning, outstanding, result));
+        }
+
+        return samples;
+    }
+
+    private static DriveOrder OrderFor(ILoadable system, LoadTarget target, int outstanding, Options options) => new(
+        target, options.Operation, outstanding, options.WarmupSeconds, options.Seconds, options.ValueBytes,
+        [.. system.Servers.Select(server => server.Pid)]);
+
     private static async Task MeasureAsync(ILoadable system, int round, Options options, List<Sample> samples, CancellationToken cancellation)
     {
         foreach (var target in await system.TargetsAsync(options.Operation, cancellation))
         {
             foreach (var outstanding in options.Outstanding)
             {
-                var order = new DriveOrder(
-                    target, options.Operation, outstanding, options.WarmupSeconds, options.Seconds, options.ValueBytes, [.. system.Servers.Select(s => s.Pid)]);
+                var order = OrderFor(system, target, outstanding, options);
                 var result = await ChildProgram.RunAsync<DriveOrder, DriveResult>(Machine.Loopback, Driver.Command, order with { HasHotKey = options.HasHotKey }, cancellation);
                 result.RequireNoErrors(target.Name);
                 Report.Progress($"round {round}/{options.Rounds} {target.Name} {outstanding} outstanding: {result.PerSecond:n0}/s");

@@ -35,7 +35,10 @@ internal static class JournalRun
             "Persistent actors with events of 100 bytes",
             ["journal", "synced copies", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), $"recovery of {JournalApplication.History:n0} events", $"start of {order.Entities:n0} entities"],
             results.Select(IReadOnlyList<string> (row) =>
-                [row.Key, row.Key is "postgresql" or "sqlite" ? "1" : "3", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"), $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s"]));
+            [
+                row.Key, row.Key is "postgresql" or "sqlite" ? "1" : "3", .. row.Value.EventsPerSecond.Select(rate => $"{rate:n0}"),
+                $"{row.Value.RecoveryMs:n0} ms", $"{row.Value.StartSeconds:f1} s",
+            ]));
         Report.Table(
             "1,000 actors",
             ["journal", "CPU for an event", "events/s with tags and deletions", "recovery of a mixed event"],
@@ -51,7 +54,8 @@ internal static class JournalRun
             ["pair", .. JournalApplication.Writers.Select(count => $"events/s by {count:n0}"), "with tags and deletions", "recovery time"],
             journals.Skip(1).Select(IReadOnlyList<string> (peer) =>
             [
-                $"{journals[0]} ÷ {peer}", .. JournalApplication.Writers.Select((_, i) => Ratio(peer, result => result.EventsPerSecond[i])),
+                $"{journals[0]} ÷ {peer}",
+                .. JournalApplication.Writers.Select((_, i) => Ratio(peer, result => result.EventsPerSecond[i])),
                 Ratio(peer, result => result.TidyEventsPerSecond), Ratio(peer, result => result.RecoveryMs),
             ]));
         report.Close(results);

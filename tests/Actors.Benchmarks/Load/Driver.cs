@@ -77,14 +77,17 @@ internal sealed class Driver(Func<Task> request, IReadOnlyList<int> serverPids, 
         return await driving;
     }
 
-    private static async Task<DriveResult> RunAsync(ILoadClient client, DriveOrder order, CancellationToken cancellation)
+    private static async Task<DriveResult> RunAsync(ILoadClient client, DriveOrder order, CancellationToken cancellation) =>
+        await (await WarmAsync(client, order, cancellation)).MeasureAsync(order.Outstanding, order.Seconds);
+
+    public static async Task<Driver> WarmAsync(ILoadClient client, DriveOrder order, CancellationToken cancellation)
     {
         if (order.Operation == Operation.Read)
             await Parallel.ForAsync(0, LoadClients.Keys, new ParallelOptions { MaxDegreeOfParallelism = WarmupOutstanding }, async (key, _) => await client.WriteAsync(key));
         Func<int, Task> send = order.Operation == Operation.Write ? client.WriteAsync : client.ReadAsync;
         var driver = new Driver(() => send(order.HasHotKey ? 0 : Random.Shared.Next(LoadClients.Keys)), order.ServerPids, cancellation);
         await driver.WarmUpAsync(Math.Max(WarmupOutstanding, order.Outstanding), order.WarmupSeconds);
-        return await driver.MeasureAsync(order.Outstanding, order.Seconds);
+        return driver;
     }
 
     public Task WarmUpAsync(int outstanding, int? seconds) =>

@@ -199,8 +199,13 @@ public sealed class RocksDbStore : IStore
     /// <inheritdoc/>
     public void Write(WriteSet writes, bool sync) => Write(writes, () => _store.Write(writes, sync));
 
-    void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted) =>
-        Write(writes, () => _store.WriteAhead(writes, sync, inserted is null ? null : e => inserted(e is null ? null : WriteFailed(e))));
+    bool IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    {
+        Action<Exception?>? report = inserted is null ? null : e => inserted(e is null ? null : WriteFailed(e));
+        var isInserted = false;
+        Write(writes, () => isInserted = _store.WriteAhead(writes, sync, report));
+        return isInserted;
+    }
 
     private void Write(WriteSet writes, Action write)
     {

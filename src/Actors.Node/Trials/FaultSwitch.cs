@@ -58,11 +58,12 @@ internal sealed class FaultSwitch : IFaults
 
         public void Write(WriteSet writes, bool sync) => store.Write(writes, sync);
 
-        void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+        bool IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
         {
-            store.WriteAhead(writes, sync, inserted);
+            var isInserted = store.WriteAhead(writes, sync, inserted);
             if (sync && faults._isSlow)
                 Thread.Sleep(SlowSync);
+            return isInserted;
         }
 
         public void Dispose() => store.Dispose();

@@ -168,12 +168,13 @@ internal sealed partial class LoggedStore : IStore
     }
 
     /// <inheritdoc cref="Write" path="/exception"/>
-    public void WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    public bool WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
     {
         if (Queue.Bytes > _limits.QueuedBytes)
             Queue.Drain();
         Append(writes);
         Queue.Proceed(inserted);
+        return false;
     }
 
     private void Append(WriteSet writes)

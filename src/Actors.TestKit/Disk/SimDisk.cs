@@ -48,6 +48,9 @@ public sealed class SimDisk
     /// <summary>The shortest time between a write and the report that the tables have it.</summary>
     internal TimeSpan InsertsTake { get; set; }
 
+    /// <summary>True when an insertion is slow as often as a sync.</summary>
+    internal bool HasSlowInsertions { get; init; }
+
     /// <summary>True while the disk is full: every write fails. The store stays failed until it is opened again with this set to false.</summary>
     public bool IsFull { get; set; }
 
@@ -213,22 +216,20 @@ public sealed class SimDisk
         _syncs.Enqueue((world.LocalNow, _writes));
     }
 
-    /// <summary>Reports an insertion, after the earlier ones. It is slow as often as a sync, but blocks no actor.</summary>
-    internal void Insert(Action report)
+    /// <summary>Reports an insertion, after the earlier ones. It blocks no actor.</summary>
+    /// <returns>True when it takes no time, and needs no report.</returns>
+    internal bool Insert(Action report)
     {
-        var isSlow = Faults.Slow > 0 && _random.Chance(Faults.Slow);
+        var isSlow = HasSlowInsertions && _random.Chance(Faults.Slow);
         var takes = InsertsTake + (isSlow ? _random.Between(Faults.MinSync, Faults.SlowSync) : TimeSpan.Zero);
         var waiting = _insertions;
         if (takes == TimeSpan.Zero && waiting.Count == 0)
-        {
-            report();
-            return;
-        }
-
+            return true;
         waiting.Enqueue(report);
         var world = _node.World;
         _insertionEnds = Math.Max(waiting.Count > 1 ? _insertionEnds : 0, world.LocalNow + takes.Ticks);
         world.After(_insertionEnds - world.LocalNow, new ActionEvent(() => waiting.Dequeue()()) { Owner = world.RunningLife });
+        return false;
     }
 
     /// <summary>Makes all writes so far durable at once, as an operating system does after a while.</summary>

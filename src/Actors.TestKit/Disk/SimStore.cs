@@ -50,11 +50,11 @@ internal sealed class SimStore(SimDisk disk, NodeId node) : IStore
         }
     }
 
-    void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    bool IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
     {
-        Write(writes, sync);
-        if (inserted is not null)
-            disk.Insert(() => inserted(null));
+        if (sync || writes.Count > 0)
+            Write(writes, sync);
+        return inserted is null || disk.Insert(() => inserted(null));
     }
 
     public void Dispose() => _closed = true;

@@ -21,7 +21,7 @@ public sealed class SimNode
         _random = simulation.RandomFor($"node {id}");
         Id = id;
         Clock = new SimClock(World);
-        Disk = new SimDisk(this, simulation.RandomFor($"disk {id}"));
+        Disk = new SimDisk(this, simulation.RandomFor($"disk {id}")) { HasSlowInsertions = simulation.Seed > Swarm.RecordedSeeds };
     }
 
     /// <summary>Its name.</summary>

@@ -27,9 +27,6 @@ public static class GroupSwarm
     /// <summary>The minimum of faults that take effect in a run. A fault has no effect on a node that is down, or when there is no leader to hit.</summary>
     private const int MinFaults = 3;
 
-    /// <summary>The seeds up to here keep their settings, because they are known to find rare mistakes.</summary>
-    private const int RecordedSeeds = 400;
-
     private static readonly TimeSpan LostPhase = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LivenessLimit = TimeSpan.FromMinutes(2);
 
@@ -189,7 +186,7 @@ public static class GroupSwarm
     {
         var rest = simulation.RandomFor("rest");
         var settings = DrawSettings(options, random) with { QuietHeartbeats = 1 + rest.Next(10) };     // few, so that the group can become idle between two operations
-        if (simulation.Seed > RecordedSeeds && simulation.Seed % 5 == 0 && !options.IsLossy)
+        if (simulation.Seed > Swarm.RecordedSeeds && simulation.Seed % 5 == 0 && !options.IsLossy)
             settings = WithQuietTrimming(simulation, settings);
         var authority = simulation.RandomFor("authority");
         if (options is { Protocol: Protocol.PrimaryBackup, IsLossy: false } && (options.Authority ?? (authority.Chance(0.2) ? ViewAuthority.Directory : ViewAuthority.Self)) is ViewAuthority.Directory)

@@ -5,6 +5,9 @@ namespace Actors.TestKit;
 /// <param name="Run">Runs one seed, with the values that it must not choose, a plan of faults that replaces its own (or null), and trace settings.</param>
 public sealed record Swarm(string Protocol, Func<long, SwarmOptions, FaultPlan?, SimulationOptions, SwarmRun> Run)
 {
+    /// <summary>The seeds up to here are known to find rare mistakes. Faults that would shift their runs begin above it.</summary>
+    internal const int RecordedSeeds = 400;
+
     /// <summary>Primary-backup; see <see cref="GroupSwarm"/>.</summary>
     public static readonly Swarm PrimaryBackup = new("primary-backup", GroupSwarm.Run);
 

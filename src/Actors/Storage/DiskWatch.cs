@@ -9,7 +9,7 @@ internal sealed class DiskWatch(IClock clock)
     /// <summary>The end of the fault in the status of each replica on such a node.</summary>
     public const string Stuck = "the disk takes no writes";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentQueue<TimeSpan> _insertions = new();     // when each open one began
     private long _dueAt;

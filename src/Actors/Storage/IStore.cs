@@ -48,10 +48,12 @@ public interface IStore : IDisposable
     /// <summary>As <see cref="Write"/>, but the store may insert the rows into its tables later. A scan waits for that.</summary>
     /// <param name="writes">The bytes of its keys and values must not change until they are inserted.</param>
     /// <param name="inserted">Called on any thread, in the order of the writes, with the failure or null. Not after an exception.</param>
-    internal void WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    /// <returns>True when the rows are inserted already. Then there is no call either.</returns>
+    internal bool WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
     {
-        Write(writes, sync);
-        inserted?.Invoke(null);
+        if (sync || writes.Count > 0)
+            Write(writes, sync);
+        return true;
     }
 
     /// <summary>A reader of the state under a prefix that never waits. It shows later writes only when they are inserted.</summary>

@@ -101,14 +101,11 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
     {
         var sync = _waiting.Exists(w => w.Sync);
         var start = _clock.Elapsed;
-        var late = _waiting.FindAll(w => !w.CompletesEarly);
-        using var cork = Cork.Begin();
+        var isInserted = false;
         try
         {
             _watch?.WriteBegins(start);
-            if (late.Count > 0)
-                _watch?.InsertionBegins(start);
-            _store.WriteAhead(_batch, sync, late.Count == 0 ? null : Completer(late, Self));
+            isInserted = WriteAhead(sync, start);
             _watch?.WriteSucceeds();
             if (sync)
                 NoteSync(start, _clock.Elapsed);
@@ -120,14 +117,28 @@ internal sealed class StoreWriter : UntypedActor, IWithTimers
             _log.Error(e, "the store failed and takes no more writes: {0}", e.Message);
         }
 
-        foreach (var write in _waiting)
+        using (Cork.Begin())
         {
-            if (write.CompletesEarly || _failure is not null)
-                write.ReplyTo.Tell(_failure ?? write.Completion);
+            foreach (var write in _waiting)
+            {
+                if (isInserted || write.CompletesEarly || _failure is not null)
+                    write.ReplyTo.Tell(_failure ?? write.Completion);
+            }
         }
 
         _waiting.Clear();
         _batch.Clear();
+    }
+
+    private bool WriteAhead(bool sync, TimeSpan now)
+    {
+        if (_waiting.TrueForAll(write => write.CompletesEarly))
+            return _store.WriteAhead(_batch, sync, null);
+        _watch?.InsertionBegins(now);
+        var isInserted = _store.WriteAhead(_batch, sync, Completer(_waiting.FindAll(write => !write.CompletesEarly), Self));
+        if (isInserted)
+            _watch?.InsertionEnds();
+        return isInserted;
     }
 
     private Action<Exception?> Completer(List<StoreWrite> writes, IActorRef writer) => failure =>

@@ -27,12 +27,11 @@ internal sealed class VolatileStore(IStore durable) : IStore
             durable.Write(kept, sync);
     }
 
-    void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+    bool IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
     {
         // Even a write without durable rows must not be reported before earlier ones.
         var kept = WriteVolatilePart(writes);
-        if (kept is not null || inserted is not null)
-            durable.WriteAhead(kept ?? new WriteSet(), sync && kept is not null, inserted);
+        return durable.WriteAhead(kept ?? new WriteSet(), sync && kept is not null, inserted);
     }
 
     public void Dispose() => durable.Dispose();

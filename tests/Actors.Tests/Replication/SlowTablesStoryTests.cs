@@ -14,7 +14,7 @@ public sealed class SlowTablesStoryTests
     {
         var authority = protocol is Protocol.Chain ? ViewAuthority.Directory : ViewAuthority.Self;
         using var story = new Story(3, s => s with { Protocol = protocol, Commit = commit, Authority = authority }).Begin();
-        var (leader, epoch, delay) = (story.Primary, story.Epoch, TimeSpan.FromMilliseconds(900));
+        var (leader, epoch, delay) = (story.Primary, story.Epoch, TimeSpan.FromSeconds(3));
         story.Ended(story.Put(leader, "session", "1"));
         foreach (var node in story.Backups.Prepend(leader).Take(slowNodes))
             story.Node(node).Disk.InsertsTake = delay;

@@ -197,13 +197,12 @@ public sealed class StoreWriterTests : RealTimeTest
 
         public List<Action<Exception?>>? HeldInsertions { get; set; }
 
-        void IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
+        bool IStore.WriteAhead(WriteSet writes, bool sync, Action<Exception?>? inserted)
         {
             Write(writes, sync);
-            if (HeldInsertions is null)
-                inserted?.Invoke(null);
-            else if (inserted is not null)
-                HeldInsertions.Add(inserted);
+            if (inserted is not null)
+                HeldInsertions?.Add(inserted);
+            return HeldInsertions is null;
         }
 
         public void Write(WriteSet writes, bool sync)

@@ -253,7 +253,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         if (!HasUnsaved)
             return;
-        var save = _saves.Begin(Now);
+        var save = _saves.Begin(Now, IsStateBehind ? DiskWatch.Patience : TimeSpan.Zero);       // tables pause longer than a disk
         var writes = _log.HasWrites ? _log.TakeWrites(save) : new WriteSet();
         _records.AddTo(writes, save, _commit);
         _history.AddTo(writes);

@@ -5,7 +5,7 @@ namespace Actors.Replication;
 /// <summary>The saves that are on their way to the disk, and the messages that may leave only when these saves are durable.</summary>
 internal sealed class Saves
 {
-    private readonly Queue<(long Number, TimeSpan At)> _owed = new();
+    private readonly Queue<(long Number, TimeSpan At, TimeSpan Grace)> _owed = new();
     private readonly Queue<(long Number, Epoch Epoch, NodeId To, ReplicationMessage Message)> _messages = new();
 
     /// <summary>The number of the last save that was handed to the writer.</summary>
@@ -21,9 +21,10 @@ internal sealed class Saves
     public bool AreDurable => Durable >= Last;
 
     /// <summary>Registers a save that is about to be handed to the writer, and returns its number.</summary>
-    public long Begin(TimeSpan now)
+    /// <param name="grace">The time that does not count for <see cref="OwedFor"/>.</param>
+    public long Begin(TimeSpan now, TimeSpan grace = default)
     {
-        _owed.Enqueue((++Last, now));
+        _owed.Enqueue((++Last, now, grace));
         return Last;
     }
 
@@ -36,7 +37,7 @@ internal sealed class Saves
     }
 
     /// <summary>How long the oldest save has been on its way to the disk; zero when there is none.</summary>
-    public TimeSpan OwedFor(TimeSpan now) => _owed.TryPeek(out var oldest) ? now - oldest.At : TimeSpan.Zero;
+    public TimeSpan OwedFor(TimeSpan now) => _owed.TryPeek(out var oldest) ? now - oldest.At - oldest.Grace : TimeSpan.Zero;
 
     /// <summary>Holds <paramref name="message"/> back until all saves so far are durable.</summary>
     public void Hold(Epoch epoch, NodeId to, ReplicationMessage message) => _messages.Enqueue((Last, epoch, to, message));

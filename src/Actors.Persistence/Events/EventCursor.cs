@@ -11,7 +11,7 @@ internal sealed class EventCursor(IStateReader state, ReadOnlyMemory<byte> id, l
 
     private EventRows _rows = new(state, id);
     private IEnumerator<KeyValuePair<byte[], byte[]>>? _scan;
-    private long _scanned;      // the number of the scan's present row
+    private long _present;      // the number of the scan's present row
 
     /// <returns>Empty if there is no such event.</returns>
     public ReadOnlyMemory<byte> Get(long number)
@@ -25,9 +25,9 @@ internal sealed class EventCursor(IStateReader state, ReadOnlyMemory<byte> id, l
             _scan = state.Scan(JournalKeys.Event(id.Span, number), [.. JournalKeys.Event(id.Span, last), 0]).GetEnumerator();
         }
 
-        while (_scanned < number)
-            _scanned = _scan.MoveNext() ? JournalKeys.NumberOf(_scan.Current.Key) : long.MaxValue;
-        return _scanned == number ? _scan.Current.Value : _rows.InRun(number);
+        while (_present < number)
+            _present = _scan.MoveNext() ? JournalKeys.NumberOf(_scan.Current.Key) : long.MaxValue;
+        return _present == number ? _scan.Current.Value : _rows.InRun(number);
     }
 
     public void Dispose() => _scan?.Dispose();

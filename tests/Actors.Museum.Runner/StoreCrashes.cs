@@ -44,12 +44,10 @@ internal sealed class StoreCrashes(Random random) : IDisposable
     private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions trace)
     {
         using var simulation = new Simulation(seed, trace);
-        var fault = FaultOf(seed);
-        simulation.Always("The Store Keeps Each Write", () => fault);
-        simulation.After(TimeSpan.Zero, () => { });
         try
         {
-            simulation.RunFor(TimeSpan.FromSeconds(1));
+            if (FaultOf(seed) is { } fault)
+                simulation.Fail("The Store Keeps Each Write", fault);
             return SwarmRun.Of(simulation, Writes, null, new FaultPlan());
         }
         catch (SimulationFailedException e)

@@ -24,6 +24,9 @@ public sealed class SlowTablesStoryTests
         Assert.All(writes, write => Assert.Equal(Outcome.Ok, write.Outcome));
         var bytesWithoutWait = writes.FindIndex(write => write.Took > delay / 10) * Value.Length;
         Assert.InRange(bytesWithoutWait, GroupSettings.StateFlushBytes, GroupSettings.StateFlushBytes + 500_000);
-        Assert.Equal(epoch, story.Epoch);
+
+        // The tail of a chain applies first, so it alone makes the others wait, and is left out.
+        Assert.Equal(leader, story.Primary);
+        Assert.Equal(protocol is Protocol.Chain ? 1 : 0, story.Epoch.Value - epoch.Value);
     }
 }

@@ -42,10 +42,12 @@ public sealed class FailingDiskTests : IDisposable
         using var disk = Disk.Memory(_folder, megabytes: 200);
         using var store = disk.OpenStore();
         store.Append(1, 1);     // the entry of a quiet group keeps its segment in use
+        var value = new byte[MiB];
+        new Random(1).NextBytes(value);     // zeros would be compressed
         for (var i = 0; i < 250; i++)
         {
             var writes = new WriteSet();
-            writes.Put(Table.State, new[] { (byte)(i % 6) }, new byte[MiB]);
+            writes.Put(Table.State, new[] { (byte)(i % 6) }, value);
             store.Write(writes, sync: true);
         }
 

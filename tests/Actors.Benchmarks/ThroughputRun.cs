@@ -47,7 +47,8 @@ internal static class ThroughputRun
         foreach (var (target, meaning) in samples.Select(s => (s.Target, s.Meaning)).Distinct())
             Console.WriteLine($"{target}: {meaning}");
         var noise = samples.Select(s => s.Result.OtherPercentOfMachine).ToArray();
-        Console.WriteLine($"CPU taken by other programs meanwhile: median {Statistics.Median(noise):f0} %, at most {noise.Max():f0} % of the machine");
+        Console.WriteLine(
+            $"CPU taken by other programs meanwhile: median {Statistics.Median(noise):f0} %, at most {noise.Max():f0} % of the machine");
         report.Close(samples);
     }
 

@@ -77,6 +77,21 @@ public sealed class StateSpaceTests
         });
 
     [Fact]
+    public void An_update_of_a_stored_row_counts_as_overwriting_and_a_new_key_does_not()
+    {
+        var store = new InMemoryStore();
+        var space = new StateSpace(store, Keys.State(0));
+        space.Put([1], space.Get([1]) ?? new byte[100]);
+        Assert.Equal(0, space.OverwrittenBytes);
+        store.Write(space.TakeFlush(), sync: false);
+        space.Flushed();
+
+        space.Put([1], [.. space.Get([1])!, 1]);
+
+        Assert.Equal(100, space.OverwrittenBytes);
+    }
+
+    [Fact]
     public void A_second_flush_before_the_first_has_ended_is_a_broken_invariant()
     {
         var space = new StateSpace(new InMemoryStore(), Keys.State(0));

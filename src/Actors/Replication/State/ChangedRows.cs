@@ -26,8 +26,8 @@ internal sealed class ChangedRows(int capacity = 0)
 
     public long Bytes { get; private set; }
 
-    /// <summary>The bytes of the values that later ones have replaced within the batch.</summary>
-    public long OverwrittenBytes { get; private set; }
+    /// <summary>The bytes of the values that this batch is known to have replaced, its own included.</summary>
+    public long OverwrittenBytes { get; set; }
 
     /// <summary>How many unsorted keys all scans have walked over.</summary>
     public long Steps { get; private set; }

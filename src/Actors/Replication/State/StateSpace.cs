@@ -29,6 +29,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private readonly HashSet<byte[]> _unstored = new(BytesComparer.Instance);      // changed keys that the store is known to lack
     private ChangedRows _changes = new();
     private ChangedRows? _lastBatch;      // saves the busy keys a read of the store after each flush
+    private (byte[] Key, int Bytes) _lastRead;
     private bool _inCommand;
     private long _hashOfWrites;
     private StateSpace? _under;     // only in an overlay
@@ -112,9 +113,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Reads a value by its full key, which begins with the byte for the part of the state.</summary>
     public byte[]? GetFull(byte[] key)
     {
-        if (TryGetChange(key, out var value))
-            return value;
-        return _under is null ? _store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
+        if (!TryGetChange(key, out var value))
+            value = _under is null ? _store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
+        _lastRead = (key, value?.Length ?? 0);
+        return value;
     }
 
     /// <summary>Sets a value by its full key. Null removes it.</summary>
@@ -130,6 +132,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         if (value is null && !IsOverlay && GetFull(key) is { } removed)
             DeletedBytes += key.Length + removed.Length;
         var was = _changes.Set(key, value, out var old);
+        if (!was && value is not null && key.AsSpan().SequenceEqual(_lastRead.Key))
+            _changes.OverwrittenBytes += _lastRead.Bytes;       // keys that take turns may never repeat within a small batch
         if (_inCommand)
             _undo.Add((key, was, old));
     }

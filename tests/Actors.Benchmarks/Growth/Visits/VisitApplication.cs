@@ -163,7 +163,7 @@ internal sealed class VisitApplication(ActorSystem system, JournalOrder order, C
 
         public override string PersistenceId => id;
 
-        protected override void OnRecover(object message) => _recovered += message is byte[] ? 1 : 0;
+        protected override void OnRecover(object message) => _recovered += (message is byte[]) ? 1 : 0;
 
         protected override void OnCommand(object message) => Persist(message, _ =>
         {

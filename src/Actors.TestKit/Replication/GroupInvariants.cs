@@ -29,6 +29,7 @@ internal sealed class GroupInvariants
     private readonly bool _hitsReader;
     private readonly SortedDictionary<Epoch, MemberId> _primaries = [];
     private bool _areTwo;       // see OnHistoriesPart
+    private readonly Dictionary<(NodeId Node, TimeSpan Began), TimeSpan> _blockedInSync = [];       // not the fault of the disk
     private readonly Dictionary<NodeId, TimeSpan> _blockedUntil = [];       // when each node last stopped in the middle of a query
 
     public GroupInvariants(Simulation simulation, GroupSettings settings, IReadOnlyList<NodeId> nodes, SimGroupOptions options)
@@ -229,6 +230,8 @@ internal sealed class GroupInvariants
         _simulation.World.Block(duration.Ticks);
         if (duration > TimeSpan.Zero)
             _blockedUntil[node] = _simulation.Now;
+        if (duration > TimeSpan.Zero && _simulation.Node(node).Disk.SyncingSince is { } began)
+            _blockedInSync[(node, began)] = _blockedInSync.GetValueOrDefault((node, began)) + duration;
         _sightings?.OnBlocked(duration);
         _reads?.OnQuery(node);
     }
@@ -326,7 +329,7 @@ internal sealed class GroupInvariants
             return;
         var sync = new TimeSpan(Math.Max(_reportedSyncs.GetValueOrDefault(epoch), node.Disk.LatestSync.Ticks));
         var patience = Storage.SyncTimes.Stretch(_settings.KickAfter, sync * (1 + SwarmScenarios.ClockDrift(_settings)));
-        var waits = _simulation.Now - began;
+        var waits = _simulation.Now - began - _blockedInSync.GetValueOrDefault((sender.Node, began));
         var limit = (patience * 1.05 + 2 * _settings.HeartbeatInterval) / (1 - SwarmScenarios.ClockDrift(_settings));
         Require(waits <= limit || _simulation.Now <= _blockedUntil.GetValueOrDefault(sender.Node), "Stalled Disks Fall Silent", $"{sender} still sends entries, although its disk has been busy with one sync for {waits.TotalMilliseconds} ms");
     }

@@ -1,10 +1,14 @@
 using Actors.Replication;
+using Actors.TestKit;
 
 namespace Actors.Tests.ReplicationTests;
 
 public sealed class SlowTablesStoryTests
 {
     private static readonly string Value = new('x', 60_000);
+
+    [Fact]
+    public void The_time_of_a_long_query_does_not_count_as_a_stall_of_the_disk() => Assert.Null(GroupSwarm.Run(7300910).Failure);
 
     [Theory]
     [InlineData(Protocol.PrimaryBackup, CommitRule.All, 3)]

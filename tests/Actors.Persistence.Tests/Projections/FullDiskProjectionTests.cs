@@ -1,0 +1,49 @@
+using Actors.Hosting;
+using Actors.Hosting.Projections;
+using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.Typed;
+using Akka.Coordination;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+
+namespace Actors.Persistence.Tests;
+
+public sealed class FullDiskProjectionTests : ProjectionNode
+{
+    private const long MoreThanAnyDisk = 1L << 50;
+
+    private TypedGroup<string, long> Model => new(new RequiredGroup<Counts>(Sys).Group);
+
+    [Fact]
+    public async Task On_a_full_disk_a_lease_works_and_a_projection_waits_without_skipping()
+    {
+        More = akka => akka.WithReplicatedLease().WithProjection<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
+        await StartAsync();
+        await SliceAsync(slice => slice.State is ProjectionState.Running);
+        await Admin.PauseAsync(Name);
+        await SliceAsync(slice => slice.State is ProjectionState.Paused);
+        await WriteAsync("a", 1, 5);
+
+        Options = options => options.DiskReserve = MoreThanAnyDisk;
+        await StartAsync();
+        await Admin.ResumeAsync(Name);
+        await SliceAsync(slice => slice.Error.Contains("no disk space", StringComparison.Ordinal));
+        var lease = LeaseProvider.Get(Sys).GetLease("mine", ReplicatedLease.ConfigPath, "a");
+        Assert.True(await lease.Acquire());
+        Assert.True(await lease.Release());
+        Assert.Equal(0, await Model.QueryAsync(""));
+
+        Options = _ => { };
+        await StartAsync();
+        await UntilAsync(() => Model.QueryAsync(""), count => count == 5);
+    }
+
+    /// <summary>The empty command asks for the number of events.</summary>
+    private sealed class Counts : StateMachine<string, long>, IProjection<string>
+    {
+        public string? CommandOf(EventEnvelope envelope) => envelope.Event as string;
+
+        protected override long Apply(string command) => command.Length == 0 ? Counter("events").Value : Counter("events").Add(1);
+    }
+}

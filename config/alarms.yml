@@ -114,11 +114,16 @@ groups:
       - alert: ActorsBacklogWaits
         expr: actors_backlog_age_seconds > 60
         labels: { severity: warning }
-        annotations: { summary: "A message or timer of {{ $labels.group }} has waited for {{ $value | humanizeDuration }}" }
+        annotations: { summary: "A message, timer or effect of {{ $labels.group }} has waited for {{ $value | humanizeDuration }}" }
       - alert: ActorsBacklogNeedsOperator
         expr: actors_backlog_items{list=~"paused|parked"} > 0
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.group }} has {{ $value }} {{ $labels.list }} items; see 'actors backlog'" }
+      - alert: ActorsEffectsFail
+        expr: actors_backlog_items{list="failing-effects"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $value }} effects of {{ $labels.group }} keep failing; see 'actors backlog'" }
       - alert: ActorsProjectionStalls # also for a handler that hangs, which is shown as running; not for a rebuild that gets further
         expr: >
           max by (job, projection) (actors_projection_failing) > 0

@@ -33,7 +33,9 @@ internal static class ApplicationRun
     }
 
     /// <summary>Starts the node of this process. It returns only on node 1.</summary>
-    public static async Task<IHost> StartNodeAsync(ApplicationOrder order, Action<ReplicationOptions> add, CancellationToken cancellation)
+    public static async Task<IHost> StartNodeAsync(
+        ApplicationOrder order, Action<ReplicationOptions> add, CancellationToken cancellation,
+        Action<AkkaConfigurationBuilder>? more = null)
     {
         var name = $"n{order.Node}";
         var options = new ReplicationOptions { Cluster = "bench", Node = name, DataDirectory = Path.Combine(order.Folder, name) };
@@ -41,8 +43,12 @@ internal static class ApplicationRun
             options.Nodes[$"n{index + 1}"] = $"127.0.0.1:{port}";
         add(options);
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddAkka("bench", akka => akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
-            .WithRemoting("127.0.0.1", order.Ports[order.Node - 1]).WithReplication(options));
+        builder.Services.AddAkka("bench", akka =>
+        {
+            akka.AddHocon("akka { loglevel = OFF, stdout-loglevel = OFF }", HoconAddMode.Prepend)
+                .WithRemoting("127.0.0.1", order.Ports[order.Node - 1]).WithReplication(options);
+            more?.Invoke(akka);
+        });
         var host = builder.Build();
         await host.StartAsync(cancellation);
         if (order.Node > 1)

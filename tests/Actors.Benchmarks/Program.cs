@@ -479,7 +479,7 @@ internal static class Program
         var seconds = Number("--seconds", "Length of each measurement in seconds", 10);
         var warmup = Number("--warmup", "Seconds of transfers before the measurement", 20);
         var timers = Number("--timers", "How many timers wait", 1_000_000);
-        return Run(new Command("backlog", "Transfers between shards, and timers") { seconds, warmup, timers }, args,
+        return Run(new Command("backlog", "Transfers between shards, effects, and timers") { seconds, warmup, timers }, args,
             (parsed, report, cancellation) => ApplicationRun.RunAsync(
                 BacklogApplication.Command, "1,000 accounts in a keyspace on three nodes",
                 new BacklogOrder(parsed.GetRequiredValue(seconds), parsed.GetRequiredValue(warmup), parsed.GetRequiredValue(timers)),

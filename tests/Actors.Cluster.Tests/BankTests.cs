@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using Actors.Backups;
@@ -11,6 +12,7 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
 {
     private const int Rounds = 4;
     private const int Customers = 6;
+    private const int Payers = 100;
     private const long Money = 100_000;
 
     private static readonly TimeSpan Round = TimeSpan.FromMinutes(5) / Rounds;
@@ -20,13 +22,18 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
     private readonly List<(LoggedProcess Process, HttpNode Http)> _nodes = [];
     private readonly SortedDictionary<string, int> _faults = [];
     private readonly Stopwatch _sinceStatus = Stopwatch.StartNew();
+    private readonly ConcurrentDictionary<string, int> _orders = [];        // confirmed payments, with their accounts
+    private string[] _savedOrders = [];
     private long _confirmed;        // the sum of the orders that the journal must have
     private int _holds;
 
     [LongFact]
-    public async Task No_money_is_lost_or_doubled_in_five_minutes_of_kills_pauses_splits_and_a_restore()
+    public async Task No_money_or_payment_is_lost_or_doubled_in_five_minutes_of_kills_pauses_splits_and_a_restore()
     {
-        var port = Ports.FreeInARow(6);
+        var port = Ports.FreeInARow(7);
+        await using var service = MockPaymentService.Create(port + 6, seed: 1);
+        await service.StartAsync();
+        using var payments = new HttpNode(service.Urls.Single(), null);
         foreach (var i in Enumerable.Range(1, 3))
         {
             string[] line = [.. Program.CommandLine, "bank", $"n{i}", _folder.Path, $"{port}"];
@@ -45,6 +52,7 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
             Assert.InRange(audit.Journal, _confirmed, long.MaxValue);
             Assert.True(audit.Returned > before.Returned && audit.Totals.Declined > before.Totals.Declined, $"too little trade: {audit}");
             _confirmed = audit.Journal;
+            await CheckPaymentsAsync(payments, wasRestored: restores);
         }
 
         Assert.Equal(["kill", "merge", "pause", "split"], _faults.Keys);
@@ -71,6 +79,9 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
             var (node, from, amount) = (_nodes[random.Next(3)].Http, random.Next(1_000), random.Next(1, 80));
             if (await node.SendAsync(HttpMethod.Post, $"/transfers/{from}/{random.Next(1_050)}/{amount}") is { Status: 200 })
                 Interlocked.Add(ref _confirmed, amount);
+            var (payer, order) = (random.Next(Payers), $"o{random.NextInt64()}");
+            if (random.Next(4) == 0 && await PayAsync(node, payer, order))
+                _orders[order] = payer;
             var hold = $"/accounts/{from}/holds/h{random.Next()}";
             if (random.Next(4) > 0 || await node.SendAsync(HttpMethod.Put, $"{hold}/9?seconds={random.Next(8)}") is not { Status: 200 })
                 continue;
@@ -78,6 +89,43 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
                 await node.SendAsync(HttpMethod.Delete, hold);
         }
     }
+
+    private static async Task<bool> PayAsync(HttpNode node, int payer, string order) =>
+        await node.SendAsync(HttpMethod.Put, $"/accounts/{payer}/orders/{order}/7") is { Status: 200 };
+
+    private async Task CheckPaymentsAsync(HttpNode service, bool wasRestored)
+    {
+        var booked = await BookedAsync();
+        if (wasRestored)
+        {
+            // The service has charged some orders that the backup lacks. Their customers order again, and must not pay again.
+            Assert.Empty(_savedOrders.Except(booked.Keys));
+            var lost = _orders.Keys.Except(booked.Keys).ToList();
+            Assert.NotEmpty(lost.Intersect((await ChargesAsync()).Keys));
+            foreach (var order in lost)
+                Assert.True(await PayAsync(_nodes[0].Http, _orders[order], order));
+            booked = await BookedAsync();
+        }
+
+        var charges = await ChargesAsync();
+        output.WriteLine($"{booked.Count} orders are booked, and {charges.Count} charged");
+        Assert.Empty(_orders.Keys.Except(booked.Keys));
+        Assert.All(booked, order => Assert.Equal((order.Key, 1, 1), (order.Key, order.Value.Length, charges.GetValueOrDefault(order.Key))));
+
+        async Task<Dictionary<string, int>> ChargesAsync() =>
+            JsonSerializer.Deserialize<Dictionary<string, int>>((await service.SendAsync(HttpMethod.Get, "/charges")).Body)!;
+    }
+
+    /// <summary>Waits until each order has a receipt.</summary>
+    private Task<Dictionary<string, string[]>> BookedAsync() => RealCluster.UntilAsync("all orders are paid", async () =>
+    {
+        var answers = await Task.WhenAll(
+            Enumerable.Range(0, Payers).Select(payer => _nodes[0].Http.SendAsync(HttpMethod.Get, $"/accounts/{payer}/orders")));
+        if (!answers.All(answer => answer.Status == 200))
+            return null;
+        var orders = answers.SelectMany(answer => JsonSerializer.Deserialize<Dictionary<string, string[]>>(answer.Body)!).ToDictionary();
+        return orders.Values.All(receipts => receipts.Length > 0) ? orders : null;
+    });
 
     /// <summary>With <paramref name="killsAll"/>, it returns the sum of the orders that the newest backup must have.</summary>
     private async Task<long?> DisturbAsync(bool killsAll)
@@ -102,8 +150,11 @@ public sealed class BankTests(ITestOutputHelper output) : IDisposable
         if (!killsAll)
             return null;
         var backups = new BackupRepository(new FolderTarget(_folder.File("backups")));
+        _savedOrders = [.. _orders.Keys];
         var (confirmed, made) = (Interlocked.Read(ref _confirmed), (await backups.ListAsync()).Count);
         await RealCluster.UntilAsync("two more backups", async () => (await backups.ListAsync()).ElementAtOrDefault(made + 1));
+        var saved = _orders.Count;
+        await RealCluster.UntilAsync("payments after the backup", () => _orders.Count > saved + 30);
         _nodes.ForEach(node => node.Process.Kill());
         return confirmed;
     }

@@ -73,6 +73,7 @@ tests:
       - { series: 'actors_backlog_age_seconds{group="cache",node="n1"}', values: '1x20 61+15x40' }
       - { series: 'actors_backlog_items{group="cache",node="n1",list="timers"}', values: '9x60' }
       - { series: 'actors_backlog_items{group="cache",node="n1",list="parked"}', values: '0x20 1x40' }
+      - { series: 'actors_backlog_items{group="cache",node="n1",list="failing-effects"}', values: '0x20 1x40' }
       - { series: 'actors_member_lag{group="cache",node="n1",member="n3"}', values: '0x20 100+100x40' }
       - { series: 'actors_elections_total{group="cache",node="n1"}', values: '1x20 2+1x5 8x34' }
       - { series: 'actors_lease_held{group="cache",node="n1"}', values: '1x20 0x40' }
@@ -97,6 +98,7 @@ tests:
           - { labels: '{alertname="ActorsTokensFill"}', value: 1 }
           - { labels: '{alertname="ActorsBacklogWaits"}', value: 1 }
           - { labels: '{alertname="ActorsBacklogNeedsOperator"}', value: 1 }
+          - { labels: '{alertname="ActorsEffectsFail"}', value: 1 }
           - { labels: '{alertname="ActorsMemberLags"}', value: 1 }
           - { labels: '{alertname="ActorsElections"}', value: 1 }
           - { labels: '{alertname="ActorsReadsWithoutLease"}', value: 1 }

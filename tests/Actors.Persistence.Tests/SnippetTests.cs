@@ -68,6 +68,7 @@ public sealed partial class SnippetTests
 
     [LongTheory]
     [InlineData("docs/broadcast.md", "Actors.Broadcast")]
+    [InlineData("docs/effects.md")]
     [InlineData("docs/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
     [InlineData("docs/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
     [InlineData("docs/key-value.md")]

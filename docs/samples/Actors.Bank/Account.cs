@@ -7,6 +7,7 @@ namespace Actors.Bank;
 /// <summary>A command for one <see cref="Account"/>.</summary>
 [JsonDerivedType(typeof(Transfer), "transfer"), JsonDerivedType(typeof(Credit), "credit")]
 [JsonDerivedType(typeof(Hold), "hold"), JsonDerivedType(typeof(Release), "release")]
+[JsonDerivedType(typeof(Pay), "pay"), JsonDerivedType(typeof(Charged), "charged")]
 internal abstract record AccountCommand;
 
 internal sealed record Transfer(int To, int Amount) : AccountCommand;
@@ -18,6 +19,15 @@ internal sealed record Hold(string Name, int Amount, TimeSpan Time) : AccountCom
 
 internal sealed record Release(string Name) : AccountCommand;
 
+/// <summary>Pays an order by card. An order that the account knows is not paid again.</summary>
+internal sealed record Pay(string Order, int Amount) : AccountCommand;
+
+/// <summary>The result of a <see cref="Charge"/>.</summary>
+internal sealed record Charged(string Order, string Receipt) : AccountCommand;
+
+/// <summary>Gives the receipts that are booked for each order. A paid order has one.</summary>
+internal sealed record ShowOrders : IQuery<Dictionary<string, string[]>>;
+
 internal sealed record Show : IQuery<Statement>;
 
 /// <summary>The sums of an account since it was opened.</summary>
@@ -28,7 +38,9 @@ public sealed record Statement(long Sent, long Received, long Returned, long Hel
 }
 
 /// <summary>One shard key of the keyspace. It needs no ids against repeated messages, and no job that looks for old holds.</summary>
-internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>, IAnswers<Show, Statement>
+internal sealed class Account
+    : MessagingStateMachine<AccountCommand, Statement, Charge>, IAnswers<Show, Statement>,
+    IAnswers<ShowOrders, Dictionary<string, string[]>>
 {
     public const string Keyspace = "accounts";
     public const int Count = 1_000;
@@ -36,6 +48,10 @@ internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>
     protected override bool RunsOnce => true;
 
     private StateDictionary<string, long> Holds => Dictionary<string, long>("holds");
+
+    private StateDictionary<string, string[]> Orders => Dictionary<string, string[]>("orders");
+
+    public Dictionary<string, string[]> Answer(ShowOrders query) => Orders.ToDictionary();
 
     public Statement Answer(Show query) => uint.TryParse(ShardKey, out var number) && number < Count
         ? new Statement(Counter("sent").Value, Counter("received").Value, Counter("returned").Value, Holds.Values.Sum())
@@ -60,9 +76,15 @@ internal sealed class Account : MessagingStateMachine<AccountCommand, Statement>
                 Holds.Remove(release.Name);
                 Cancel(release.Name);
                 break;
+            case Pay pay when Orders.TryAdd(pay.Order, []):
+                Emit(new Charge(pay.Order, pay.Amount), key: $"{ShardKey}/{pay.Order}");
+                break;
+            case Charged charged:
+                Orders[charged.Order] = [.. Orders[charged.Order], charged.Receipt];
+                break;
         }
 
-        // A refusal also undoes the message or the timer.
+        // A refusal also undoes the message, the timer or the effect.
         var statement = Answer(new Show());
         return statement.Balance >= 0 ? statement : throw new CommandRejectedException($"account {ShardKey} lacks {-statement.Balance}");
     }

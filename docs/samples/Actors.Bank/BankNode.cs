@@ -8,6 +8,7 @@ using Akka.Hosting;
 using Akka.Pattern;
 using Akka.Remote.Hosting;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Bank;
@@ -18,7 +19,7 @@ public static class BankNode
     /// <summary>Runs the node until it is stopped.</summary>
     /// <param name="node">n1, n2 or n3.</param>
     /// <param name="folder">It gets a folder for each node, and one for backups.</param>
-    /// <param name="firstPort">The nodes use three ports from this one, and the next three for HTTP.</param>
+    /// <param name="firstPort">The nodes use three ports from this one, the next three for HTTP, and pay at the seventh.</param>
     /// <param name="restores">True when a new cluster must begin with the newest backup.</param>
     public static async Task RunAsync(string node, string folder, int firstPort, bool restores)
     {
@@ -28,6 +29,7 @@ public static class BankNode
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning)
             .AddSimpleConsole(console => (console.SingleLine, console.TimestampFormat) = (true, "HH:mm:ss.fff "));
         builder.Services.AddReplication().AddReplicationApi(api => api.AllowUnauthenticated = true);
+        builder.Services.AddSingleton(_ => new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{firstPort + 6}") });
         builder.Services.AddAkka("bank", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithRemoting("127.0.0.1", port)
@@ -41,6 +43,7 @@ public static class BankNode
                 options.Backup = new() { To = backups, Every = TimeSpan.FromSeconds(10), Keep = TimeSpan.FromHours(1) };
                 options.RestoreFrom = restores ? backups : "";
             })
+            .WithEffectHandler<CardPayments>(Account.Keyspace, new() { CallTimeout = TimeSpan.FromSeconds(5) })
             .WithReplicatedPersistence()
             .WithProjection<OrderBook>("totals", Source.All)
             .WithActors((system, registry) => registry.Register<Teller>(system.ActorOf(TellerOf(node)))));

@@ -29,6 +29,9 @@ internal static class BankRoutes
             accounts.Of($"{id}").SubmitAsync(new Hold(name, amount, TimeSpan.FromSeconds(seconds))));
         bank.MapDelete("/accounts/{id}/holds/{name}", (Accounts accounts, int id, string name) =>
             accounts.Of($"{id}").SubmitAsync(new Release(name)));
+        bank.MapPut("/accounts/{id}/orders/{order}/{amount:min(1)}", (Accounts accounts, int id, string order, int amount) =>
+            accounts.Of($"{id}").SubmitAsync(new Pay(order, amount)));
+        bank.MapGet("/accounts/{id}/orders", (Accounts accounts, int id) => accounts.Of($"{id}").QueryAsync(new ShowOrders()));
         bank.MapGet("/audit", AuditAsync);
     }
 

@@ -3,7 +3,7 @@ using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors backlog [run|drop LIST]</c>: the messages and timers of a group or keyspace.</summary>
+/// <summary><c>actors backlog [run|drop|return LIST]</c>: the messages, timers and effects of a group or keyspace.</summary>
 internal static class BacklogCommand
 {
     private const double ChangeSeconds = 600;
@@ -12,11 +12,16 @@ internal static class BacklogCommand
     {
         var limit = NumberOption.Create("--limit", "How many items of each list to print", 20, 1, BacklogEndpoints.MostItems, "N");
         var command = ClientCommand.Create(
-            terminal, "backlog", "Prints the oldest messages and timers that wait", [limit],
+            terminal, "backlog", "Prints the oldest messages, timers and effects that wait", [limit],
             context => PrintAsync(context, context.Parsed.GetValue(limit)!.Value), hasKeyspace: true);
-        command.Add(Change(terminal, "run", "Lets paused or parked messages, timers and effects run"));
-        command.Add(Change(terminal, "drop", "Gives up paused or parked items, or one item of any list. No sender is told"));
+        command.Add(Change(terminal, "run", "Lets paused or parked items run, or tries failed effects again", Id()));
+        command.Add(Change(terminal, "drop", "Gives up a list, one item, or the messages for one target. No sender is told", Id(), To()));
+        command.Add(Change(terminal, "return", "Returns the messages for one target. A target that exists may have applied some", To()));
         return command;
+
+        static Option<string?> Id() => new("--id") { Description = "One item [default: all of the list]", HelpName = "ID" };
+
+        static Option<string?> To() => new("--to") { Description = "The group or keyspace for which the messages wait", HelpName = "NAME" };
     }
 
     private static async Task<int> PrintAsync(ClientContext context, int limit)
@@ -39,13 +44,13 @@ internal static class BacklogCommand
             await context.Terminal.Error.WriteLineAsync($"warning: {warning}");
     }
 
-    private static Command Change(Terminal terminal, string name, string description)
+    private static Command Change(Terminal terminal, string name, string description, params Option<string?>[] filters)
     {
-        var list = new Argument<string>("LIST") { Description = "The list, such as paused or parked" };
-        var id = new Option<string?>("--id") { Description = "One item [default: all of the list]", HelpName = "ID" };
-        return ClientCommand.Create(terminal, name, description, [list, id], async context =>
+        var list = new Argument<string>("LIST") { Description = "The list, such as paused, parked, effects or messages" };
+        return ClientCommand.Create(terminal, name, description, [list, .. filters], async context =>
         {
-            var one = context.Parsed.GetValue(id) is { } text ? $"&id={Uri.EscapeDataString(text)}" : "";
+            var one = string.Concat(filters.Select(filter =>
+                context.Parsed.GetValue(filter) is { } text ? $"&{filter.Name.TrimStart('-')}={Uri.EscapeDataString(text)}" : ""));
             var query = $"list={Uri.EscapeDataString(context.Parsed.GetValue(list)!)}";
             if (name is "run")
                 await WarnAsync(context, query);

@@ -3,20 +3,22 @@ using Actors.Typed;
 
 namespace Actors.TestKit;
 
-/// <summary>The kind of a <see cref="Booking"/>. Clients submit the first four.</summary>
+/// <summary>The kind of a <see cref="Booking"/>. Clients submit the first five.</summary>
 internal enum BookingKind
 {
     Transfer,
     Hold,
     Extend,
     Release,
+    Order,
     Credit,
     Return,
     Expire,
+    Charged,
 }
 
 /// <summary>A command of a <see cref="BankAccount"/>, and a line of its book.</summary>
-/// <param name="Id">The same for all bookings of one transfer or hold.</param>
+/// <param name="Id">The same for all bookings of one transfer, hold or order.</param>
 /// <param name="Other">The other account of a transfer.</param>
 /// <param name="Delay">How long a hold lasts.</param>
 /// <param name="NotBefore">The true time at which the client began, plus the delay.</param>
@@ -27,9 +29,10 @@ internal sealed record Booking(
     public int Receipt { get; init; }
 }
 
-/// <summary>An account that begins at 0. It has no defence against a repeated message or timer, so its book shows each one.</summary>
+/// <summary>An account that begins at 0. It has no defence against a repeated message, timer or result, so its book shows them.</summary>
 /// <param name="applied">Sees each booking wherever the account runs.</param>
-internal sealed class BankAccount(int outboxLimit, MachineCode code, Action<Booking> applied) : MessagingStateMachine<Booking, int>
+internal sealed class BankAccount(int outboxLimit, MachineCode code, Action<Booking> applied)
+    : MessagingStateMachine<Booking, int, Booking>
 {
     /// <summary>It has the accounts that are named by numbers. Each other account is a group.</summary>
     public const string Keyspace = "accounts";
@@ -51,6 +54,8 @@ internal sealed class BankAccount(int outboxLimit, MachineCode code, Action<Book
         var amount = command.Amount + tip;
         if (kind is BookingKind.Transfer)
             Pay(command with { Kind = BookingKind.Credit, Account = command.Other, Other = command.Account, Amount = amount });
+        if (kind is BookingKind.Order)
+            Emit(command, key: $"{command.Id}");
         if (kind is BookingKind.Hold or BookingKind.Extend)
             Schedule(timer, command.Delay, command with { Kind = BookingKind.Expire });
         var balance = Counter("balance").Add(
@@ -71,7 +76,7 @@ internal sealed class BankAccount(int outboxLimit, MachineCode code, Action<Book
             throw new CommandRejectedException("the account refuses this");
         var line = command with { Receipt = code.Draw() };
         List<Booking>("book").Add(line);
-        if (kind is not (BookingKind.Return or BookingKind.Expire))     // these would be parked
+        if (kind is not (BookingKind.Return or BookingKind.Expire or BookingKind.Charged))     // these would be parked
             code.ThrowSometimes();
         applied(line);
         return line.Receipt;

@@ -6,7 +6,7 @@ using Actors.Typed;
 
 namespace Actors.TestKit;
 
-/// <summary>Submits transfers and holds, and remembers the answers.</summary>
+/// <summary>Submits transfers, holds and orders, and remembers the answers.</summary>
 /// <param name="accounts">The number of accounts in the keyspace.</param>
 /// <param name="groups">The other accounts.</param>
 internal sealed class BankClients(Simulation simulation, int accounts, IReadOnlyList<GroupSettings> groups)
@@ -42,6 +42,14 @@ internal sealed class BankClients(Simulation simulation, int accounts, IReadOnly
             to = from;
         return Task.WhenAll(Enumerable.Range(0, 1 + _random.Next(4))
             .Select(_ => SubmitAsync(node, new Booking(BookingKind.Transfer, ++_ids, from, AnyAmount(), to))));
+    }
+
+    /// <summary>A card pays for an order, so it moves no money of the bank. Several orders of one account wait together.</summary>
+    public Task OrderAsync(ClusterNode node)
+    {
+        var account = AnyAccount();
+        return Task.WhenAll(Enumerable.Range(0, 1 + _random.Next(2))
+            .Select(_ => SubmitAsync(node, new Booking(BookingKind.Order, ++_ids, account, Amount: 0))));
     }
 
     /// <summary>Some holds are extended or released, often just when they expire.</summary>

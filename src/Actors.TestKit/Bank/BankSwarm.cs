@@ -7,7 +7,7 @@ using Actors.Replication.Operations;
 namespace Actors.TestKit;
 
 /// <summary>
-/// <see cref="BankClients"/> move money while shards split, merge and move. Each backup gets a <see cref="BankAudit"/>.
+/// <see cref="BankClients"/> move money and pay orders while shards split, merge and move. Each backup gets a <see cref="BankAudit"/>.
 /// Some runs then go back to a backup, in one of the ways of <see cref="Recovery"/>, and continue under the same faults.
 /// In half of the runs the accounts run once, with random results. In a quarter they switch to that.
 /// </summary>
@@ -21,6 +21,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private const string RestoredAlone = "a part was restored alone with a message that had arrived";
     private const string Replaced = "a backup replaced the keyspace";
     private const string RestoredRandom = "random results were restored";
+    private const string RestoredPayment = "an order that waited for its charge was restored";
     private const string Vault = "vault";
 
     private static readonly BackupSelection Accounts = new(BackupScope.Keyspace, BankAccount.Keyspace);
@@ -33,6 +34,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
     private readonly SimBucket _bucket = new() { ChunkBytes = 16 << 10 };
     private readonly List<BankAudit> _audits = [];
     private readonly BankClients _clients;
+    private readonly SimPayments _payments;
     private readonly NodeId _wrongClock;
     private readonly Recovery _recovery;
     private readonly Rollout _rollout;
@@ -58,11 +60,16 @@ internal sealed class BankSwarm : WholeNodeSwarm
         {
             KeepsPartsApart = _recovery is not Recovery.WholeCluster,
         };
+        _payments = new SimPayments(_simulation);
+        cluster.Started += (member, _) => Array.ForEach([BankAccount.Keyspace, Vault], name => _payments.AddTo(member.Node, name));
         _wrongClock = Any(cluster.Settings.InitialNodes);
         _simulation.Network.Arrived += OnMessage;
         _simulation.Network.Drops = (_, message) => message is Append append && IsMuted(append);
         string[] cases =
-            [Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, RestoredRandom, Replaced, BankClients.FullOutbox];
+        [
+            Returned, Expired, Released, StepInMove, RestoredMessage, RestoredAlone, RestoredRandom, RestoredPayment, Replaced,
+            BankClients.FullOutbox,
+        ];
         foreach (var name in cases)
             _simulation.Sometimes(name);
     }
@@ -167,6 +174,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
             if (_random.Chance(0.1))
                 Coordinate(AuditAsync);
             _simulation.After(Seconds(0, 0.05), () => Start(_random.Chance(0.6) ? _clients.TransferAsync : _clients.HoldAsync));
+            if (_random.Chance(0.4))
+                Start(_clients.OrderAsync);
         }
     }
 
@@ -179,7 +188,7 @@ internal sealed class BankSwarm : WholeNodeSwarm
         _simulation.After(TimeSpan.Zero, () =>
         {
             _audits.Add(new BankAudit(_simulation, _bucket, backup.Id));
-            _audits[^1].Check(known, _clients.Refused);
+            _audits[^1].Check(known, _clients.Refused, _payments);
             _clients.Applied.UnionWith(_audits[^1].Books);
         });
     }
@@ -208,6 +217,8 @@ internal sealed class BankSwarm : WholeNodeSwarm
         _clients.GoBackTo(saved);
         if (saved.Messages > 0)
             _simulation.Reached(RestoredMessage);
+        if (saved.Effects.Count > 0)
+            _simulation.Reached(RestoredPayment);
         if (saved.Books.Exists(line => line.Receipt > 0))
             _simulation.Reached(RestoredRandom);
         if (_recovery is Recovery.WholeCluster)
@@ -240,7 +251,9 @@ internal sealed class BankSwarm : WholeNodeSwarm
         foreach (var name in (string[])[BankAccount.Keyspace, Vault])
             await node.Admin.RunBacklogAsync(name, BacklogList.Paused).ConfigureAwait(false);
         var backup = await node.Admin.BackupAsync(_bucket.From(_simulation, node.Time), new BackupOptions()).ConfigureAwait(false);
-        return !new BankAudit(_simulation, _bucket, backup.Id).Waiting.Exists(each => each.Row.List is BacklogList.Paused);
+        var audit = new BankAudit(_simulation, _bucket, backup.Id);
+        var lists = audit.Waiting.Select(each => each.Row.List).Concat(audit.Effects.Select(mark => mark.List));
+        return !lists.Contains(BacklogList.Paused);
     }
 
     /// <summary>Repeats an operator's work until it returns true. The faults end if that takes long.</summary>
@@ -277,6 +290,10 @@ internal sealed class BankSwarm : WholeNodeSwarm
         {
             if (audit.Waiting.Find(each => each.Row.List is BacklogList.Messages || each.Row.Time < far).Command is { } command)
                 return $"{command} waits";
+            if (audit.Effects.Exists(mark => mark.List is BacklogList.Effects || mark.Time < far))
+                return "an effect waits";
+            if (audit.Channels.Exists(channel => channel.ClosesAt < far))
+                return "an idle channel is open";
             var shown = Statuses().Sum(status => status.Backlog?.Messages + status.Backlog?.Timers);
             return shown == audit.Waiting.Count ? null : $"the status shows {shown} messages and timers, not {audit.Waiting.Count}";
         }

@@ -112,10 +112,16 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
         new BacklogReviews(self, self.Root?.Local, name, list).ListAsync(limit, cancellation);
 
     public Task<long> RunBacklogAsync(string name, BacklogList list, string? id, CancellationToken cancellation) =>
-        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Run, id, cancellation);
+        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Run, id, null, cancellation);
 
     public Task<long> DropBacklogAsync(string name, BacklogList list, string? id, CancellationToken cancellation) =>
-        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Drop, id, cancellation);
+        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Drop, id, null, cancellation);
+
+    public Task<long> ReturnMessagesAsync(string name, string target, BacklogList list, CancellationToken cancellation) =>
+        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Recall, null, target ?? "", cancellation);
+
+    public Task<long> DropMessagesAsync(string name, string target, BacklogList list, CancellationToken cancellation) =>
+        new BacklogReviews(self, self.Root?.Local, name, list).ChangeAsync(StepKind.Drop, null, target ?? "", cancellation);
 
     public Task SplitAsync(GroupId shard, CancellationToken cancellation = default) =>
         BalancerOf(shard, cancellation).Keyspace.SplitAsync(shard, cancellation).WaitAsync(cancellation);

@@ -4,6 +4,7 @@ using Actors.Broadcast;
 using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Backlog;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Order;
@@ -24,6 +25,7 @@ internal sealed class ClusterNode : IGroupHost
     private readonly ConcurrentDictionary<GroupId, GroupDescriptor> _descriptors = [];
     private readonly ConcurrentDictionary<GroupId, ReplicaRole> _roles = [];
     private readonly ConcurrentDictionary<GroupId, DeclaredGroup> _declared = [];       // by name
+    private readonly ConcurrentDictionary<string, EffectWorker> _effectWorkers = [];
     private readonly Lock _starting = new();        // so that no group starts after it was dropped
     private readonly Dictionary<GroupId, IActorRef> _nearHolders = [];
     private volatile IReadOnlyList<ShardBalancer> _balancers = [];
@@ -155,6 +157,24 @@ internal sealed class ClusterNode : IGroupHost
             return Task.CompletedTask;
         }, jobs: jobs);
         return keyspace;
+    }
+
+    /// <summary>Calls a handler for the effects of a group or keyspace that this node leads. Null when it has a handler already.</summary>
+    /// <param name="handle">See <see cref="EffectParts.Handle"/>.</param>
+    /// <param name="log">Gets the failures of the handler.</param>
+    public EffectWorker? AddEffectHandler(
+        string name, EffectSettings settings, Func<EffectOffer, CancellationToken, Task<byte[]>> handle, ILoggingAdapter log)
+    {
+        var failures = new ExceptionLog(_parts.Clock, log);
+        var parts = new EffectParts(name, settings, handle)
+        {
+            Node = Id,
+            Time = Time,
+            OwnerOf = (group, row) => Destinations.OwnerOf(this, Root?.Local.Copy, group, row),
+            LogFailure = (offer, failure) => failures.WriteOfEffect(name, offer.Attempts + 1, failure),
+        };
+        var worker = new EffectWorker(parts, Jobs.Part(), new Random(_parts.Random.Next()));
+        return _effectWorkers.TryAdd(name, worker) ? worker : null;
     }
 
     /// <summary>Starts the created groups and keyspaces. The node must have a root, and those of its configuration.</summary>
@@ -303,6 +323,7 @@ internal sealed class ClusterNode : IGroupHost
         ModeFound = (group, mode) => _modes[group] = mode,
         RoleFound = OnRole,
         FindDestination = envelope => Destinations.Find(this, Root?.Local.Copy, envelope),
+        FindEffectWorker = _effectWorkers.GetValueOrDefault,
         Root = Root?.Local,
         IsReplaced = Root is null ? null : Root.Local.IsReplaced,
     });

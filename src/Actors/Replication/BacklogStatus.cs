@@ -14,6 +14,9 @@ public enum BacklogList : byte
 
     /// <summary>Refused timers and returns, and messages that have no target. They wait for an operator.</summary>
     Parked = 3,
+
+    /// <summary>The first effect of the group, or of each shard key, that has not been carried out.</summary>
+    Effects = 4,
 }
 
 /// <summary>The length of each <see cref="BacklogList"/> of a group.</summary>
@@ -21,12 +24,19 @@ public enum BacklogList : byte
 /// <param name="Timers">See <see cref="BacklogList.Timers"/>.</param>
 /// <param name="Paused">See <see cref="BacklogList.Paused"/>.</param>
 /// <param name="Parked">See <see cref="BacklogList.Parked"/>.</param>
-/// <param name="Age">How long the oldest message or overdue timer has waited.</param>
-public sealed record BacklogStatus(long Messages, long Timers, long Paused, long Parked, TimeSpan Age);
+/// <param name="Age">How long the oldest message, overdue timer or effect without a call has waited.</param>
+public sealed record BacklogStatus(long Messages, long Timers, long Paused, long Parked, TimeSpan Age)
+{
+    /// <summary>See <see cref="BacklogList.Effects"/>.</summary>
+    public long Effects { get; init; }
 
-/// <summary>One message or timer, or the paused effects of one shard key.</summary>
+    /// <summary>Those of <see cref="Effects"/> that have failed, and pause or are tried again.</summary>
+    public long FailingEffects { get; init; }
+}
+
+/// <summary>One message, timer or effect, or the paused effects of one shard key.</summary>
 /// <param name="Id">Names the item in an operator's request.</param>
-/// <param name="Time">When the message was sent, or when the timer is due. Null for effects.</param>
+/// <param name="Time">When the message was sent, or when the timer or the effect's next step is due. Null for restored effects.</param>
 /// <param name="Text">One line for a person, with the reason if the item is parked.</param>
 public sealed record BacklogItem(string Id, DateTimeOffset? Time, string Text)
 {

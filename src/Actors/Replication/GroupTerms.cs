@@ -20,6 +20,7 @@ namespace Actors.Replication;
 /// effects follow the jumps of revisions; no entry depends on the name of the state machine.
 /// A typed state machine cuts no derived value down, applies no unrelated message, and cancels a timer with an infinite delay.
 /// It can run once. A view can have trailing members.
+/// Effects are in the backlog, and handlers claim them. Idle channels close. A shard key can be deleted. An entry can carry a trace.
 /// </item>
 /// </list>
 /// </remarks>
@@ -45,6 +46,10 @@ internal static class GroupLevel
     public const int DeclaredNames = 5;
     public const int RunOnce = 5;
     public const int TrailingMembers = 5;
+    public const int EffectHandlers = 5;
+    public const int ClosingChannels = 5;
+    public const int ShardKeyDeletions = 5;
+    public const int StoredTraces = 5;
 
     public const int Newest = RestorePlans;
 

@@ -94,6 +94,9 @@ public interface IStateReader
     /// <summary>Empty in a group that is no shard.</summary>
     internal ReadOnlySpan<byte> ShardKey => default;
 
+    /// <summary>True for the part of a shard that belongs to one shard key.</summary>
+    internal bool IsOfShardKey => false;
+
     /// <summary>One value beside the keys. It is replicated, but backups and restores pass it by. Read it only behind a barrier.</summary>
     internal byte[]? Annex => throw new NotSupportedException();
 
@@ -138,7 +141,7 @@ public abstract class ApplyContext
     /// <summary>Tells the watchers of <paramref name="key"/> about a change. Its number is <see cref="Index"/>, so a command can publish at most one event for each key.</summary>
     public abstract void Publish(byte[] key, byte[] payload);
 
-    /// <summary>The entry's <see cref="Backlog.GroupTime.Stamp"/>; 0 when it has none. Unlike log time, it may go back.</summary>
+    /// <summary>The entry's <see cref="Replication.Backlog.GroupTime.Stamp"/>; 0 when it has none. Unlike log time, it may go back.</summary>
     internal virtual long WallTime => 0;
 
     /// <summary>Null while every replica runs the application.</summary>
@@ -150,6 +153,16 @@ public abstract class ApplyContext
     /// <summary>The number of messages in the group's backlog.</summary>
     internal virtual long WaitingMessages => 0;
 
+    /// <summary>The trace that new messages, timers and effects continue.</summary>
+    internal virtual StoredTrace Trace
+    {
+        get => default;
+        set { }
+    }
+
+    /// <summary>The backlog of the whole group; null when its state machine has none.</summary>
+    internal virtual Backlog.BacklogIndex? Backlog => null;
+
     /// <summary>A number that no other command gets, in any group or cluster.</summary>
     internal virtual UInt128 UniqueId => throw new NotSupportedException();
 
@@ -158,6 +171,10 @@ public abstract class ApplyContext
 
     /// <summary>Remembers the reply to a command that another group has applied under an idempotency token.</summary>
     internal virtual void KeepToken(KeptToken token) => throw new NotSupportedException();
+
+    /// <summary>Forgets the idempotency tokens that begin with a prefix. It is not undone, so nothing may fail after it.</summary>
+    /// <param name="isMoving">True when another shard may have copies of the tokens.</param>
+    internal virtual void ForgetTokens(byte[] prefix, bool isMoving = false) => throw new NotSupportedException();
 }
 
 /// <summary>The state machine does not hold the data of the command or query now.</summary>

@@ -110,6 +110,9 @@ public sealed record ReplicationEnvironment
     internal Func<Backlog.Envelope, Backlog.Destination> FindDestination { get; init; } =
         _ => Backlog.Destination.Unknown("this node is not part of a cluster");
 
+    /// <summary>Finds this node's handler for the effects of a group or keyspace.</summary>
+    internal Func<string, Backlog.EffectWorker?> FindEffectWorker { get; init; } = _ => null;
+
     /// <summary>Called when a replica starts with a stored mode.</summary>
     internal Action<GroupId, GroupMode>? ModeFound { get; init; }
 

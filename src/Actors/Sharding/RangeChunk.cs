@@ -15,6 +15,9 @@ internal sealed record RangeChunk(IReadOnlyList<StatePiece> Pieces, IReadOnlyLis
 
     private const int Header = 16;      // of an item
 
+    /// <summary>See <see cref="Replication.Backlog.BacklogIndex.ChannelFloor"/>. It comes with the tokens, which are read last.</summary>
+    public long ChannelFloor { get; init; }
+
     /// <summary>Takes items until the chunk is full.</summary>
     /// <param name="items">Keys in order. A key without a value no longer exists.</param>
     /// <param name="from">The first key, and the place in its value.</param>
@@ -67,6 +70,8 @@ internal sealed record RangeChunk(IReadOnlyList<StatePiece> Pieces, IReadOnlyLis
 
         foreach (var token in Tokens)
             context.KeepToken(token);
+        if (ChannelFloor > 0)
+            context.Backlog?.RaiseChannelFloor(ChannelFloor);
     }
 
     public void Write(ByteWriter writer)
@@ -82,6 +87,9 @@ internal sealed record RangeChunk(IReadOnlyList<StatePiece> Pieces, IReadOnlyLis
             writer.Block(token.Record.Span);
             writer.Int64(token.Age);
         }
+
+        if (ChannelFloor > 0)
+            writer.Int64(ChannelFloor);
     }
 
     /// <exception cref="MalformedException">The bytes are not a chunk.</exception>
@@ -91,6 +99,9 @@ internal sealed record RangeChunk(IReadOnlyList<StatePiece> Pieces, IReadOnlyLis
         return new RangeChunk(
             StateRange.Read(ref reader),
             ByteReader.Array(ref reader, 4, (ref ByteReader r) => r.Block()),
-            ByteReader.Array(ref reader, 16, (ref ByteReader r) => new KeptToken(r.Block(), r.Block(), r.Int64())));
+            ByteReader.Array(ref reader, 16, (ref ByteReader r) => new KeptToken(r.Block(), r.Block(), r.Int64())))
+        {
+            ChannelFloor = reader.Remaining > 0 ? reader.Int64() : 0,
+        };
     }
 }

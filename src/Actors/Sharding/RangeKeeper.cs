@@ -63,6 +63,7 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
             case RangeStepKind.Complete:
                 owner = owner.Complete(step.Number, step.Copy, step.Chunk, step.Revision, Math.Max(step.Revision, context.Index));
                 context.ContinueFrom(step.Revision);
+                context.Backlog?.Sweep.Restart();
                 break;
             case RangeStepKind.Decide:
                 owner = owner.Decide(step.Number, step.Revision, step.Range);
@@ -180,7 +181,8 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
             bytes += token.Token.Length + token.Record.Length + 16;
         }
 
-        return RangePage.Encode(true, isLast, new StateCursor(after, 0), new RangeChunk([], [], tokens));
+        var chunk = new RangeChunk([], [], tokens) { ChannelFloor = SpaceOf(state).Backlog?.ChannelFloor ?? 0 };
+        return RangePage.Encode(true, isLast, new StateCursor(after, 0), chunk);
     }
 
     private static StateSpace SpaceOf(IStateReader state) => (StateSpace)state;

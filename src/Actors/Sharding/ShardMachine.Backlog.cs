@@ -15,6 +15,8 @@ internal sealed partial class ShardMachine : IHasBacklog
     {
         public bool MayHaveEffects => rows.MayHaveEffects;
 
+        public bool MayLackMarks => rows.MayLackMarks;
+
         public bool NeedsWallTime(ReadOnlySpan<byte> command) => TrySplit(command, out _, out var request) && rows.NeedsWallTime(request);
 
         public bool MayHaveMark(ReadOnlySpan<byte> key) => SpaceLength(key) is >= 0 and var length && rows.MayHaveMark(key[length..]);
@@ -38,11 +40,44 @@ internal sealed partial class ShardMachine : IHasBacklog
         public void OnRefused(BacklogStep step, string reason, ApplyContext context) =>
             rows.OnRefused(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
 
-        public string Describe(byte[] key, byte[] value) =>
-            (hasKeys ? "" : $"{KeyValueText.Describe(order.ShardKeyIn(SpaceOf(key)))}: ") + rows.Describe(Inner(key), value);
+        public string Describe(byte[] key, byte[] value, IStateReader state) =>
+            (hasKeys ? "" : $"{KeyValueText.Describe(order.ShardKeyIn(SpaceOf(key)))}: ")
+            + rows.Describe(Inner(key), value, ReaderOf(key, state));
 
-        public Envelope? EnvelopeOf(byte[] key, IStateReader state) =>
-            rows.EnvelopeOf(Inner(key), new SpaceReader(state, SpaceOf(key), order));
+        public byte[] IdentityOf(byte[] key, IStateReader state) => rows.IdentityOf(Inner(key), ReaderOf(key, state));
+
+        public string? TargetOf(byte[] key, IStateReader state) => rows.TargetOf(Inner(key), ReaderOf(key, state));
+
+        public Envelope? EnvelopeOf(byte[] key, IStateReader state) => rows.EnvelopeOf(Inner(key), ReaderOf(key, state));
+
+        public EffectOffer? EffectOf(byte[] key, IStateReader state) => rows.EffectOf(Inner(key), ReaderOf(key, state));
+
+        public StoredTrace TraceOf(byte[] key, IStateReader state) => rows.TraceOf(Inner(key), ReaderOf(key, state));
+
+        public byte[]? Sweep(byte[] from, ref int budget, ApplyContext context)
+        {
+            var owner = range.OwnerIn(context.State);
+            if (owner.IsInDoubt || owner.Move is not null)
+                throw new NotNowException("a hash range is being handed over");
+            if (owner.Own is not { } own)
+                return null;
+            for (var next = from.AsSpan().SequenceCompareTo(own.From) > 0 ? from : own.From; ; budget--)
+            {
+                var isAtEnd = next is null || (own.To is not null && next.AsSpan().SequenceCompareTo(own.To) >= 0);
+                if (isAtEnd || context.State.Scan(next!, own.To).FirstOrDefault().Key is not { } key)
+                    return null;
+                if (budget <= 0)
+                    return next;
+                var space = SpaceOf(key);
+                var within = next.AsSpan().StartsWith(space) ? next![space.Length..] : [];
+                var rest = rows.Sweep(within, ref budget, new SpaceContext(context, space, order, null));
+                if (rest is not null)
+                    return [.. space, .. rest];
+                next = PlaceRange.Under(space).To;
+            }
+        }
+
+        private SpaceReader ReaderOf(byte[] key, IStateReader state) => new(state, SpaceOf(key), order);
 
         private SpaceContext ContextOf(BacklogStep step, ApplyContext context) =>
             new(context, SpaceOf(step.Key), order, range.NotesOf(context));

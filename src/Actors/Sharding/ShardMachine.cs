@@ -52,7 +52,8 @@ internal sealed partial class ShardMachine(
         var request = Split(command, out var space);
         RequirePlace(space);
         _range.RequireServed(space, context.State);
-        inner.Apply(request, new SpaceContext(context, space, order, _range.NotesOf(context)), reply);
+        var isMoving = _range.OwnerIn(context.State).Move is { IsIncoming: false } move && move.Range.Contains(space);
+        inner.Apply(request, new SpaceContext(context, space, order, _range.NotesOf(context)) { IsMoving = isMoving }, reply);
         _writes.Add(space);
     }
 
@@ -167,6 +168,8 @@ internal sealed partial class ShardMachine(
 
         public ReadOnlySpan<byte> ShardKey => order.ShardKeyIn(space);
 
+        public bool IsOfShardKey => true;
+
         public byte[]? Get(ReadOnlySpan<byte> key) => state.Get(Full(key));
 
         public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[]? to)
@@ -196,6 +199,9 @@ internal sealed partial class ShardMachine(
     {
         public override IStateSpace State { get; } = new Space(outer, space, order, notes);
 
+        /// <summary>True while another shard copies this shard key.</summary>
+        public bool IsMoving { get; init; }
+
         public override long Index => outer.Index;
 
         public override DateTimeOffset Timestamp => outer.Timestamp;
@@ -209,6 +215,16 @@ internal sealed partial class ShardMachine(
         internal override long WaitingMessages => outer.WaitingMessages;
 
         internal override UInt128 UniqueId => outer.UniqueId;
+
+        internal override StoredTrace Trace
+        {
+            get => outer.Trace;
+            set => outer.Trace = value;
+        }
+
+        internal override Replication.Backlog.BacklogIndex? Backlog => outer.Backlog;
+
+        internal override void ForgetTokens(byte[] prefix, bool isMoving = false) => outer.ForgetTokens([.. space, .. prefix], IsMoving);
 
         public override void Publish(byte[] key, byte[] payload) => outer.Publish([.. space, .. key], payload);
     }

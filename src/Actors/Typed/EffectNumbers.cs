@@ -24,6 +24,8 @@ internal sealed class EffectNumbers(MachineCall call)
         Write(jumps.AsSpan(oldestInUse));
     }
 
+    public void Clear() => _jumps.Remove([]);
+
     private Jump[] Read()
     {
         if (!MayJump || _jumps.Get([]) is not { } row)

@@ -1,12 +1,19 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
+using System.Text;
 using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Replication.KeyValue;
 using Actors.Typed.Messaging;
 using Actors.Wire;
 
 namespace Actors.Typed;
 
 /// <summary>The effects that have not been carried out, as a queue in the replicated state. Only the first effect can be claimed.</summary>
-/// <remarks>A claim names the effect and the number of its earlier attempts. So of all runners that have seen the same attempt, one gets the next.</remarks>
+/// <remarks>
+/// An actor's claim names the effect and the number of its earlier attempts. So of all runners that have seen the same attempt, one gets
+/// the next. Handlers claim through <see cref="EffectSteps"/>. The first claim decides which of the two kinds gets an effect.
+/// </remarks>
 internal sealed class EffectOutbox(MachineCall call)
 {
     private const int MaxEffectBytes = 8_000;       // an effect must fit the reply to a claim
@@ -14,11 +21,35 @@ internal sealed class EffectOutbox(MachineCall call)
     private readonly Cells _waiting = new(call, CellKind.Effects, "waiting");
     private readonly Cells _done = new(call, CellKind.Effects, "done");
     private readonly Cells _attempts = new(call, CellKind.Effects, "attempts");
+    private readonly Cells _erased = new(call, CellKind.Effects, "erased");     // the last position before the deletion of the shard key
     private readonly EffectNumbers _numbers = new(call);
+
+    public long Count => _waiting.Count;
+
+    /// <summary>The number of effects without a note. They come first.</summary>
+    public long LegacyCount => Count - RowKeys.Scan(call.State, RowKind.EffectNote).LongCount();
+
+    /// <summary>How often actors have claimed the first effect.</summary>
+    public long ActorAttempts { get => _attempts.Count; set => _attempts.Count = value; }
+
+    public long FirstNumber => _numbers.NumberAt(FirstPosition);
+
+    public byte[] FirstValue => _waiting.Get(Cells.BytesOf(FirstPosition))!;
+
+    public EffectNote? FirstNote => call.State.Get(RowKeys.EffectNote(FirstPosition)) is { } note ? EffectNote.Decode(note) : null;
+
+    public bool IsFirstErased => FirstPosition <= _erased.Count;
+
+    /// <summary>In milliseconds since 1970.</summary>
+    public long Now => call.Context.WallTime > 0 ? call.Context.WallTime : call.Context.Timestamp.ToUnixTimeMilliseconds();
+
+    private bool IsInBacklog => call.State.LibraryLevel >= GroupLevel.EffectHandlers;
+
+    private bool IsOpenToActors => !IsPaused && EffectHead.In(call.State) is not { IsOfHandler: true };
 
     private long FirstPosition => _done.Count + 1;
 
-    private EffectAttempt First => new(_numbers.NumberAt(FirstPosition), _attempts.Count);
+    private EffectAttempt First => new(FirstNumber, _attempts.Count);
 
     private bool IsPaused => call.State.Get(RowKeys.PausedEffects) is not null;
 
@@ -36,27 +67,79 @@ internal sealed class EffectOutbox(MachineCall call)
     public void Drop(long count)
     {
         for (; count > 0 && _waiting.Remove(Cells.BytesOf(FirstPosition)); count--)
+        {
+            if (IsInBacklog)
+                call.Context.State.Delete(RowKeys.EffectNote(FirstPosition));
             (_done.Count, _attempts.Count) = (FirstPosition, 0);
+        }
+
+        if (IsInBacklog && EffectHead.In(call.State) is { } head)
+            Announce(head.List is BacklogList.Paused && FirstNote is null ? BacklogList.Paused : BacklogList.Effects);
+        else
+            Adopt();
+        if (IsInBacklog && Count == 0 && _erased.Count > 0)
+            Erase();
     }
 
-    public void Add(byte[] effect)
+    /// <summary>Shows the first effect to the backlog, as one that nobody has tried.</summary>
+    public void Announce(BacklogList list)
+    {
+        if (!IsInBacklog || IsPaused)
+            return;
+        if (Count > 0)
+            new EffectHead(list, Now).SaveTo(call.Context.State);
+        else
+            call.Context.State.Delete(RowKeys.EffectHead);
+    }
+
+    /// <summary>Announces the effects of an earlier level. In a keyspace they may be stale, so they wait for an operator.</summary>
+    public void Adopt()
+    {
+        if (IsInBacklog && Count > 0 && call.State.Get(RowKeys.EffectHead) is null)
+            Announce(call.State.IsOfShardKey && FirstNote is null ? BacklogList.Paused : BacklogList.Effects);
+    }
+
+    /// <summary>For a deleted shard key: the waiting effects lose their results, and the counters go with the last one.</summary>
+    public void Erase()
+    {
+        if (Count > 0)
+        {
+            _erased.Count = _done.Count + Count;
+            return;
+        }
+
+        (_erased.Count, _done.Count) = (0, 0);
+        _numbers.Clear();
+    }
+
+    /// <param name="key">The application's own key; null for none.</param>
+    public void Add(byte[] effect, string? key = null)
     {
         if (effect.Length > MaxEffectBytes)
             throw new CommandRejectedException($"an effect of {effect.Length} bytes is over the limit of {MaxEffectBytes}");
+        if (key is not null && Encoding.UTF8.GetByteCount(key) > KeyValueLimits.MaxKeyBytes)
+            throw new CommandRejectedException($"the key of an effect must be a text of at most {KeyValueLimits.MaxKeyBytes} bytes");
+        if (key is not null && !IsInBacklog)
+            throw call.Abort(new NotNowException("effects with a key begin when all nodes of the group have been up with this version"));
         var first = FirstPosition;
         var position = first + _waiting.Count;
         _numbers.Assign(position, first);
         _waiting.Put(Cells.BytesOf(position), effect);
+        if (!IsInBacklog)
+            return;
+        var id = XxHash128.HashToUInt128(BitConverter.GetBytes(call.Context.UniqueId), position);
+        call.Context.State.Put(RowKeys.EffectNote(position), new EffectNote(id, key, call.Context.Trace).Encode());
+        Adopt();
     }
 
     /// <summary>The first effect and its attempts; nothing when no effect waits.</summary>
-    public byte[] Peek() => _waiting.Count > 0 && !IsPaused ? First.Encode() : [];
+    public byte[] Peek() => _waiting.Count > 0 && IsOpenToActors ? First.Encode() : [];
 
     /// <summary>Returns the byte 1 and the effect when the claim succeeds, and otherwise nothing.</summary>
     public byte[] Claim(byte[] command)
     {
         var seen = EffectAttempt.Decode(command);
-        if (IsPaused)
+        if (!IsOpenToActors)
             return [];
         if (seen.Number == First.Number + 1)
             Drop(1);

@@ -49,7 +49,7 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
     protected void Schedule(string name, DateTimeOffset time, TCommand command)
     {
         var due = Math.Max(Stamped.WallTime, time.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds());
-        var row = new WaitingRow(BacklogList.Timers, due, Encode(command));
+        var row = new WaitingRow(BacklogList.Timers, due, Encode(command)) { Trace = Context.Trace };
         Context.State.Put(RowKeys.Timer(Checked(name, "timer name")), row.Encode());
     }
 
@@ -105,6 +105,11 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
 public abstract class MessagingStateMachine<TCommand, TReply, TEffect>(IValueCodec? codec = null)
     : MessagingStateMachine<TCommand, TReply>(codec)
 {
-    /// <inheritdoc cref="StateMachine{TCommand, TReply, TEffect}.Emit"/>
-    protected void Emit(TEffect effect) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect));
+    internal override Type EffectType => typeof(TEffect);
+
+    /// <inheritdoc cref="StateMachine{TCommand, TReply, TEffect}.Emit(TEffect)"/>
+    protected void Emit(TEffect effect) => Emit(effect, null);
+
+    /// <inheritdoc cref="StateMachine{TCommand, TReply, TEffect}.Emit(TEffect, string)"/>
+    protected void Emit(TEffect effect, string? key) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect), key);
 }

@@ -13,7 +13,7 @@ namespace Actors.Typed;
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
-    : IStateMachine, ITakesCommands<TCommand>, IHasBacklog, IMayRunOnce
+    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;
@@ -33,12 +33,17 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     internal IValueCodec ClientCodec => Call.ClientCodec;
 
+    /// <summary>Null for a state machine without effects.</summary>
+    internal virtual Type? EffectType => null;
+
+    (Type? Effect, Type Command, IValueCodec Codec) IEmitsEffects.Contract => (EffectType, typeof(TCommand), ClientCodec);
+
     private protected MachineCall Call { get; } = new(codec ?? JsonCodec.Default);
 
     /// <summary>Null for a state machine that sends no messages.</summary>
     private protected virtual Action<ReturnedMessage>? ReturnHandler => null;
 
-    IBacklogRows IHasBacklog.Rows => new TypedRows(Call, ApplyFromBacklog, ReturnHandler);
+    IBacklogRows IHasBacklog.Rows => new TypedRows(Call, ApplyFromBacklog, ReturnHandler, EffectType is not null);
 
     bool IMayRunOnce.RunsOnce => RunsOnce;
 
@@ -90,7 +95,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => command is [(byte)TypedRequest.Command, .. var bytes]
         ? AddsData(ClientCodec.Decode<TCommand>(bytes))
-        : command is not [(byte)TypedRequest.ClaimEffect, ..];
+        : command is not [(byte)TypedRequest.ClaimEffect or (byte)TypedRequest.DeleteShardKey, ..];
 
     private Exception Unknown(Exception? cause = null)
     {
@@ -110,6 +115,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
         [(byte)TypedRequest.Project, .. var bytes] when Call.State.LibraryLevel >= GroupLevel.Projections
             => ProjectedState.Answer(Call, bytes.ToArray(), ApplyProjected),
+        [(byte)TypedRequest.DeleteShardKey] when Call.State is { LibraryLevel: >= GroupLevel.ShardKeyDeletions, IsOfShardKey: true }
+            => ShardKeyDeletion.Apply(Call),
         _ => throw Unknown(),
     };
 
@@ -149,12 +156,24 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     }
 }
 
-/// <summary>A typed state machine with effects outside the group, such as a mail. A <c>ReplicatedActor</c> carries them out.</summary>
+/// <summary>A typed state machine with effects outside the group, such as a mail. See <see cref="IEffectHandler{TEffect}"/>.</summary>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply, TEffect>(IValueCodec? codec = null) : StateMachine<TCommand, TReply>(codec)
 {
+    internal override Type EffectType => typeof(TEffect);
+
     /// <summary>Stores an effect of at most 8,000 bytes with the other changes of the command. It stays in the state until it has been carried out.</summary>
-    protected void Emit(TEffect effect) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect));
+    protected void Emit(TEffect effect) => Emit(effect, null);
+
+    /// <summary>Stores an effect with a key of your own, such as an order's number. See <see cref="Effect{T}.Key"/>.</summary>
+    protected void Emit(TEffect effect, string? key) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect), key);
+}
+
+/// <summary>A typed state machine, as the handler of its effects sees it.</summary>
+internal interface IEmitsEffects
+{
+    /// <summary>The type of the effects is null for a state machine that has none.</summary>
+    (Type? Effect, Type Command, IValueCodec Codec) Contract { get; }
 }
 
 /// <summary>The first byte of a request to a typed state machine. The numbers are in logs, so they stay.</summary>
@@ -165,4 +184,5 @@ internal enum TypedRequest : byte
     ClaimEffect = 3,
     Project = 4,
     Query = 5,
+    DeleteShardKey = 6,
 }

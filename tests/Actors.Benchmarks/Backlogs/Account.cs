@@ -5,7 +5,7 @@ using Actors.Typed;
 namespace Actors.Benchmarks.Backlogs;
 
 [JsonDerivedType(typeof(Credit), "credit"), JsonDerivedType(typeof(Transfer), "transfer")]
-[JsonDerivedType(typeof(SetTimers), "set"), JsonDerivedType(typeof(Ring), "ring")]
+[JsonDerivedType(typeof(SetTimers), "set"), JsonDerivedType(typeof(Ring), "ring"), JsonDerivedType(typeof(Pay), "pay")]
 internal abstract record AccountCommand;
 
 internal sealed record Credit(long Amount) : AccountCommand;
@@ -17,7 +17,10 @@ internal sealed record SetTimers(DateTimeOffset From, int Count) : AccountComman
 
 internal sealed record Ring(DateTimeOffset Due) : AccountCommand;
 
-internal sealed class Account : MessagingStateMachine<AccountCommand, long>
+/// <summary>Emits so many effects. Each adds 1 to the balance.</summary>
+internal sealed record Pay(int Count) : AccountCommand;
+
+internal sealed class Account : MessagingStateMachine<AccountCommand, long, long>
 {
     public const string Keyspace = "accounts";
 
@@ -36,6 +39,10 @@ internal sealed class Account : MessagingStateMachine<AccountCommand, long>
             case SetTimers timers:
                 foreach (var due in Enumerable.Range(0, timers.Count).Select(second => timers.From.AddSeconds(second)))
                     Schedule($"{due.ToUnixTimeSeconds()}", due, new Ring(due));
+                break;
+            case Pay pay:
+                for (var i = 0; i < pay.Count; i++)
+                    Emit(1, key: $"order-{i}");
                 break;
             case Ring ring:
                 Delays.Enqueue((TimeProvider.System.GetUtcNow() - ring.Due).TotalMilliseconds);

@@ -11,7 +11,7 @@ namespace Actors.Benchmarks.Backlogs;
 
 internal sealed record BacklogOrder(int Seconds, int Warmup, int Timers) : ApplicationOrder;
 
-/// <summary>An application with default settings, which measures its messages and timers.</summary>
+/// <summary>An application with default settings, which measures its messages, effects and timers.</summary>
 internal sealed class BacklogApplication(IReplication replication, BacklogOrder order, CancellationToken cancellation)
 {
     public const string Command = "backlog-application";
@@ -29,10 +29,12 @@ internal sealed class BacklogApplication(IReplication replication, BacklogOrder 
     public static async Task<List<string[]>> RunAsync(BacklogOrder order, CancellationToken cancellation)
     {
         using var host = await ApplicationRun.StartNodeAsync(
-            order, options => options.AddKeyspace(Account.Keyspace, () => new Account()), cancellation);
+            order, options => options.AddKeyspace(Account.Keyspace, () => new Account()), cancellation,
+            akka => akka.WithEffectHandler<Payments>(Account.Keyspace));
         var application = new BacklogApplication(host.Services.GetRequiredService<ActorSystem>().GetReplication(), order, cancellation);
         await application.UntilAsync("no three whole shards", all => all.Count(replica => replica.Members.Count == 3) == 9);
-        return [.. await application.MeasureTransfersAsync(), .. await application.MeasureTimersAsync()];
+        var transfers = await application.MeasureTransfersAsync();
+        return [.. transfers, await application.MeasureEffectsAsync(), .. await application.MeasureTimersAsync()];
     }
 
     private static Func<int, Random, AccountCommand> Transfers(int partners) =>
@@ -43,7 +45,7 @@ internal sealed class BacklogApplication(IReplication replication, BacklogOrder 
         await RateAsync(order.Warmup, Transfers(partners: 10));
         var few = await RateAsync(order.Seconds, Transfers(partners: 10));
         var any = await RateAsync(order.Seconds, Transfers(partners: Accounts - 1));
-        if ((await Task.WhenAll(_accounts.Select(account => account.SubmitAsync(new Credit(0))))).Sum() is not 0 and var sum)
+        if (await SumAsync() is not 0 and var sum)
             throw new BenchmarkException($"the transfers have changed the sum of all accounts by {sum}");
         var credits = await RateAsync(order.Seconds, (_, _) => new Credit(1));
         return
@@ -52,6 +54,20 @@ internal sealed class BacklogApplication(IReplication replication, BacklogOrder 
             ["transfers to one of ten partners", $"{few:n0}/s, {few / credits:f2} of that"],
             ["transfers to any account", $"{any:n0}/s, {any / credits:f2} of that"],
         ];
+    }
+
+    private async Task<long> SumAsync() => (await Task.WhenAll(_accounts.Select(account => account.SubmitAsync(new Credit(0))))).Sum();
+
+    private async Task<string[]> MeasureEffectsAsync()
+    {
+        var (before, effects, clock) = (await SumAsync(), order.Seconds * Accounts, Stopwatch.StartNew());
+        await Task.WhenAll(_accounts.Select(account => account.SubmitAsync(new Pay(order.Seconds))));
+        await UntilAsync("effects still wait", all => all.All(replica => replica.Backlog is null));
+        var rate = effects / clock.Elapsed.TotalSeconds;
+        var results = await SumAsync() - before;
+        return results == effects
+            ? ["effects with calls of 300 ms and a result", $"{rate:n0}/s"]
+            : throw new BenchmarkException($"{effects} effects have given {results} results");
     }
 
     /// <summary>The time includes the delivery of all messages.</summary>

@@ -252,10 +252,20 @@ public sealed class StoredRecordsTests
         var entries = drafts.Select((draft, i) => LogEntry.Create(At(1, i + 1), 0, Time, draft with { WallTime = Time })).ToList();
         Assert.All(entries, entry => Assert.Equal("", applier.Apply(entry).Error));
         store.Write(applier.TakeFlush(), sync: false);
+        var trace = new StoredTrace(System.Diagnostics.ActivityContext.Parse($"00-{7:x32}-{8:x16}-01", null), Hops: 2);
+        var traced = LogEntry.Create(At(1, 3), 0, Time, drafts[2] with { WallTime = Time, Trace = trace });
         return
         [
             Line("entry with a wall time and a step", entries[^1].Frame.ToArray()),
             .. store.Scan(Table.State, Keys.State(0).Of([StateSpace.BacklogSpace]), null).Select(pair => Pair("backlog", pair)),
+            Line("entry with a trace", traced.Frame.ToArray()),
+            Line("message with a trace", new Typed.Messaging.WaitingRow(default, 1, "a"u8.ToArray()) { Trace = trace }.Encode()),
+            Line("letter with a stamp", new Typed.Messaging.Letter(1, 2, 3, "a"u8.ToArray()) { Stamp = 4, Settled = 5 }.Encode()),
+            Line("closing channel", new Typed.Messaging.Channel(1, 2, 3) { ClosesAt = 4, Stamp = 5, Erased = 6 }.Encode()),
+            Line("end of a channel", new Typed.Messaging.ChannelEnd(1, 2, 3).Encode()),
+            Line("first effect", new Typed.EffectHead(BacklogList.Effects, 1) { Attempts = 2, Claim = 3, Trouble = "a" }.Encode()),
+            Line("note of an effect", new Typed.EffectNote(1, "key", trace).Encode()),
+            Line("step of a handler", new EffectStep(1, TimeSpan.FromSeconds(2), "a"u8.ToArray()).Encode()),
         ];
     }
 

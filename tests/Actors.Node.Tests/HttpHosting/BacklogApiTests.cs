@@ -33,7 +33,7 @@ public sealed class BacklogApiTests
         Assert.Matches(@"actors_backlog_items\{.*list=.timers.*\} 1", await (await node.SendAsync("GET /metrics")).TextAsync());
         var row = (await RunAsync("backlog --keyspace wallets")).Split('\n')[1];
         Assert.EndsWith("'ann': timer 'fee'", row);
-        Assert.Contains("drop one by its id", await RunAsync("backlog drop timers --keyspace wallets", exitCode: 1));
+        Assert.Contains("drop by id or target", await RunAsync("backlog drop timers --keyspace wallets", exitCode: 1));
         Assert.Contains("--keyspace", await RunAsync("backlog --keyspace wallets drop parked", exitCode: 2));
         await (await node.SendAsync("POST /v1/keyspaces/wallets/backlog/drop?list=parked&id=")).ProblemAsync(400, "bad-parameter");
         Assert.Equal("1\n", await RunAsync($"backlog drop timers --keyspace wallets --id {row.Split("  ")[1]}"));

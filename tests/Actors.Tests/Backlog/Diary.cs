@@ -28,6 +28,13 @@ internal sealed class Diary(byte level = 1) : MessagingStateMachine<string, stri
             case ["after", var seconds, var rest]: Schedule(rest, TimeSpan.FromSeconds(int.Parse(seconds, null)), rest); break;
             case ["cancel", ..]: Cancel(command["cancel ".Length..]); break;
             case ["emit", var text]: Emit(text); break;
+            case ["call", var key, var text]: Emit(text, key); break;
+            case ["tick"]: Schedule("tick", TimeSpan.FromSeconds(1), "tick"); break;
+            case ["each", var keys, var rest]: Array.ForEach(keys.Split(','), key => Send("diaries", key, rest)); break;
+            case ["fill", var count]:
+                for (var i = int.Parse(count, null); i > 0; i--)
+                    Set<int>("numbers").Add(i);
+                break;
             case ["times", var count, var rest]:
                 for (var i = int.Parse(count, null); i > 0; i--)
                     Apply(rest);
@@ -40,5 +47,6 @@ internal sealed class Diary(byte level = 1) : MessagingStateMachine<string, stri
         return string.Join(' ', notes);
     }
 
-    protected override void OnReturned(ReturnedMessage message) => Apply($"note back-{message.Read<string>().Split(' ')[^1]}");
+    protected override void OnReturned(ReturnedMessage message) =>
+        Apply(message.Read<string>() is "count" ? "count" : $"note back-{message.Read<string>().Split(' ')[^1]}");
 }

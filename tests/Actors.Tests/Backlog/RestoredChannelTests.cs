@@ -103,8 +103,8 @@ public sealed class RestoredChannelTests : DiaryStory
     [Fact]
     public void The_file_of_a_group_keeps_only_the_channel_to_that_group()
     {
-        Do("near", "tell near note a");
-        Do("near", "tell far note a");
+        Do("near", "tell near note new");       // it waits for its level, so the channel stays open
+        Do("near", "tell far note new");
         var (own, other) = ChannelsOfNear();
         using var file = new MemoryStream();
         Cluster.Await(Admin.BackupAsync(new GroupId("near"), file));

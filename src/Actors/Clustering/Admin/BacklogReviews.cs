@@ -13,10 +13,10 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         var items = new List<BacklogItem>();
-        foreach (var group in await GroupsAsync(cancellation).ConfigureAwait(false))
+        await foreach (var (group, part) in PartsAsync(needsNewest: false, cancellation).ConfigureAwait(false))
         {
             var enough = (long)items.Count + limit;
-            await foreach (var page in PagesAsync(group, null, "", cancellation).ConfigureAwait(false))
+            await foreach (var page in PagesAsync(group, new(part, null, "", []), cancellation).ConfigureAwait(false))
             {
                 items.AddRange(page.Items);
                 if (items.Count >= enough)
@@ -30,16 +30,23 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
         return [.. items.OrderBy(item => item.Time).Take(limit).Select(item => item with { Warning = warning ?? "" })];
     }
 
-    public async Task<long> ChangeAsync(StepKind step, string? id, CancellationToken cancellation)
+    /// <param name="target">Chooses the messages to this group or keyspace.</param>
+    public async Task<long> ChangeAsync(StepKind step, string? id, string? target, CancellationToken cancellation)
     {
-        if (list is BacklogList.Messages or BacklogList.Timers && (step is StepKind.Run || id is null))
-            throw GroupOperator.Refused("messages and timers run by themselves: choose paused or parked items, or drop one by its id");
+        var isForAll = id is null && target is null;
+        if (list is BacklogList.Messages or BacklogList.Timers && (step is StepKind.Run || isForAll))
+            throw GroupOperator.Refused("messages and timers run by themselves: choose paused or parked items, or drop by id or target");
+        if (target is not null && list is BacklogList.Timers or BacklogList.Effects)
+            throw GroupOperator.Refused("only messages have a target: choose the list messages, parked or paused");
+        if (target is not null && !Name.IsValid(target))
+            throw GroupOperator.Refused("the target is no name of a group or keyspace: copy it from the list");
         if (id is { Length: not 16 })
             throw GroupOperator.Refused("the id of an item has 16 characters: copy it from the list");
         var (changed, refusal) = (0L, "");
-        foreach (var group in await GroupsAsync(cancellation).ConfigureAwait(false))
+        await foreach (var (group, part) in PartsAsync(needsNewest: target is not null, cancellation).ConfigureAwait(false))
         {
-            await foreach (var page in PagesAsync(group, step, id ?? "", cancellation).ConfigureAwait(false))
+            var review = new BacklogReview(part, step, id ?? "", []) { Target = target };
+            await foreach (var page in PagesAsync(group, review, cancellation).ConfigureAwait(false))
                 (changed, refusal) = (changed + page.Changed, page.Refusal.Length > 0 ? page.Refusal : refusal);
         }
 
@@ -54,14 +61,29 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
         return keyspace.Shards.Select(shard => node.ClientOf(shard).Operations);
     }
 
-    private async IAsyncEnumerable<BacklogPage> PagesAsync(
-        GroupOperations group, StepKind? step, string id, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<(GroupOperations Group, BacklogList List)> PartsAsync(
+        bool needsNewest, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await group.DescribeAsync(looksForKeys: false, cancellation).ConfigureAwait(false);     // waits for the level
+        if (!Enum.IsDefined(list))
+            throw GroupOperator.Refused($"{list} is no list of the backlog: choose {string.Join(", ", Enum.GetNames<BacklogList>())}");
+        foreach (var group in await GroupsAsync(cancellation).ConfigureAwait(false))
+        {
+            var facts = await group.DescribeAsync(looksForKeys: false, cancellation).ConfigureAwait(false);     // waits for the level
+            var isNewest = facts.Level >= GroupLevel.EffectHandlers;
+            if (needsNewest && !isNewest)
+                throw GroupOperator.Refused($"messages go by their target when all nodes of '{name}' have been up with this version");
+            foreach (var part in InnerLists.PartsOf(list).Where(part => isNewest || part < BacklogList.Effects))
+                yield return (group, part);
+        }
+    }
+
+    private static async IAsyncEnumerable<BacklogPage> PagesAsync(
+        GroupOperations group, BacklogReview review, [EnumeratorCancellation] CancellationToken cancellation)
+    {
         byte[] from = [];
         do
         {
-            var operation = Operation.Review(new BacklogReview(list, step, id, from));
+            var operation = Operation.Review(review with { From = from });
             var page = BacklogPage.Decode((await group.OperateAsync(operation, cancellation).ConfigureAwait(false)).Payload);
             yield return page;
             from = page.Next;

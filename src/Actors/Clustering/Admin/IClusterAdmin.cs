@@ -107,11 +107,22 @@ public interface IClusterAdmin
     Task<IReadOnlyList<BacklogItem>> ListBacklogAsync(
         string name, BacklogList list, int limit = 100, CancellationToken cancellation = default);
 
-    /// <summary>Lets all paused or parked items of a group or keyspace run, or the one with an id. Returns their number.</summary>
+    /// <summary>Lets all paused, parked or failed items of a group or keyspace run, or the one with an id. Returns their number.</summary>
     Task<long> RunBacklogAsync(string name, BacklogList list, string? id = null, CancellationToken cancellation = default);
 
-    /// <summary>Gives up all paused or parked items, or the item with an id in any list. Returns their number.</summary>
+    /// <summary>Gives up all paused or parked items, all effects, or the item with an id in any list. Returns their number.</summary>
     Task<long> DropBacklogAsync(string name, BacklogList list, string? id = null, CancellationToken cancellation = default);
+
+    /// <summary>Returns the messages for one group or keyspace to their senders, as if it had refused them. Gives their number.</summary>
+    /// <remarks>A target that could be reached may have applied some of them already.</remarks>
+    Task<long> ReturnMessagesAsync(
+        string name, string target, BacklogList list = BacklogList.Messages, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot return messages");
+
+    /// <summary>Gives up the messages for one group or keyspace, and tells no sender. Returns their number.</summary>
+    Task<long> DropMessagesAsync(
+        string name, string target, BacklogList list = BacklogList.Messages, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot drop messages");
 
     /// <summary>Hands the upper half of a shard's places to another shard, and waits for that.</summary>
     Task SplitAsync(GroupId shard, CancellationToken cancellation = default);

@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Membership;
 using Actors.Replication.Backlog;
+using Actors.Replication.Operations;
 using Actors.Sharding;
 
 namespace Actors.Clustering;
@@ -21,6 +22,15 @@ internal static class Destinations
             && (node.SettingsOf(group) is not null || root?.Group(group) is not null)
                 ? node.Replication.IsShard(group) ? Destination.None($"'{name}' is a shard: send to its keyspace") : new(group, [])
                 : Destination.Unknown($"{node.Id} knows no {kind} '{name}'");
+    }
+
+    /// <summary>Finds the group that has a row now, from a group that had it. Null after a deletion.</summary>
+    public static GroupOperations? OwnerOf(ILocalGroups node, RootCopy? root, GroupId earlier, byte[] row)
+    {
+        if (root?.IsDeleted(earlier) is true)
+            return null;
+        var keyspace = node.Replication.FindKeyspace(ShardNames.OwnerOf(earlier).Keyspace);
+        return node.ClientOf(keyspace is Keyspace { Map: { } map } ? map.Shards[map.Find(row)].Group : earlier).Operations;
     }
 
     private static Destination In(Keyspace keyspace, ShardMap map, byte[] key)

@@ -23,11 +23,13 @@ internal readonly record struct IndexKey(byte[] Bytes)
     }
 }
 
-/// <summary>The messages and timers of a group by their time. The index is in the state, so a waiting row takes no memory.</summary>
+/// <summary>The backlog of a group by time. The index is in the state, so a waiting row takes no memory.</summary>
 /// <remarks>It follows each change of the state machine's rows. So a split or a restore needs to know nothing about it.</remarks>
 internal sealed class BacklogIndex(StateSpace space, IBacklogRows rows)
 {
-    private const int Lists = (int)BacklogList.Parked + 1;
+    private const int Lists = InnerLists.Count;
+
+    private static readonly byte[] FloorKey = [StateSpace.BacklogSpace, byte.MaxValue - 1, 1];
 
     private readonly List<(IndexKey Key, bool IsAdded)> _uncommitted = [];
     private readonly long[] _counts = new long[Lists];
@@ -39,6 +41,20 @@ internal sealed class BacklogIndex(StateSpace space, IBacklogRows rows)
 
     public bool IsEmpty => _total == 0;
 
+    /// <summary>False when the index has nothing that an operator sees.</summary>
+    public bool HasItems => _total > CountOf(InnerLists.Channels);
+
+    public BacklogSweep Sweep { get; } = new(space, rows);
+
+    /// <summary>The highest stamp in the channels that this group has forgotten. It never falls, and moves with each range.</summary>
+    public long ChannelFloor => space.GetFull(FloorKey) is { } floor ? BitConverter.ToInt64(floor) : 0;
+
+    public void RaiseChannelFloor(long floor)
+    {
+        if (floor > ChannelFloor)
+            space.Set(FloorKey, BitConverter.GetBytes(floor));
+    }
+
     /// <summary>Hears of each new row.</summary>
     public Action<IndexKey>? Added { get; set; }
 
@@ -48,6 +64,7 @@ internal sealed class BacklogIndex(StateSpace space, IBacklogRows rows)
     {
         for (var list = 0; list < Lists; list++)
             _total += _counts[list] = space.GetFull(CountKey(list)) is { } count ? BitConverter.ToInt64(count) : 0;
+        Sweep.Load();
     }
 
     public void Save()
@@ -107,10 +124,20 @@ internal sealed class BacklogIndex(StateSpace space, IBacklogRows rows)
 
     public BacklogStatus StatusAt(DateTimeOffset time)
     {
-        var now = time.ToUnixTimeMilliseconds();
-        var age = TimeSpan.FromMilliseconds(Math.Max(AgeOf(BacklogList.Messages), AgeOf(BacklogList.Timers)));
+        var age = AgeAt(time, BacklogList.Messages, BacklogList.Timers, BacklogList.Effects);
         return new(
-            CountOf(BacklogList.Messages), CountOf(BacklogList.Timers), CountOf(BacklogList.Paused), CountOf(BacklogList.Parked), age);
+            CountOf(BacklogList.Messages), CountOf(BacklogList.Timers), CountOf(BacklogList.Paused), CountOf(BacklogList.Parked), age)
+        {
+            Effects = InnerLists.PartsOf(BacklogList.Effects).Sum(CountOf),
+            FailingEffects = CountOf(InnerLists.Failing),
+        };
+    }
+
+    /// <summary>How long the earliest row of these lists is overdue.</summary>
+    public TimeSpan AgeAt(DateTimeOffset time, params BacklogList[] lists)
+    {
+        var now = time.ToUnixTimeMilliseconds();
+        return TimeSpan.FromMilliseconds(lists.Max(AgeOf));
 
         long AgeOf(BacklogList list) =>
             _floors[(int)list] >= now ? 0 : Math.Max(0, Scan(list, []).Select(key => now - key.Time).FirstOrDefault());

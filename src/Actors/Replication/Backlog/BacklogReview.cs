@@ -4,19 +4,29 @@ using Actors.Wire;
 namespace Actors.Replication.Backlog;
 
 /// <summary>An operator's request for one page of a list.</summary>
-/// <param name="Step"><see cref="StepKind.Run"/> or <see cref="StepKind.Drop"/>; null only shows the items.</param>
+/// <param name="Step"><see cref="StepKind.Run"/>, <see cref="StepKind.Drop"/> or <see cref="StepKind.Recall"/>; null only shows.</param>
 /// <param name="Id">Empty for all items.</param>
 /// <param name="From">Empty for the first page.</param>
 internal sealed record BacklogReview(BacklogList List, StepKind? Step, string Id, byte[] From)
 {
+    /// <summary>An earlier program refuses a step with this flag. It would overlook the target, and drop the whole list.</summary>
+    private const byte HasTarget = 128;
+
+    /// <summary>Chooses the messages to this group or keyspace; null for all items.</summary>
+    public string? Target { get; init; }
+
     public static string IdOf(byte[] key) => Convert.ToHexStringLower(XxHash3.Hash(key));
 
-    public static BacklogReview Decode(ReadOnlyMemory<byte> bytes)
+    public static BacklogReview Decode(ReadOnlyMemory<byte> bytes, int level = GroupLevel.Newest)
     {
         var r = new ByteReader(bytes);
-        var (list, step) = ((BacklogList)r.Byte(), (StepKind)r.Byte());
-        return Enum.IsDefined(list) && step is 0 or StepKind.Run or StepKind.Drop
-            ? new(list, step is 0 ? null : step, r.Text(), r.Block().ToArray())
+        var (list, code) = ((BacklogList)r.Byte(), r.Byte());
+        var step = (StepKind)(code & ~HasTarget);
+        var isKnown = level >= GroupLevel.EffectHandlers
+            ? list <= InnerLists.Failing && step is 0 or StepKind.Run or StepKind.Drop or StepKind.Recall
+            : list <= BacklogList.Parked && (StepKind)code is 0 or StepKind.Run or StepKind.Drop;
+        return isKnown
+            ? new(list, step is 0 ? null : step, r.Text(), r.Block().ToArray()) { Target = code >= HasTarget ? r.Text() : null }
             : throw new MalformedException("the review of the backlog is unknown");
     }
 
@@ -24,9 +34,11 @@ internal sealed record BacklogReview(BacklogList List, StepKind? Step, string Id
     {
         var w = new ByteWriter();
         w.Byte((byte)List);
-        w.Byte((byte)(Step ?? 0));
+        w.Byte((byte)((int)(Step ?? 0) | (Target is null ? 0 : HasTarget)));
         w.Text(Id);
         w.Block(From);
+        if (Target is not null)
+            w.Text(Target);
         return w.ToArray();
     }
 }

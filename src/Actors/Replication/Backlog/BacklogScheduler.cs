@@ -24,6 +24,7 @@ internal sealed class BacklogScheduler(
     private static readonly TimeSpan MeasureInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(30);
 
+    private readonly string _owner = settings.Placing is Placing.Shard ? ShardNames.OwnerOf(settings.Id).Keyspace : settings.Id.Name.Value;
     private Courier? _courier;
     private (long Due, TimeSpan Until) _timersSleep;        // an earlier timer ends the sleep
     private TimeSpan? _wakesAt;
@@ -31,16 +32,20 @@ internal sealed class BacklogScheduler(
     private TimeSpan _warnsAt;
 
     /// <summary>Null while nothing waits.</summary>
-    public BacklogStatus? Status => applier.Backlog is { IsEmpty: false } backlog ? backlog.StatusAt(environment.Clock.UtcNow) : null;
+    public BacklogStatus? Status => applier.Backlog is { HasItems: true } backlog ? backlog.StatusAt(environment.Clock.UtcNow) : null;
 
-    public void OnTick() => _wakesAt = null;
+    public void OnTick()
+    {
+        _wakesAt = null;
+        _courier?.Effects.OnRoom();
+    }
 
     public void OnClockReport() => _timersSleep = default;
 
     /// <summary>Called after each message of the replica.</summary>
     public void Run(bool isLeader)
     {
-        if (applier.Backlog is not { } backlog || (backlog.IsEmpty && _courier is null))
+        if (applier.Backlog is not { } backlog || (backlog.IsEmpty && _courier is null && !backlog.Sweep.IsDue))
             return;
         if (!isLeader || !applier.TakesSteps)
         {
@@ -50,23 +55,34 @@ internal sealed class BacklogScheduler(
             return;
         }
 
+        var now = environment.Clock.Elapsed;
         if (_courier is null)
         {
-            _courier = new Courier(settings.Id, backlog, applier.State, environment.FindDestination);
+            _courier = new Courier(settings.Id, backlog, applier.State, environment.FindDestination, now);
             backlog.Added = _courier.Add;
         }
 
-        var now = environment.Clock.Elapsed;
         _courier.RetryIfDue(now);
+        if (backlog.Sweep.IsDue && _courier.ContinueSweep(now) is { } sweepsAt)
+            WakeAt(sweepsAt, now);
+        if (backlog.CountOf(BacklogList.Effects) > 0 && environment.FindEffectWorker(_owner) is { } worker)
+            OfferEffects(_courier.Effects, worker, now);
         TakeDueTimers(_courier, now);
         if (_courier.HasMessages)
             _courier.TakeMessages(now);
         while (_courier.TryTakeBatch(out var group, out var batch))
             SubmitSteps(_courier, group, batch);
-        if (now >= _measuresAt || backlog.IsEmpty)
+        if (now >= _measuresAt || !backlog.HasItems)
             Measure(_courier, now);
         if (!backlog.IsEmpty)
             WakeAt(_courier.HasMessages ? now : _courier.RetryAt ?? (now + LongestSleep), now);
+    }
+
+    private void OfferEffects(EffectFeed effects, EffectWorker worker, TimeSpan now)
+    {
+        var self = replica.Self;
+        effects.Offer(worker, () => self.Tell(CourierTick.Instance, ActorRefs.NoSender), now);
+        WakeAt(effects.HasMore ? now : now + EffectFeed.RepeatAfter, now);
     }
 
     private void TakeDueTimers(Courier courier, TimeSpan now)
@@ -103,9 +119,10 @@ internal sealed class BacklogScheduler(
     {
         meter.Backlog = Status;
         _measuresAt = now + MeasureInterval;
-        var age = meter.Backlog?.Age ?? TimeSpan.Zero;
-        var isStuck = age >= LongestSleep && courier.RetryAt is not null;
-        if (!isStuck || now < _warnsAt)
+        if (courier.RetryAt is null || now < _warnsAt)
+            return;
+        var age = applier.Backlog!.AgeAt(environment.Clock.UtcNow, BacklogList.Messages, BacklogList.Timers);
+        if (age < LongestSleep)
             return;
         _warnsAt = now + WarningInterval;
         replica.GetLogger().Warning(

@@ -25,11 +25,42 @@ internal enum StepKind : byte
 
     /// <summary>An operator gives up the message, timer or effects.</summary>
     Drop = 7,
+
+    /// <summary>A handler takes an effect. This and the next three have an <see cref="EffectStep"/>. The detail is the version.</summary>
+    Claim = 8,
+
+    /// <summary>The call of an effect still runs. The detail may say why its result waits.</summary>
+    Renew = 9,
+
+    /// <summary>The effect is carried out. The detail is a command, or empty.</summary>
+    Complete = 10,
+
+    /// <summary>The call of an effect has failed. The detail is the reason.</summary>
+    Fail = 11,
+
+    /// <summary>To the target of an idle channel. It answers with <see cref="Outcome.Failed"/> once it has forgotten the channel.</summary>
+    /// <remarks>An earlier level answers each unknown step with <see cref="Outcome.Ok"/>.</remarks>
+    Forget = 12,
+
+    /// <summary>The target has forgotten the channel. The content is that of <see cref="Forget"/>.</summary>
+    Close = 13,
+
+    /// <summary>The target has answered with <see cref="StepResult.Stale"/>. The content is its floor.</summary>
+    Restamp = 14,
+
+    /// <summary>An operator returns a message to its sender.</summary>
+    Recall = 15,
+
+    /// <summary>Continues the <see cref="BacklogSweep"/>.</summary>
+    Sweep = 16,
 }
 
 /// <summary>A change of one row of the backlog. An entry has many steps, and each is applied like a command of its own.</summary>
 internal readonly record struct BacklogStep(StepKind Kind, byte[] Key, ReadOnlyMemory<byte> Content = default)
 {
+    /// <summary>The content of an operator's step that is for a whole list, and not for one item.</summary>
+    public static readonly byte[] ForAll = [1];
+
     public int Bytes => 9 + Key.Length + Content.Length;
 
     /// <summary>For <see cref="StepKind.Fire"/>: the wall time that a majority of the members has reached.</summary>
@@ -51,7 +82,10 @@ internal readonly record struct StepResult(Outcome Outcome, string Reason = "")
     /// <summary>The target blames the message, so the sender must park it. To an older sender, that means to wait.</summary>
     public const Outcome Blamed = (Outcome)byte.MaxValue;
 
-    public bool MustWait => Outcome is not (Outcome.Ok or Outcome.Failed or Blamed);
+    /// <summary>The target may have forgotten this message. The reason is its <see cref="BacklogIndex.ChannelFloor"/> in digits.</summary>
+    public const Outcome Stale = (Outcome)(byte.MaxValue - 1);
+
+    public bool MustWait => Outcome is not (Outcome.Ok or Outcome.Failed or Blamed or Stale);
 
     public static StepResult Read(ref ByteReader r) =>
         (Outcome)r.Byte() is not Outcome.Ok and var outcome ? new(outcome, r.Text()) : new(Outcome.Ok);

@@ -16,6 +16,9 @@ internal interface IBacklogRows
     /// <summary>True for each typed state machine, because its next version may emit effects.</summary>
     bool MayHaveEffects => false;
 
+    /// <summary>True when the state needs a <see cref="BacklogSweep"/>.</summary>
+    bool MayLackMarks => false;
+
     /// <summary>True when the entry of this command must carry a wall time. It must not throw.</summary>
     bool NeedsWallTime(ReadOnlySpan<byte> command);
 
@@ -38,10 +41,25 @@ internal interface IBacklogRows
     }
 
     /// <summary>See <see cref="BacklogItem.Text"/>.</summary>
-    string Describe(byte[] key, byte[] value);
+    string Describe(byte[] key, byte[] value, IStateReader state);
 
-    /// <summary>Null when no message waits under this key any more.</summary>
+    /// <summary>Tells apart the items that follow each other in one row; usually empty.</summary>
+    byte[] IdentityOf(byte[] key, IStateReader state) => [];
+
+    /// <summary>The group or keyspace for which a message waits. Null for each other row, also for a parked return.</summary>
+    string? TargetOf(byte[] key, IStateReader state) => null;
+
+    /// <summary>Null when no message waits under this key any more, and no channel is idle.</summary>
     Envelope? EnvelopeOf(byte[] key, IStateReader state) => null;
+
+    /// <summary>Null when no handler may claim an effect under this key.</summary>
+    EffectOffer? EffectOf(byte[] key, IStateReader state) => null;
+
+    /// <summary>The trace of a message or timer.</summary>
+    StoredTrace TraceOf(byte[] key, IStateReader state) => default;
+
+    /// <summary>Marks rows from a key on, while the budget lasts. Returns the key for the next call; null at the end.</summary>
+    byte[]? Sweep(byte[] from, ref int budget, ApplyContext context) => null;
 
     /// <summary>False for a row that belongs to another shard at the moment.</summary>
     bool Serves(ReadOnlySpan<byte> key, IStateReader state) => true;
@@ -54,7 +72,7 @@ internal readonly record struct BacklogMark(BacklogList List, long Time);
 /// <summary>A message on its way.</summary>
 /// <param name="Target">The name of a keyspace or group.</param>
 /// <param name="ShardKey">Null for a group.</param>
-/// <param name="Content">The content of its <see cref="StepKind.Deliver"/>.</param>
+/// <param name="Content">The content of its <see cref="StepKind.Deliver"/> or <see cref="StepKind.Forget"/>.</param>
 internal sealed record Envelope(string Target, string? ShardKey, byte[] Content);
 
 /// <summary>The group that takes a message, or the reason why none does.</summary>
@@ -73,4 +91,7 @@ internal sealed class NotNowException(string message, Exception? cause = null) :
 {
     /// <inheritdoc cref="Applied.AwaitsUpgrade"/>
     public bool AwaitsUpgrade { get; init; }
+
+    /// <summary>Given for <see cref="StepResult.Stale"/>.</summary>
+    public long? ChannelFloor { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Replication.Operations;
 using Actors.Wire;
 
@@ -10,7 +11,7 @@ internal sealed class Lane
     private const int BatchBytes = 56 << 10;
     private const int MostBytes = 4 * BatchBytes;
 
-    private readonly Queue<(BacklogStep Step, byte[] Row)> _steps = new();
+    private readonly Queue<(BacklogStep Step, byte[] Row, Activity? Span)> _steps = new();
     private int _bytes;
     private bool _isBusy;
 
@@ -20,9 +21,10 @@ internal sealed class Lane
     public bool IsDown { get; private set; }
 
     /// <param name="row">The row in the backlog of the courier's own group.</param>
-    public void Add(BacklogStep step, byte[] row)
+    /// <param name="span">It ends with the answer.</param>
+    public void Add(BacklogStep step, byte[] row, Activity? span = null)
     {
-        _steps.Enqueue((step, row));
+        _steps.Enqueue((step, row, span));
         _bytes += step.Bytes;
     }
 
@@ -32,22 +34,25 @@ internal sealed class Lane
         if (_isBusy || _steps.Count == 0)
             return null;
         var w = new ByteWriter(Math.Min(_bytes, BatchBytes));
-        foreach (var (step, _) in _steps.Take(BatchSteps).TakeWhile(next => w.Length + next.Step.Bytes <= BatchBytes))
+        foreach (var (step, _, _) in _steps.Take(BatchSteps).TakeWhile(next => w.Length + next.Step.Bytes <= BatchBytes))
             step.Write(w);
         _isBusy = true;
         return Operation.BacklogSteps(w.Memory);
     }
 
     /// <summary>Removes the answered steps. A full reply leaves some for the next batch, and a failure drops all.</summary>
-    public List<(StepKind Kind, byte[] Row, StepResult Result)> EndBatch(in GroupReply reply)
+    public List<(BacklogStep Step, byte[] Row, StepResult Result)> EndBatch(in GroupReply reply)
     {
-        var answered = new List<(StepKind, byte[], StepResult)>();
+        var answered = new List<(BacklogStep, byte[], StepResult)>();
         (_isBusy, IsDown) = (false, reply.Outcome is not Outcome.Ok);
         for (var r = new ByteReader(reply.Payload); (IsDown || r.Remaining > 0) && _steps.TryDequeue(out var next);)
         {
             _bytes -= next.Step.Bytes;
+            var result = IsDown ? new StepResult(reply.Outcome) : StepResult.Read(ref r);
             if (!IsDown)
-                answered.Add((next.Step.Kind, next.Row, StepResult.Read(ref r)));
+                answered.Add((next.Step, next.Row, result));
+            if (next.Span is { } span)
+                Tracing.End(span.SetTag("actors.outcome", $"{(Enum.IsDefined(result.Outcome) ? result.Outcome : Outcome.Unavailable)}"));
         }
 
         return answered;

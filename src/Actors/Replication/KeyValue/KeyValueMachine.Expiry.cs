@@ -49,7 +49,7 @@ public sealed partial class KeyValueMachine : IHasBacklog
 
         public string? Take(BacklogStep step, ApplyContext context)
         {
-            if (step.Kind is StepKind.Deliver)
+            if (step.Kind is StepKind.Deliver || (step.Kind is StepKind.Forget && context.State.LibraryLevel >= GroupLevel.ClosingChannels))
                 return "the target is no typed state machine";
             if (context.State.Get(step.Key) is not { } record || KeyValueCodec.ExpiryOf(record) is not var (due, isPaused))
                 return null;
@@ -60,6 +60,6 @@ public sealed partial class KeyValueMachine : IHasBacklog
             return null;
         }
 
-        public string Describe(byte[] key, byte[] value) => $"expiry of key {KeyValueText.Describe(key)}";
+        public string Describe(byte[] key, byte[] value, IStateReader state) => $"expiry of key {KeyValueText.Describe(key)}";
     }
 }

@@ -73,9 +73,9 @@ public static partial class KeyValueText
         client.DeletePrefixAsync(Bytes(prefix), cancellation);
 
     /// <summary>A key for an error message, at most its first 64 bytes. A key that is one line of text is quoted, and any other is written in hexadecimal.</summary>
-    internal static string Describe(ReadOnlySpan<byte> key)
+    internal static string Describe(ReadOnlySpan<byte> key, int mostBytes = MaxDescribedBytes)
     {
-        var shown = Math.Min(key.Length, MaxDescribedBytes);
+        var shown = Math.Min(key.Length, mostBytes);
         var more = shown < key.Length ? "…" : "";
         if (!Utf8.IsValid(key))
             return $"0x{Convert.ToHexString(key[..shown])}{more}";

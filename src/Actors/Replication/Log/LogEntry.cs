@@ -47,6 +47,9 @@ internal readonly record struct EntryDraft(
 
     /// <summary>See <see cref="LogEntry.Record"/>.</summary>
     public ReadOnlyMemory<byte> Record { get; init; }
+
+    /// <summary>See <see cref="LogEntry.Trace"/>.</summary>
+    public StoredTrace Trace { get; init; }
 }
 
 /// <summary>One entry of the replicated log. It is a view over its frame, and the frame is the same in memory, on the wire and in the store.</summary>
@@ -61,9 +64,9 @@ internal readonly record struct EntryDraft(
 /// 48  i64   session index
 /// 56  i64   sequence
 /// 64  i64   lowest
-/// 72  u8    kind, plus 64 with a record, plus 128 with a wall time
+/// 72  u8    kind, plus 32 with a trace, plus 64 with a record, plus 128 with a wall time
 /// 73  u8    token length
-/// 74        token, then the payload, then perhaps the record and its length as i32, then perhaps the wall time as i64
+/// 74        token and payload; then, if present, the record and its length as i32, the trace, and the wall time as i64
 /// </code>
 /// The hash covers the whole log up to the entry: if two logs have the same hash at an index, they are the same up to it. It guards against damage
 /// and mistakes, not against an adversary.
@@ -77,6 +80,7 @@ internal readonly struct LogEntry
     public const int MaxBytes = CallRecorder.MaxChangeBytes + (1 << 20);
 
     private const int HashBytes = 16;
+    private const byte HasTrace = 32;
     private const byte HasRecord = 64;
     private const byte HasWallTime = 128;
     private readonly ReadOnlyMemory<byte> _frame;
@@ -103,7 +107,7 @@ internal readonly struct LogEntry
 
     public long Lowest => Int64(64);
 
-    public EntryKind Kind => (EntryKind)(_frame.Span[72] & ~(HasRecord | HasWallTime));
+    public EntryKind Kind => (EntryKind)(_frame.Span[72] & ~(HasTrace | HasRecord | HasWallTime));
 
     public ReadOnlyMemory<byte> Token => _frame.Slice(HeaderBytes, TokenLength);
 
@@ -115,22 +119,34 @@ internal readonly struct LogEntry
     /// <summary>See <see cref="ApplyContext.WallTime"/>.</summary>
     public long WallTime => WallTimeBytes == 0 ? 0 : Int64(Bytes - sizeof(long));
 
+    /// <summary>The trace of the request. It is in the entry, because each replica stores it with the command's messages.</summary>
+    public StoredTrace Trace
+    {
+        get
+        {
+            var reader = new ByteReader(_frame.Slice(Bytes - WallTimeBytes - TraceBytes, TraceBytes));
+            return StoredTrace.Read(ref reader);
+        }
+    }
+
     public bool ClosesLog => Kind is EntryKind.Change && !Payload.IsEmpty;
 
     private int TokenLength => _frame.Span[73];
 
     private bool IsRecorded => (_frame.Span[72] & HasRecord) != 0;
 
-    private int RecordEnd => Bytes - WallTimeBytes - (IsRecorded ? sizeof(int) : 0);
+    private int RecordEnd => Bytes - WallTimeBytes - TraceBytes - (IsRecorded ? sizeof(int) : 0);
 
     private int RecordLength => IsRecorded ? BinaryPrimitives.ReadInt32LittleEndian(_frame.Span[RecordEnd..]) : 0;
+
+    private int TraceBytes => (_frame.Span[72] & HasTrace) != 0 ? StoredTrace.Bytes : 0;
 
     private int WallTimeBytes => _frame.Span[72] >= HasWallTime ? sizeof(long) : 0;
 
     /// <summary>The bytes of an entry with this content.</summary>
     public static int SizeOf(in EntryDraft draft) =>
         HeaderBytes + draft.Token.Length + draft.Payload.Length + (draft.WallTime > 0 ? sizeof(long) : 0)
-        + (draft.Record.IsEmpty ? 0 : draft.Record.Length + sizeof(int));
+        + (draft.Record.IsEmpty ? 0 : draft.Record.Length + sizeof(int)) + (draft.Trace.IsEmpty ? 0 : StoredTrace.Bytes);
 
     /// <summary>Builds the entry that follows an entry with <paramref name="previousHash"/>.</summary>
     public static LogEntry Create(LogPosition position, UInt128 previousHash, long timestamp, in EntryDraft draft) =>
@@ -152,6 +168,12 @@ internal readonly struct LogEntry
         {
             span[72] |= HasWallTime;
             BinaryPrimitives.WriteInt64LittleEndian(span[^sizeof(long)..], draft.WallTime);
+        }
+
+        if (!draft.Trace.IsEmpty)
+        {
+            span[72] |= HasTrace;
+            draft.Trace.CopyTo(span[^(StoredTrace.Bytes + (draft.WallTime > 0 ? sizeof(long) : 0))..]);
         }
 
         if (!draft.Record.IsEmpty)

@@ -22,6 +22,8 @@ internal static class StatusLabels
     private const string SyncTicks = "actors.sync-ticks";
     private const string Trailing = "actors.trailing";
     private const string Fetched = "actors.fetched";
+    private const string Effects = "actors.effects";
+    private const string FailingEffects = "actors.failing-effects";
 
     /// <summary>The labels of the node, followed by the fields.</summary>
     public static List<KeyValuePair<string, string>> Pack(ReplicaStatus status)
@@ -44,6 +46,12 @@ internal static class StatusLabels
         Add(Reserve, status.Space?.Reserve);
         Add(SyncTicks, status.SyncTime?.Ticks);
         Add(Fetched, status.FetchedBytes);
+        if (status.Backlog is { Effects: > 0 } backlog)
+        {
+            Add(Effects, backlog.Effects);
+            Add(FailingEffects, backlog.FailingEffects);
+        }
+
         if (status.Trailing.Count > 0)
             labels.Add(new(Trailing, string.Join(' ', status.Trailing)));
         return labels;
@@ -62,6 +70,7 @@ internal static class StatusLabels
         int? highestOfOutsider = status is { Role: ReplicaRole.Outside, Purge: not null } ? status.MachineLevel : null;
         var trailing = labels.Remove(Trailing, out var names) ? names.Split(' ') : [];
         var space = (TakeLong(Free), TakeLong(Total), TakeLong(Reserve));
+        var (effects, failing) = (TakeLong(Effects) ?? 0, TakeLong(FailingEffects) ?? 0);
         return status with
         {
             IsReplacingState = labels.Remove(ReplacingState),
@@ -77,6 +86,7 @@ internal static class StatusLabels
             SyncTime = TakeLong(SyncTicks) is { } ticks ? new TimeSpan(ticks) : null,
             Trailing = [.. status.Members.Where(member => trailing.Contains(member.Value))],
             FetchedBytes = TakeLong(Fetched),
+            Backlog = status.Backlog is { } backlog ? backlog with { Effects = effects, FailingEffects = failing } : null,
             Labels = labels,
         };
 

@@ -24,8 +24,13 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
     {
         if (BugIn(exception) is not { } bug || !TryAdmit(machine, bug.GetType(), out var suppressed))
             return;
-        var note = suppressed > 0 ? $" ({suppressed} more of this type were not logged)" : "";
-        log.Error(bug, "[{0}] the state machine {1} threw {2} in {3}{4}", group, machine, bug.GetType().Name, call, note);
+        log.Error(bug, "[{0}] the state machine {1} threw {2} in {3}{4}", group, machine, bug.GetType().Name, call, NoteOf(suppressed));
+    }
+
+    public void WriteOfEffect(string owner, int attempt, Exception failure)
+    {
+        if (TryAdmit(owner, failure.GetType(), out var suppressed))
+            log.Warning(failure, "[{0}] an effect has failed in attempt {1}; see 'actors backlog'{2}", owner, attempt, NoteOf(suppressed));
     }
 
     /// <summary>Logs each problem once in a run of the node, however many shards and collections have it.</summary>
@@ -39,6 +44,8 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
 
         log.Warning("[{0}] in the collection '{1}' of the state machine {2}, {3}", group, warning.Collection, machine, warning.Problem);
     }
+
+    private static string NoteOf(long suppressed) => suppressed > 0 ? $" ({suppressed} more of this type were not logged)" : "";
 
     // A refusal is an ordinary answer, and so is the answer to a client's malformed bytes.
     private static Exception? BugIn(Exception exception) =>

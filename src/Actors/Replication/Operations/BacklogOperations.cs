@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Actors.Replication.Backlog;
 using Actors.Wire;
@@ -10,6 +11,7 @@ internal sealed class BacklogOperations(
 {
     private const int ReviewedRows = 1_000;
     private const int LongestText = 400;
+    private const int LongestEffectText = 800;
 
     /// <summary>A reply takes more while it is shorter. The rest of its room is for one more text and a cursor.</summary>
     private const int OpenReplyBytes = 2 << 10;
@@ -55,7 +57,7 @@ internal sealed class BacklogOperations(
     public BacklogPage Review(in Operation operation)
     {
         restores.RequireNoneUnderWay();
-        var review = BacklogReview.Decode(operation.Content);
+        var review = BacklogReview.Decode(operation.Content, space.LibraryLevel);
         if (space.Backlog is not { } backlog)
             return new BacklogPage(0, "", [], []);
         var changed = 0;
@@ -67,13 +69,15 @@ internal sealed class BacklogOperations(
             if (seen == ReviewedRows || bytes > OpenReplyBytes || IsRecordFull)
                 return new BacklogPage(changed, refusal, key.Bytes, items);
             var row = key.Row;
-            var id = BacklogReview.IdOf(row);
-            var isWanted = review.Id.Length == 0 || review.Id == id;
-            if (!isWanted || !backlog.Rows.Serves(row, space) || space.GetFull(key.Bytes) is null)
+            if (!backlog.Rows.Serves(row, space) || space.GetFull(key.Bytes) is null)
+                continue;
+            var id = BacklogReview.IdOf([.. row, .. backlog.Rows.IdentityOf(row, space)]);
+            var isOtherItem = review.Id.Length > 0 && review.Id != id;
+            if (isOtherItem || (review.Target is not null && review.Target != backlog.Rows.TargetOf(row, space)))
                 continue;
             if (review.Step is { } step)
             {
-                var result = Take(new BacklogStep(step, row));
+                var result = Take(new BacklogStep(step, row, review.Id.Length == 0 ? BacklogStep.ForAll : []));
                 if (result.Outcome is Outcome.Ok)
                     changed++;
                 else
@@ -81,8 +85,9 @@ internal sealed class BacklogOperations(
                 continue;
             }
 
-            var text = backlog.Rows.Describe(row, space.Get(row)!);
-            items.Add(new BacklogItem(id, BacklogPage.TimeOf(key.Time), text.Length > LongestText ? text[..LongestText] : text));
+            var text = backlog.Rows.Describe(row, space.Get(row)!, space);
+            var longest = review.List < BacklogList.Effects ? LongestText : LongestEffectText;
+            items.Add(new BacklogItem(id, BacklogPage.TimeOf(key.Time), text.Length > longest ? text[..longest] : text));
             bytes += 32 + Encoding.UTF8.GetByteCount(items[^1].Text);
         }
 
@@ -92,8 +97,9 @@ internal sealed class BacklogOperations(
     private static CallKind KindOf(BacklogStep step) => step.Kind switch
     {
         StepKind.Deliver => CallKind.Message,
-        StepKind.Return => CallKind.Return,
+        StepKind.Return or StepKind.Recall => CallKind.Return,
         StepKind.Fire => CallKind.Timer,
+        StepKind.Complete => CallKind.EffectResult,
         _ => CallKind.BacklogStep,
     };
 
@@ -106,7 +112,12 @@ internal sealed class BacklogOperations(
         try
         {
             calls.Begin(KindOf(step), entryIndex());
-            result = rows.Take(step, context) is { } refusal ? new(Outcome.Failed, refusal) : new(Outcome.Ok);
+            context.Trace = default;
+            result = new StepResult(Outcome.Ok);
+            if (step.Kind is StepKind.Sweep)
+                space.Backlog.Sweep.Continue(context);
+            else if (rows.Take(step, context) is { } refusal)
+                result = new StepResult(Outcome.Failed, refusal);
             calls.End();
             events.Announce();
         }
@@ -118,6 +129,8 @@ internal sealed class BacklogOperations(
             var failure = Applied.Failure(e, context.Index);
             var isBlamedMessage = e is BlamedException && step.Kind is StepKind.Deliver;
             result = new StepResult(isBlamedMessage ? StepResult.Blamed : failure.Outcome, failure.Error);
+            if (e is NotNowException { ChannelFloor: { } floor })
+                result = new StepResult(StepResult.Stale, floor.ToString(CultureInfo.InvariantCulture));
             if (result.Outcome is Outcome.Failed)
                 rows.OnRefused(step, result.Reason, context);
         }

@@ -149,6 +149,7 @@ internal sealed class RestoreOperations(
         context.ContinueFrom(finalRevision ?? restore.Revision);
         events.StartAfter(context.Index);       // the restored changes were published in another cluster
         (machine as ILossAware)?.OnRestored(context);
+        space.Backlog?.Sweep.Restart();
         if (!restore.IsOfFile && space.LibraryLevel >= GroupLevel.Backups)
             (machine as IBackupAware)?.OnClusterRestored(context);
     }

@@ -39,13 +39,10 @@ internal abstract partial class Replica
         var (answers, reads) = (new List<Reply>(), new List<Request>());
         for (var i = 0; i < m.Items.Count; i++)
         {
-            var before = _log.Last.Index;
             if (m.Items[i].Kind is RequestKind.Read)
                 reads.Add(m.Items[i]);
             else if (Answer(m, m.Items[i]) is { } reply)
                 answers.Add(reply);
-            else if (m.Traces.Count > 0 && _log.Last.Index > before)
-                _traces.Ordered(_log.Last.Index, ContextAt(m.Traces, i));
         }
 
         if (reads.Count > 0 && ReadByLease(reads) is { } read)
@@ -55,12 +52,14 @@ internal abstract partial class Replica
         SendReplies(m.ReplyTo, m.Number, answers.ConvertAll(Aged));
     }
 
-    private static ActivityContext ContextAt(IReadOnlyList<Traced> traces, long at)
+    private static ActivityContext TraceOf(Requests m, in Request request)
     {
-        foreach (var trace in traces)
+        for (var i = 0; i < m.Traces.Count; i++)
         {
-            if (trace.At == at)
-                return trace.Context;
+            var (at, context) = m.Traces[i];
+            var isInMessage = at >= 0 && at < m.Items.Count;
+            if (isInMessage && m.Items[(int)at].Kind == request.Kind && m.Items[(int)at].Sequence == request.Sequence)
+                return context;
         }
 
         return default;
@@ -145,9 +144,12 @@ internal abstract partial class Replica
         var draft = request.Kind is RequestKind.Register
             ? new EntryDraft(EntryKind.Register, default, 0, 0, default, default)
             : new EntryDraft(request.Kind is RequestKind.Operation ? EntryKind.Operation : EntryKind.Command, m.Session, request.Sequence, m.Lowest, request.Token, request.Payload);
-        draft = draft with { WallTime = wallTime };
+        var trace = TraceOf(m, request);
+        var storesTrace = wallTime > 0 && _applier.Level >= GroupLevel.StoredTraces && _applier.Backlog!.Rows.MayHaveEffects;
+        draft = draft with { WallTime = wallTime, Trace = storesTrace ? new StoredTrace(trace) : default };
         var entry = _lookAhead?.Append(Epoch, _logTime.Now, draft) ?? _log.Append(Epoch, _logTime.Now, draft);
         Await(new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now), isOrderedHere: true);
+        _traces.Ordered(entry.Index, trace);
         PumpSoon();
         _backupHold.OnOrdered(request, Epoch);
     }

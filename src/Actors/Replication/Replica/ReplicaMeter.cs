@@ -46,8 +46,8 @@ internal sealed class ReplicaMeter
             "The index at which a follower's results were found to differ from this replica's; 0 while they agree");
         Meter.CreateObservableGauge("actors.queue.entries", () => Each(r => Interlocked.Read(ref r._pendingEntries)), "{entry}", "Writes at the primary that wait for their commit");
         Meter.CreateObservableGauge("actors.queue.size", () => Each(r => Interlocked.Read(ref r._pendingBytes)), "By", "Bytes of the writes at the primary that wait for their commit");
-        Meter.CreateObservableGauge("actors.backlog.items", BacklogItems, "{item}", "Messages and timers at the leader, by their list");
-        Meter.CreateObservableGauge("actors.backlog.age", BacklogAges, "s", "How long the oldest message or overdue timer has waited");
+        Meter.CreateObservableGauge("actors.backlog.items", BacklogItems, "{item}", "The backlog at the leader, by its lists");
+        Meter.CreateObservableGauge("actors.backlog.age", BacklogAges, "s", "How long the oldest overdue item has waited");
         Meter.CreateObservableGauge("actors.member.lag", Lags, "{entry}", "Entries of the primary's log that a member does not have on disk yet");
         Meter.CreateObservableGauge("actors.tokens.usage", () => Living.Keys.Select(r => new Measurement<double>(r._tokenUsage, r._tags)), null, "The share of max-token-bytes, or of max-tokens, that idempotency tokens take");
         Meter.CreateObservableGauge("actors.lease.held", () => Living.Keys.Where(r => r._lease >= 0).Select(r => new Measurement<long>(r._lease, r._tags)), null, "1 where a replica may answer reads by its lease, 0 where a read would wait for a round; only in groups with leases");
@@ -128,8 +128,12 @@ internal sealed class ReplicaMeter
 
     private static IEnumerable<Measurement<long>> BacklogItems() =>
         from replica in Living.Keys
-        from list in replica.Backlog is var (messages, timers, paused, parked, _)
-            ? [("messages", messages), ("timers", timers), ("paused", paused), ("parked", parked)]
+        from list in replica.Backlog is var (messages, timers, paused, parked, _) and var all
+            ?
+            [
+                ("messages", messages), ("timers", timers), ("paused", paused), ("parked", parked),
+                ("effects", all.Effects), ("failing-effects", all.FailingEffects),
+            ]
             : Array.Empty<(string Name, long Count)>()
         select new Measurement<long>(list.Count, replica._tags.Append(new("list", list.Name)));
 

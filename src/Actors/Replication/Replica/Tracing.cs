@@ -26,6 +26,8 @@ internal static class Tracing
     private const int ContextBytes = TraceIdBytes + SpanIdBytes + 1;
     private static readonly ActivitySource Source = new(SourceName);
 
+    public static bool HasListeners => Source.HasListeners();
+
     /// <summary>True when the context belongs to a recorded trace.</summary>
     public static bool IsRecorded(in ActivityContext context) => context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && context.TraceId != default;
 
@@ -45,6 +47,15 @@ internal static class Tracing
             return null;
         var around = Activity.Current;
         return Started(Source.StartActivity(name, kind, parent), around)?.SetTag("actors.group", group.Value).SetTag("actors.node", node.Value).SetTag("actors.index", index);
+    }
+
+    /// <summary>Starts the span of a message, timer or effect. Null when its request was not recorded, or no listener is here.</summary>
+    public static Activity? StartOfBacklog(string name, in StoredTrace trace, GroupId group)
+    {
+        if (trace.IsEmpty)
+            return null;
+        var around = Activity.Current;
+        return Started(Source.StartActivity(name, ActivityKind.Consumer, trace.Context), around)?.SetTag("actors.group", group.Name.Value);
     }
 
     /// <summary>Ends a span. The current span of the thread stays as it is.</summary>

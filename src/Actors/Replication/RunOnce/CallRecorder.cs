@@ -37,6 +37,10 @@ internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
 
     public ReadOnlySpan<byte> ShardKey => _outer.State.ShardKey;
 
+    public bool IsOfShardKey => _outer.State.IsOfShardKey;
+
+    internal override StoredTrace Trace => _outer.Trace;
+
     internal override long WallTime => _outer.WallTime;
 
     internal override long WaitingMessages => _outer.WaitingMessages;

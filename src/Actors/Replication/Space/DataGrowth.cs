@@ -35,7 +35,8 @@ internal sealed class DataGrowth(IStateMachine machine)
         for (var steps = new ByteReader(operation.Content); steps.Remaining > 0;)
         {
             var kind = BacklogStep.Read(ref steps).Kind;
-            if (kind is StepKind.Deliver or StepKind.Return || (kind is StepKind.Fire && !_timersDelete))
+            var callsApplication = kind is StepKind.Deliver or StepKind.Return or StepKind.Claim or StepKind.Complete;
+            if (callsApplication || (kind is StepKind.Fire && !_timersDelete))
                 return true;
         }
 

@@ -495,6 +495,7 @@ internal sealed class Applier
     private Applied Run(in LogEntry entry)
     {
         _wallTime = entry.WallTime;
+        _context.Trace = _wallTime > 0 ? entry.Trace : default;
         _reply.Truncate(0);
         _published.Clear();
         _space.Begin();
@@ -626,11 +627,17 @@ internal sealed class Applier
 
         internal override long WaitingMessages => applier.Backlog!.CountOf(BacklogList.Messages);
 
+        internal override StoredTrace Trace { get; set; }
+
+        internal override BacklogIndex? Backlog => applier.Backlog;
+
         internal override UInt128 UniqueId => applier.Hash ^ XxHash128.HashToUInt128(Encoding.UTF8.GetBytes(applier.Group.Value), Index);
 
         internal override void ContinueFrom(long revision) => applier._revisionsAhead = Math.Max(applier._revisionsAhead, revision - applier.Position.Index);
 
         internal override void KeepToken(KeptToken token) => applier._tokens.Keep(token, applier.Timestamp, applier.Position.Index);
+
+        internal override void ForgetTokens(byte[] prefix, bool isMoving = false) => applier._tokens.Forget(prefix, isMoving);
 
         public override void Publish(byte[] key, byte[] payload) => applier._published.Add(new GroupEvent(Index, key, payload));
     }

@@ -10,6 +10,7 @@ internal enum CallKind
     Return,
     Timer,
     BacklogStep,
+    EffectResult,
 }
 
 /// <summary>Names one call of a state machine for an operator.</summary>
@@ -28,6 +29,7 @@ internal readonly record struct CallInfo(CallKind Kind, long Index)
         CallKind.Message => $"a message at index {Index}",
         CallKind.Return => $"a returned message at index {Index}",
         CallKind.Timer => $"a timer at index {Index}",
+        CallKind.EffectResult => $"the result of an effect at index {Index}",
         _ => $"a step of the backlog at index {Index}",
     };
 }

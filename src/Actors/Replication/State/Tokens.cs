@@ -76,13 +76,18 @@ internal sealed class Tokens(StateSpace space)
     {
         // Keys are compared as unsigned bytes, so a negative deadline would come last.
         var expired = space.ScanFull([StateSpace.TokenAgeSpace], AgeKey(Math.Max(deadline, 0), 0)).Take(2).ToList();
-        foreach (var (age, token) in expired)
-        {
-            Count--;
-            Bytes -= BytesOf(token.Length, space.GetFull(Key(token))!.Length);
-            space.Set(age, null);
-            space.Set(Key(token), null);
-        }
+        expired.ForEach(Remove);
+    }
+
+    /// <inheritdoc cref="ApplyContext.ForgetTokens"/>
+    public void Forget(byte[] prefix, bool isMoving)
+    {
+        var first = Key(prefix);
+        var count = space.ScanFull(first, [StateSpace.TokenSpace + 1]).TakeWhile(row => row.Key.AsSpan().StartsWith(first)).Count();
+        if (count > 0 && isMoving)
+            throw new Backlog.NotNowException("the shard key is being handed to another shard: try again when that has ended");
+        var ages = space.ScanFull([StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]);
+        ages.Where(age => age.Value.AsSpan().StartsWith(prefix)).Take(count).ToList().ForEach(Remove);
     }
 
     /// <summary>Replaces the replies of some tokens by <see cref="IQuotesData.WithoutData"/>.</summary>
@@ -131,6 +136,15 @@ internal sealed class Tokens(StateSpace space)
         writer.Int64(Count);
         writer.Int64(Bytes);
         return writer.ToArray();
+    }
+
+    private void Remove(KeyValuePair<byte[], byte[]> age)
+    {
+        var token = age.Value;
+        Count--;
+        Bytes -= BytesOf(token.Length, space.GetFull(Key(token))!.Length);
+        space.Set(age.Key, null);
+        space.Set(Key(token), null);
     }
 
     // A token takes two keys: one letter and the token, with the record as value, and 17 bytes and the token again.

@@ -10,39 +10,59 @@ namespace Actors.Typed.Messaging;
 /// <param name="Follows">The number that the target must have taken before; 0 for none.</param>
 internal readonly record struct Letter(UInt128 Channel, long Number, long Follows, ReadOnlyMemory<byte> Command)
 {
+    /// <summary>See <see cref="Messaging.Channel.Stamp"/>.</summary>
+    public long Stamp { get; init; }
+
+    /// <summary>See <see cref="Messaging.Channel.Settled"/>.</summary>
+    public long Settled { get; init; }
+
+    public StoredTrace Trace { get; init; }
+
     public static Letter Decode(ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        return new(r.UInt128(), r.Int64(), r.Int64(), r.Block());
+        var letter = new Letter(r.UInt128(), r.Int64(), r.Int64(), r.Block());
+        return r.Remaining == 0 ? letter : letter with { Stamp = r.Int64(), Settled = r.Int64(), Trace = StoredTrace.Read(ref r) };
     }
 
     public byte[] Encode()
     {
-        var w = new ByteWriter(36 + Command.Length);
+        var w = new ByteWriter(80 + Command.Length);
         w.UInt128(Channel);
         w.Int64(Number);
         w.Int64(Follows);
         w.Block(Command.Span);
+        if (Stamp == 0 && Settled == 0 && Trace.IsEmpty)
+            return w.ToArray();
+        w.Int64(Stamp);
+        w.Int64(Settled);
+        Trace.Write(w);
         return w.ToArray();
     }
 
     /// <summary>Stores the number. False for a copy of a message that was taken before.</summary>
-    public bool TryTake(IStateSpace state)
+    public bool TryTake(ApplyContext context)
     {
-        var key = RowKeys.Received(Channel);
-        var last = state.Get(key) is { } value ? BitConverter.ToInt64(value) : 0;
-        if (Number <= last)
+        var received = Received.In(context.State, Channel);
+        if (Number <= received.Last)
             return false;
-        if (Follows > last)
+        if (Follows > received.Last)
             throw new NotNowException("an earlier message of the same sender is missing");
-        state.Put(key, BitConverter.GetBytes(Number));
+        if (received.Last == 0 && context.Backlog?.ChannelFloor is { } floor && Math.Max(Number, Stamp) <= floor)
+            throw new NotNowException("the message may belong to a closed channel") { ChannelFloor = floor };
+        if (received.FirstRefusal > 0 && received.FirstRefusal <= Settled)
+            received = received.WithoutRefusals(Settled, context.State);
+        (received with { Last = Number }).SaveTo(context.State);
         return true;
     }
 
-    public void Refuse(string reason, IStateSpace state)
+    public void Refuse(string reason, ApplyContext context)
     {
-        TryTake(state);
+        TryTake(context);
+        var state = context.State;
         state.Put(RowKeys.Refusal(Channel, Number), Encoding.UTF8.GetBytes(reason));
+        if (state.LibraryLevel >= GroupLevel.ClosingChannels && Received.In(state, Channel) is { FirstRefusal: 0 } received)
+            (received with { FirstRefusal = Number }).SaveTo(state);
     }
 
     public string? RefusalIn(IStateReader state) =>

@@ -1,10 +1,11 @@
 using System.Buffers.Binary;
 using System.Text;
+using Actors.Replication;
 using Actors.Wire;
 
 namespace Actors.Typed.Messaging;
 
-/// <summary>The rows that messages and timers add to a typed state machine. The numbers are stored, so they stay.</summary>
+/// <summary>The rows that messages, timers and effects add to a typed state machine. The numbers are stored, so they stay.</summary>
 internal enum RowKind : byte
 {
     Other = 0,
@@ -18,10 +19,16 @@ internal enum RowKind : byte
     /// <summary>At the target: why it has refused one message.</summary>
     Refusal = 3,
 
-    /// <summary>This and the next kinds have a <see cref="WaitingRow"/> as their value.</summary>
+    /// <summary>This and the next three kinds have a <see cref="WaitingRow"/> as their value.</summary>
     Message = 4,
     Timer = 5,
     PausedEffects = 6,
+
+    /// <summary>The <see cref="Typed.EffectHead"/>.</summary>
+    EffectHead = 7,
+
+    /// <summary>The <see cref="Typed.EffectNote"/> of one effect.</summary>
+    EffectNote = 8,
 }
 
 /// <summary>The keys of each <see cref="RowKind"/>. They begin like no key of a collection.</summary>
@@ -31,8 +38,18 @@ internal static class RowKeys
 
     public static byte[] PausedEffects => Of(RowKind.PausedEffects, []);
 
+    public static byte[] EffectHead => Of(RowKind.EffectHead, []);
+
+    public static byte[] EffectNote(long position) => Of(RowKind.EffectNote, Cells.BytesOf(position));
+
+    /// <summary>The range of all keys of a kind.</summary>
+    public static (byte[] From, byte[] To) All(RowKind kind) => (Of(kind, []), Of(kind + 1, []));
+
+    public static IEnumerable<KeyValuePair<byte[], byte[]>> Scan(IStateReader state, RowKind kind) =>
+        state.Scan(All(kind).From, All(kind).To);
+
     public static RowKind KindOf(ReadOnlySpan<byte> key) =>
-        key is [(byte)CellKind.Effects, byte.MaxValue, <= (byte)RowKind.PausedEffects and var kind, ..] ? (RowKind)kind : RowKind.Other;
+        key is [(byte)CellKind.Effects, byte.MaxValue, <= (byte)RowKind.EffectNote and var kind, ..] ? (RowKind)kind : RowKind.Other;
 
     public static byte[] Timer(string name) => Of(RowKind.Timer, Encoding.UTF8.GetBytes(name));
 

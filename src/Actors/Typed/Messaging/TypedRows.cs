@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Actors.Replication;
 using Actors.Replication.Backlog;
@@ -7,23 +8,60 @@ using Actors.Replication.Operations;
 namespace Actors.Typed.Messaging;
 
 /// <summary>The backlog of a typed state machine.</summary>
-/// <param name="apply">Applies a message or timer.</param>
+/// <param name="apply">Applies a message, a timer, or the result of an effect.</param>
 /// <param name="onReturned">Null for a state machine that only receives messages.</param>
-internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, StepKind> apply, Action<ReturnedMessage>? onReturned)
-    : IBacklogRows
+/// <param name="emits">True for a state machine with effects.</param>
+internal sealed class TypedRows(
+    MachineCall call, Action<ReadOnlySpan<byte>, StepKind> apply, Action<ReturnedMessage>? onReturned, bool emits) : IBacklogRows
 {
     private readonly EffectOutbox _effects = new(call);
 
     public bool MayHaveEffects => true;
 
-    public bool NeedsWallTime(ReadOnlySpan<byte> command) => onReturned is not null;
+    public bool MayLackMarks => HasBacklog;
 
-    public bool MayHaveMark(ReadOnlySpan<byte> key) => RowKeys.KindOf(key) >= RowKind.Message;
+    private bool HasBacklog => emits || onReturned is not null;
 
-    public BacklogMark? MarkOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => WaitingRow.MarkOf(value);
+    private EffectSteps EffectSteps => field ??= new EffectSteps(call, _effects, result => apply(result, StepKind.Complete));
 
-    public Envelope? EnvelopeOf(byte[] key, IStateReader state) =>
-        WaitingRow.In(state, key) is { List: BacklogList.Messages } row ? Outbox.EnvelopeOf(key, row, state) : null;
+    public bool NeedsWallTime(ReadOnlySpan<byte> command) => HasBacklog;
+
+    public bool MayHaveMark(ReadOnlySpan<byte> key) =>
+        RowKeys.KindOf(key) is RowKind.Channel or (>= RowKind.Message and <= RowKind.EffectHead);
+
+    public BacklogMark? MarkOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        RowKeys.KindOf(key) is RowKind.Channel ? Channel.MarkOf(value) : WaitingRow.MarkOf(value);
+
+    public Envelope? EnvelopeOf(byte[] key, IStateReader state)
+    {
+        if (RowKeys.KindOf(key) is RowKind.Channel)
+            return Outbox.ClosingOf(key, state);
+        return WaitingRow.In(state, key) is { List: BacklogList.Messages } row ? Outbox.EnvelopeOf(key, row, state) : null;
+    }
+
+    public EffectOffer? EffectOf(byte[] key, IStateReader state)
+    {
+        call.Begin(state, null);
+        return EffectSteps.Offer();
+    }
+
+    public StoredTrace TraceOf(byte[] key, IStateReader state) => WaitingRow.In(state, key)?.Trace ?? default;
+
+    public string? TargetOf(byte[] key, IStateReader state) =>
+        RowKeys.KindOf(key) is RowKind.Message && WaitingRow.In(state, key) is { Refusal: null } ? RowKeys.TargetOf(key).Target : null;
+
+    public byte[] IdentityOf(byte[] key, IStateReader state)
+    {
+        call.Begin(state, null);
+        return RowKeys.KindOf(key) is RowKind.EffectHead ? BitConverter.GetBytes(_effects.FirstNumber) : [];
+    }
+
+    public byte[]? Sweep(byte[] from, ref int budget, ApplyContext context)
+    {
+        call.Begin(context.State, context, isOfClient: false);
+        _effects.Adopt();
+        return Outbox.Sweep(from, ref budget, context);
+    }
 
     public void Pause(byte[] key, byte[] value, RestorePlan? plan, ApplyContext context)
     {
@@ -32,6 +70,8 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
             Outbox.Renew(key, value, context);
         else if (kind is RowKind.Message or RowKind.Timer && WaitingRow.Decode(value) is { List: not BacklogList.Parked } row)
             Move(key, row, BacklogList.Paused, context);
+        else if (kind is RowKind.EffectHead)
+            context.State.Delete(key);      // it returns when the paused effects run
         else if (_effects.IsCount(key) && context.State.LibraryLevel >= GroupLevel.Backlogs)
             context.State.Put(RowKeys.PausedEffects, new WaitingRow(BacklogList.Paused, 0, value).Encode());
     }
@@ -40,15 +80,23 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
     {
         call.Begin(context.State, context, isOfClient: false);
         if (step.Kind is StepKind.Deliver)
+            return Deliver(Letter.Decode(step.Content), context);
+        if (step.Kind > StepKind.Drop && context.State.LibraryLevel < GroupLevel.ClosingChannels)
+            return null;
+        switch (step.Kind, RowKeys.KindOf(step.Key))
         {
-            var letter = Letter.Decode(step.Content);
-            if (!letter.TryTake(context.State))
-                return letter.RefusalIn(context.State);
-            call.Run((long)letter.Channel ^ letter.Number, letter.Command.Span, command => apply(command, StepKind.Deliver));
-        }
-        else if (MayHaveMark(step.Key) && WaitingRow.In(context.State, step.Key) is { } row)
-        {
-            Take(step, row, context);
+            case (StepKind.Forget, _):
+                Received.Forget(ChannelEnd.Decode(step.Content), context);
+                return "the channel is forgotten";
+            case (StepKind.Close, RowKind.Channel):
+                Outbox.Close(step.Key, ChannelEnd.Decode(step.Content), context.State);
+                break;
+            case (_, RowKind.EffectHead):
+                return EffectSteps.Take(step);
+            case (_, RowKind.Message or RowKind.Timer or RowKind.PausedEffects) when WaitingRow.In(context.State, step.Key) is { } row:
+                context.Trace = row.Trace.Next();
+                Take(step, row, context);
+                break;
         }
 
         return null;
@@ -58,22 +106,33 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
     {
         if (step.Kind is StepKind.Deliver)
         {
-            Letter.Decode(step.Content).Refuse(reason, context.State);
+            Letter.Decode(step.Content).Refuse(reason, context);
+            return;
+        }
+
+        if (step.Kind is StepKind.Complete)
+        {
+            EffectSteps.ParkResult(step, reason);
             return;
         }
 
         var row = WaitingRow.In(context.State, step.Key)!;
-        if (step.Kind is StepKind.Return)
+        if (step.Kind is StepKind.Return or StepKind.Recall)
         {
-            Outbox.Settle(step.Key, row, context.State);        // later messages do not wait for a parked return
+            Outbox.Settle(step.Key, row, context);        // later messages do not wait for a parked return
             row = row with { Refusal = ReasonOf(step) };
         }
 
         Move(step.Key, row, BacklogList.Parked, context, reason);
     }
 
-    public string Describe(byte[] key, byte[] value)
+    public string Describe(byte[] key, byte[] value, IStateReader state)
     {
+        if (RowKeys.KindOf(key) is RowKind.Channel)
+            return $"closing channel to {RowKeys.TargetOf(key).Target}";
+        call.Begin(state, null);
+        if (RowKeys.KindOf(key) is RowKind.EffectHead)
+            return EffectSteps.Describe(EffectHead.Decode(value));
         var row = WaitingRow.Decode(value);
         var subject = RowKeys.KindOf(key) switch
         {
@@ -87,10 +146,21 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
         return row.Trouble.Length > 0 ? $"{subject}: {row.Trouble}" : subject;
     }
 
-    private static string ReasonOf(BacklogStep step) => Encoding.UTF8.GetString(step.Content.Span);
+    private static string ReasonOf(BacklogStep step) =>
+        step.Kind is StepKind.Recall ? "an operator has returned the message" : Encoding.UTF8.GetString(step.Content.Span);
 
     private static void Move(byte[] key, WaitingRow row, BacklogList list, ApplyContext context, string trouble = "") =>
         context.State.Put(key, (row with { List = list, Trouble = trouble }).Encode());
+
+    private string? Deliver(Letter letter, ApplyContext context)
+    {
+        if (!letter.TryTake(context))
+            return letter.RefusalIn(context.State);
+        if (context.State.LibraryLevel >= GroupLevel.StoredTraces)
+            context.Trace = letter.Trace.Next();
+        call.Run((long)letter.Channel ^ letter.Number, letter.Command.Span, command => apply(command, StepKind.Deliver));
+        return null;
+    }
 
     // A step that fits no case is a late copy.
     private void Take(BacklogStep step, WaitingRow row, ApplyContext context)
@@ -103,11 +173,16 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
                 call.Run(CallGuard.Hash(key, row.Time), row.Command.Span, command => apply(command, StepKind.Fire));
                 break;
             case (StepKind.Confirm, _, BacklogList.Messages) or (StepKind.Drop, RowKind.Message, _):
-                Outbox.Settle(key, row, context.State);
+                Outbox.Settle(key, row, context);
+                break;
+            case (StepKind.Restamp, _, BacklogList.Messages):
+                Outbox.Restamp(key, row, long.Parse(step.Content.Span, CultureInfo.InvariantCulture), context.State);
                 break;
             case (StepKind.Return, _, BacklogList.Messages):
+            case (StepKind.Recall, RowKind.Message, _) when row.Refusal is null:
             case (StepKind.Run, _, _) when row.Refusal is not null:
-                Outbox.Settle(key, row, context.State);
+                if (!Outbox.Settle(key, row, context))
+                    break;
                 var returned = new ReturnedMessage(RowKeys.TargetOf(key), row.Refusal ?? ReasonOf(step), row.Command, call.Codec);
                 call.Run(CallGuard.Hash(key, row.Time), row.Command.Span, _ => onReturned!(returned));
                 break;
@@ -121,6 +196,8 @@ internal sealed class TypedRows(MachineCall call, Action<ReadOnlySpan<byte>, Ste
                 context.State.Delete(key);
                 if (step.Kind is StepKind.Drop && kind is RowKind.PausedEffects)
                     _effects.Drop(EffectOutbox.CountIn(row.Command.Span));
+                if (kind is RowKind.PausedEffects)
+                    _effects.Announce(BacklogList.Effects);
                 break;
         }
     }

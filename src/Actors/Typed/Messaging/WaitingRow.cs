@@ -18,8 +18,10 @@ internal sealed record WaitingRow(BacklogList List, long Time, ReadOnlyMemory<by
     /// <summary>For a parked return: the reason of the target.</summary>
     public string? Refusal { get; init; }
 
+    public StoredTrace Trace { get; init; }
+
     public static BacklogMark? MarkOf(ReadOnlySpan<byte> value) =>
-        value is [<= (byte)BacklogList.Parked and var list, .. { Length: >= sizeof(long) } rest]
+        value is [< (byte)InnerLists.Channels and var list, .. { Length: >= sizeof(long) } rest]
             ? new BacklogMark((BacklogList)list, BitConverter.ToInt64(rest))
             : null;
 
@@ -33,6 +35,7 @@ internal sealed record WaitingRow(BacklogList List, long Time, ReadOnlyMemory<by
             Previous = r.Int64(),
             Trouble = r.Text(),
             Refusal = r.Bool() ? r.Text() : null,
+            Trace = StoredTrace.Read(ref r),
         };
     }
 
@@ -47,6 +50,7 @@ internal sealed record WaitingRow(BacklogList List, long Time, ReadOnlyMemory<by
         w.Bool(Refusal is not null);
         if (Refusal is not null)
             w.Text(Refusal);
+        Trace.Write(w);
         return w.ToArray();
     }
 }

@@ -1,0 +1,147 @@
+using Actors.Clustering;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Backlog;
+using Actors.Sharding;
+using Actors.Typed;
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.DependencyInjection;
+using Akka.Event;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Hosting;
+
+/// <summary>Handlers of effects, in an application that is assembled with Akka.Hosting.</summary>
+public static class EffectHosting
+{
+    /// <summary>At an orderly stop, the calls that run get so long to end. Akka allows a phase 5 s.</summary>
+    private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
+
+    /// <summary>Lets a handler carry out the effects of a group or keyspace. Call it on every node that has a disk.</summary>
+    /// <typeparam name="THandler">
+    /// An <see cref="IEffectHandler{TEffect}"/> or <see cref="IEffectHandler{TEffect, TCommand}"/>. Each call has its own scope of the
+    /// services. The handler comes from that scope, or is made for the call if it is not registered.
+    /// </typeparam>
+    /// <param name="builder">The builder, after <c>WithReplication</c>.</param>
+    /// <param name="name">The name of the group, keyspace or projection.</param>
+    /// <param name="settings">Null for the defaults.</param>
+    /// <exception cref="ConfigurationException">A setting is not valid. A wrong name or type fails the start.</exception>
+    public static AkkaConfigurationBuilder WithEffectHandler<THandler>(
+        this AkkaConfigurationBuilder builder, string name, EffectSettings? settings = null) where THandler : class
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(name);
+        settings ??= new EffectSettings();
+        return settings.Flaw is { } flaw
+            ? throw Wrong(name, flaw)
+            : builder.WithActors((system, _) => Start(system, typeof(THandler), name, settings));
+    }
+
+    private static ConfigurationException Wrong(string name, string flaw) => new($"the effect handler for '{name}': {flaw}");
+
+    private static void Start(ActorSystem system, Type handler, string name, EffectSettings settings)
+    {
+        var node = IHostedNode.Of(system).Node;
+        if (node.Clients is not null)
+            throw Wrong(name, "a client node holds no effects: add the handler to the nodes with a disk");
+        var machine = MachineOf(system, node, name) ?? throw Wrong(name, "there is no such group or keyspace: check the name");
+        if (machine is not IEmitsEffects { Contract: ({ } effect, var command, var codec) })
+            throw Wrong(name, $"{machine.GetType().Name} emits no effects: give its base class the type of the effects as a third one");
+        var types = (Type[])[typeof(IEffectHandler<,>).MakeGenericType(effect, command), typeof(IEffectHandler<>).MakeGenericType(effect)];
+        if (!Array.Exists(types, handler.IsAssignableTo))
+        {
+            var wanted = $"IEffectHandler<{effect.Name}> or IEffectHandler<{effect.Name}, {command.Name}>";
+            throw Wrong(name, $"{handler.Name} must implement {wanted}");
+        }
+
+        var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        if (services.GetService<IServiceProviderIsService>() is { } known && !known.IsService(handler))
+            RequireServices(handler, known, name);
+        var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec)!;
+        var worker = node.AddEffectHandler(name, settings, calls.HandleAsync, Logging.GetLogger(system, handler))
+            ?? throw Wrong(name, "it appears twice: keep one");
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, $"effects-{name}", async () =>
+        {
+            await worker.StopAsync(DrainLimit).ConfigureAwait(false);
+            return Done.Instance;
+        });
+    }
+
+    private static object? MachineOf(ActorSystem system, ClusterNode node, string name)
+    {
+        if (FeatureGroup.AllOf(system).Find(group => group.Name == name) is { } feature)
+            return feature.Create(system);
+        if (node.Replication.FindKeyspace(name) is Keyspace { Settings: { } keyspace })
+            return keyspace.StateMachine();
+        return Name.IsValid(name) ? node.SettingsOf(new GroupId(name))?.StateMachine() : null;
+    }
+
+    // Otherwise a forgotten service would show only at the first effect.
+    private static void RequireServices(Type handler, IServiceProviderIsService known, string name)
+    {
+        if (handler.GetConstructors() is not [var constructor])
+            return;
+        var missing = constructor.GetParameters().FirstOrDefault(parameter =>
+            !parameter.HasDefaultValue && !parameter.IsDefined(typeof(FromKeyedServicesAttribute), inherit: true)
+            && !known.IsService(parameter.ParameterType));
+        if (missing is not null)
+            throw Wrong(name, $"{handler.Name} needs a {missing.ParameterType.Name}: add one to the services");
+    }
+
+    private interface ICalls
+    {
+        Task<byte[]> HandleAsync(EffectOffer offer, CancellationToken cancellation);
+    }
+
+    private sealed class Calls<TEffect, TCommand>(Type type, IServiceScopeFactory scopes, IValueCodec codec) : ICalls
+    {
+        // The application's code may block or throw, also in a callback of its token. So none of it runs on the worker's thread.
+        public async Task<byte[]> HandleAsync(EffectOffer offer, CancellationToken cancellation)
+        {
+            var own = new CancellationTokenSource();
+            using var link = cancellation.Register(() => _ = own.CancelAsync());
+            return await Task.Run(() => CallAsync(offer, own.Token), CancellationToken.None).ConfigureAwait(false);
+        }
+
+        private static async Task DisposeAsync(object? made)
+        {
+            if (made is IAsyncDisposable disposable)
+                await disposable.DisposeAsync().ConfigureAwait(false);
+            else
+                (made as IDisposable)?.Dispose();
+        }
+
+        private async Task<byte[]> CallAsync(EffectOffer offer, CancellationToken cancellation)
+        {
+            var effect = new Effect<TEffect>(codec.Decode<TEffect>(offer.Value), new Guid(BitConverter.GetBytes(offer.Id)))
+            {
+                Key = offer.Key,
+                ShardKey = offer.ShardKey,
+                Attempt = offer.Attempts + 1,
+            };
+            var scope = scopes.CreateAsyncScope();
+            await using var scoped = scope.ConfigureAwait(false);
+            var registered = scope.ServiceProvider.GetService(type);
+            var handler = registered ?? ActivatorUtilities.CreateInstance(scope.ServiceProvider, type);
+            try
+            {
+                if (handler is IEffectHandler<TEffect, TCommand> answering)
+                {
+                    var result = await answering.HandleAsync(effect, cancellation).ConfigureAwait(false);
+                    return result is null ? [] : codec.Encode(result);
+                }
+
+                await ((IEffectHandler<TEffect>)handler).HandleAsync(effect, cancellation).ConfigureAwait(false);
+                return [];
+            }
+            finally
+            {
+                await DisposeAsync(registered is null ? handler : null).ConfigureAwait(false);
+            }
+        }
+    }
+}

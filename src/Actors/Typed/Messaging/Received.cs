@@ -1,0 +1,60 @@
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Typed.Messaging;
+
+/// <summary>The target's side of a channel.</summary>
+/// <param name="Last">The number of the last message that it has taken; 0 for an unknown channel.</param>
+/// <param name="FirstRefusal">The number of the oldest stored refusal; 0 for none. It spares most messages a scan.</param>
+internal readonly record struct Received(UInt128 Channel, long Last, long FirstRefusal)
+{
+    public static Received In(IStateReader state, UInt128 channel)
+    {
+        var r = new ByteReader(state.Get(RowKeys.Received(channel)) ?? []);
+        return new(channel, r.Remaining > 0 ? r.Int64() : 0, r.Remaining > 0 ? r.Int64() : 0);
+    }
+
+    /// <summary>Forgets what the sender has settled. The floor then holds each late copy back.</summary>
+    public static void Forget(ChannelEnd end, ApplyContext context)
+    {
+        context.Backlog!.RaiseChannelFloor(end.Stamp);
+        var received = In(context.State, end.Channel).WithoutRefusals(end.Settled, context.State);
+        if (received.Last > end.Settled)
+            received.SaveTo(context.State);
+        else
+            context.State.Delete(RowKeys.Received(end.Channel));
+    }
+
+    public Received WithoutRefusals(long upTo, IStateSpace state)
+    {
+        var keys = state.Scan(RowKeys.Refusal(Channel, 0), RowKeys.Refusal(Channel, long.MaxValue)).Select(row => row.Key).ToList();
+        keys.FindAll(key => RowKeys.NumberOf(key) <= upTo).ForEach(state.Delete);
+        return this with { FirstRefusal = keys.Select(RowKeys.NumberOf).FirstOrDefault(number => number > upTo) };
+    }
+
+    public void SaveTo(IStateSpace state) => state.Put(
+        RowKeys.Received(Channel),
+        FirstRefusal == 0 ? BitConverter.GetBytes(Last) : [.. BitConverter.GetBytes(Last), .. BitConverter.GetBytes(FirstRefusal)]);
+}
+
+/// <summary>A sender's word that it has committed the settlement of all messages of a channel so far.</summary>
+/// <param name="Stamp">No copy of these messages has a higher number or stamp.</param>
+internal readonly record struct ChannelEnd(UInt128 Channel, long Settled, long Stamp)
+{
+    public static ChannelEnd Of(Channel channel) => new(channel.Id, channel.Settled, Math.Max(channel.Sent, channel.Stamp));
+
+    public static ChannelEnd Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var r = new ByteReader(bytes);
+        return new(r.UInt128(), r.Int64(), r.Int64());
+    }
+
+    public byte[] Encode()
+    {
+        var w = new ByteWriter(32);
+        w.UInt128(Channel);
+        w.Int64(Settled);
+        w.Int64(Stamp);
+        return w.ToArray();
+    }
+}

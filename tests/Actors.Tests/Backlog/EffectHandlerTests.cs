@@ -1,0 +1,283 @@
+using Actors.Clustering;
+using Actors.Membership;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Tests.ClusteringTests;
+using Actors.Typed;
+
+namespace Actors.Tests.BacklogTests;
+
+public sealed class EffectHandlerTests : EffectStory
+{
+    [Theory]
+    [InlineData("ann")]
+    [InlineData("near")]
+    [InlineData("chain")]
+    public void Effects_keep_their_order_and_their_results_are_applied(string diary)
+    {
+        BeginWithHandlers();
+        Do(diary, "call order-1 2 note a");
+        Do(diary, "call order-2 0 note b");
+        Do(diary, "emit c");
+
+        Assert.Equal("a b", Notes(diary, after: 3));
+        Assert.Equal("2 note a, 0 note b, c", Called);
+        Assert.Equal(["order-1", "order-2", null], Calls.Select(call => call.Offer.Key));
+        Assert.Equal(3, Calls.DistinctBy(call => call.Offer.Id).Count());
+        Assert.Null(Leader(Cluster.GroupOf(diary is "ann" ? "diaries" : diary, diary).Value).Backlog);
+    }
+
+    [Fact]
+    public void Shard_keys_run_side_by_side_up_to_the_limit_of_a_node()
+    {
+        Handler = new() { MaxConcurrency = 5 };
+        BeginWithHandlers();
+        Lead("diaries.s1", "n1");
+        Lead("diaries.s2", "n1");
+        for (var key = 0; key < 23; key++)
+            Do($"k{key}", "emit 10");
+
+        Cluster.Wait(55);
+
+        Assert.Equal(23, Calls.Count);
+        Assert.Equal(5, Calls.Max(call => Calls.Count(other => RunsAtStartOf(call, other))));
+
+        static bool RunsAtStartOf(Call call, Call other) => other.Node == call.Node && (call.At - other.At).TotalSeconds is >= 0 and < 10;
+    }
+
+    [Fact]
+    public void A_failing_effect_pauses_ever_longer_and_blocks_only_its_own_key()
+    {
+        Failing.Add("bad");
+        BeginWithHandlers();
+        Do("ann", "call order-1 bad");
+        Do("ann", "emit later");
+        Do("bob", "emit other");
+        Cluster.Wait(40);
+
+        var attempts = Calls.FindAll(call => call.Text is "bad");
+        Assert.Equal([1, 2, 4, 8, 16], attempts.Zip(attempts.Skip(1), (a, b) => Math.Round((b.At - a.At).TotalSeconds)));
+        Assert.Single(attempts.DistinctBy(call => call.Offer.Id));
+        Assert.Equal(["other"], Calls.Except(attempts).Select(call => call.Text));
+        Assert.True(Leader(Cluster.GroupOf("diaries", "ann").Value).Backlog is { Effects: 1, FailingEffects: 1 });
+        var item = Assert.Single(Cluster.Await(Admin.ListBacklogAsync("diaries", BacklogList.Effects)));
+        Assert.Equal(
+            "'ann': effect 'order-1' has failed, attempts 6, 1 behind it, error: IOException: the card is declined, payload '\"bad\"'",
+            item.Text);
+
+        Assert.Equal(1, Cluster.Await(Admin.RunBacklogAsync("diaries", BacklogList.Effects)));
+        Cluster.Wait(1);
+        Assert.Equal(7, Calls.Count(call => call.Text is "bad"));
+        Failing.Add("later");
+        Assert.Equal(1, Cluster.Await(Admin.DropBacklogAsync("diaries", BacklogList.Effects, item.Id)));
+        Cluster.Wait(0.5);
+        Assert.Equal("later", Calls[^1].Text);
+        Assert.Equal(0, Cluster.Await(Admin.DropBacklogAsync("diaries", BacklogList.Effects, item.Id)));
+    }
+
+    [Fact]
+    public void Effects_without_a_handler_show_in_the_backlog_and_can_be_dropped()
+    {
+        Handler = null;
+        BeginWithHandlers();
+        Do("ann", "times 3 emit a");
+        Cluster.Wait(30);
+
+        Assert.Equal(
+            ["'ann': effect waits for a handler, attempts 0, 2 behind it, payload '\"a\"'"], Items("diaries", BacklogList.Effects));
+        Assert.True(Leader(Cluster.GroupOf("diaries", "ann").Value).Backlog is { Effects: 1, Age.TotalSeconds: > 29 and < 35 });
+        Assert.Equal(1, Cluster.Await(Admin.DropBacklogAsync("diaries", BacklogList.Effects)));
+        Assert.Empty(Items("diaries", BacklogList.Effects));
+    }
+
+    [Fact]
+    public void A_call_of_minutes_continues_through_a_new_leader_and_two_splits()
+    {
+        BeginWithHandlers();
+        string[] diaries = [.. Enumerable.Range(0, 12).Select(i => $"k{i}")];
+        Lead("diaries.s1", "n1");
+        Assert.All(diaries, diary => Do(diary, "call order 180 note paid"));
+        Cluster.Wait(20);
+
+        Lead("diaries.s1", Leader("diaries.s1").Members.First(node => node.Value is not "n1").Value);
+        foreach (var shard in (string[])["diaries.s1", "diaries.s2"])
+            Cluster.Await(Admin.SplitAsync(new GroupId(shard)));
+        Cluster.Wait(180);
+
+        Assert.Contains(diaries, diary => Cluster.GroupOf("diaries", diary).Value is "diaries.s3" or "diaries.s4");
+        Assert.All(diaries, diary => Assert.Equal("paid", Notes(diary, after: 0)));
+        Assert.Equal(diaries.Length, Calls.Count);
+        Assert.All(Calls, call => Assert.Null(call.CancelledAt));
+    }
+
+    [Fact]
+    public void A_call_that_is_cut_off_is_cancelled_before_another_node_begins_it_and_its_result_counts_once()
+    {
+        BeginWithHandlers();
+        Lead("near", "n2");
+        Do("near", "call order 30 note paid");
+        Cluster.Wait(1);
+
+        var cut = Cluster.Simulation.Network.Isolate(new NodeId("n2"));
+        Cluster.Wait(25);
+        cut.End();
+
+        Assert.Equal("paid", Notes("near", after: 60));
+        Assert.True(Calls is [{ Node: "n2" }, { Node: not "n2", Offer.Attempts: 1 }], string.Join('\n', Calls));
+        Assert.True(Calls[0].CancelledAt < Calls[1].At);
+        Assert.Equal(Calls[0].Offer.Id, Calls[1].Offer.Id);
+    }
+
+    [Fact]
+    public void A_call_is_cancelled_at_its_time_limit_and_its_late_result_is_ignored()
+    {
+        Handler = new() { CallTimeout = TimeSpan.FromSeconds(20) };
+        BeginWithHandlers();
+        Do("near", "call order 25 note late");
+
+        Assert.Equal("", Notes("near", after: 30));
+        Assert.Equal(2, Calls.Count);
+        Assert.Equal(TimeSpan.FromSeconds(20), Calls[0].CancelledAt - Calls[0].At);
+        Assert.Contains(
+            "runs, attempts 2, 0 behind it, error: TimeoutException: the call took over 20 s", Items("near", BacklogList.Effects)[0]);
+    }
+
+    [Fact]
+    public void A_refused_result_is_parked_and_its_effect_is_not_repeated()
+    {
+        BeginWithHandlers();
+        Do("ann", "close");
+        Do("ann", "call order 0 note paid");
+        Do("ann", "emit next");
+        Cluster.Wait(5);
+        Assert.Matches("^'ann': timer 'result of effect .*: closed$", Assert.Single(Items("diaries", BacklogList.Parked)));
+
+        Do("ann", "open");
+        Cluster.Await(Admin.RunBacklogAsync("diaries", BacklogList.Parked));
+
+        Assert.Equal(("paid", "0 note paid, next"), (Notes("ann"), Called));
+    }
+
+    [Fact]
+    public void A_result_above_the_level_waits_for_the_upgrade_without_a_second_call()
+    {
+        BeginWithHandlers();
+        Do("near", "call order 0 note new");
+        Cluster.Wait(60);
+
+        Assert.Contains("its result waits: the state machine does not know the command", Items("near", BacklogList.Effects)[0]);
+        Assert.Single(Calls);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_restored_effect_keeps_its_id_and_a_new_one_gets_another(bool isWhole)
+    {
+        BeginWithHandlers();
+        Do("ann", "call order-1 60 note first");
+        Cluster.Await(BackUp());
+        Do("ann", "call order-2 0 note second");
+        Assert.Equal("first second", Notes("ann", after: 70));
+
+        BeginWithHandlers();
+        Cluster.Await(Restore(isWhole ? null : OnlyDiaries));
+        Do("ann", "call order-2 0 note second");
+        if (!isWhole)
+        {
+            Assert.Equal("", Notes("ann", after: 90));
+            Cluster.Await(Admin.RunBacklogAsync("diaries", BacklogList.Paused));
+        }
+
+        Assert.Equal("first second", Notes("ann", after: 90));
+        Assert.Equal(["order-1", "order-2", "order-1", "order-2"], Calls.Select(call => call.Offer.Key));
+        Assert.Equal(Calls[0].Offer.Id, Calls[2].Offer.Id);
+        Assert.Equal(3, Calls.DistinctBy(call => call.Offer.Id).Count());
+    }
+
+    [Fact]
+    public void After_an_upgrade_the_old_effects_of_a_group_run_and_those_of_a_keyspace_wait_for_the_operator()
+    {
+        var level = GroupLevel.Backups;
+        BeginWithHandlers(Diaries() with { Parts = parts => AtLevel(level, Diaries()).Parts(parts) });
+        Assert.Equal(Outcome.Overloaded, Assert.Throws<OperationFailedException>(() => Do("ann", "call order a")).Outcome);
+        for (var key = 0; key < 500; key++)
+            Do($"k{key}", "emit old");
+        Do("near", "emit group");
+        Cluster.Wait(5);
+        Assert.Empty(Calls);
+        Assert.Empty(Items("diaries", BacklogList.Effects));
+
+        level = GroupLevel.Newest;
+        RestartAll();
+        Do("k0", "emit new");
+        Cluster.Wait(5);
+        Assert.Equal("group", Called);
+        var paused = Cluster.Await(Admin.ListBacklogAsync("diaries", BacklogList.Paused, limit: 1_000));
+        Assert.Equal(500, paused.Count);
+
+        var first = paused.Single(item => item.Text is "'k0': 1 effects from before the upgrade");
+        Cluster.Await(Admin.DropBacklogAsync("diaries", BacklogList.Paused, first.Id));
+        Assert.Equal(499, Cluster.Await(Admin.RunBacklogAsync("diaries", BacklogList.Paused)));
+        Cluster.Wait(5);
+        Assert.Equal([("group", 1), ("new", 1), ("old", 499)], Calls.CountBy(call => call.Text).Select(each => (each.Key, each.Value)));
+        Assert.Equal(Calls.Count, Calls.DistinctBy(call => call.Offer.Id).Count());
+    }
+
+    [Fact]
+    public void An_actor_and_a_handler_never_get_the_same_effect_unless_an_operator_says_so()
+    {
+        Handler = null;
+        BeginWithHandlers();
+        List<string> ofActor = [];
+        var actor = new EffectRunner(GroupOf("near"), Cluster["n1"].Node.Time, TimeSpan.FromSeconds(2), effect =>
+        {
+            ofActor.Add(JsonCodec.Default.Decode<string>(effect.Value.Span));
+            return Task.FromResult(ofActor[^1] is not "stuck");
+        });
+        _ = actor.RunAsync();
+        Do("near", "emit stuck");
+        Cluster.Wait(1);
+
+        Handler = new();
+        Cluster.Members.ToList().ForEach(AddHandler);
+        Cluster.Wait(30);
+        Assert.Empty(Calls);
+        var item = Assert.Single(Cluster.Await(Admin.ListBacklogAsync("near", BacklogList.Effects)));
+        Assert.StartsWith("effect belongs to a ReplicatedActor", item.Text);
+        Cluster.Await(Admin.DropBacklogAsync("near", BacklogList.Effects, item.Id));
+
+        Failing.Add("e50");
+        for (var i = 0; i <= 50; i++)
+        {
+            Do("near", $"emit e{i}");
+            Cluster.Simulation.After(TimeSpan.Zero, actor.Wake);
+        }
+
+        Cluster.Wait(30);
+        Cluster.Simulation.After(TimeSpan.Zero, actor.Stop);
+        Assert.Empty(ofActor.Intersect(Calls.Select(call => call.Text)));
+        Assert.Equal(52, ofActor.Union(Calls.Select(call => call.Text)).Count());
+        Assert.NotEmpty(Calls);
+    }
+
+    [Fact]
+    public void An_operator_gives_the_effect_of_an_actor_that_is_gone_to_the_handler()
+    {
+        Handler = null;
+        BeginWithHandlers();
+        Do("near", "emit stuck");
+        Cluster.Await(GroupOf("near").SubmitAsync(EffectOutbox.ClaimCommand(new EffectAttempt(1, 0))));
+        Handler = new();
+        RestartAll();
+        Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects));
+        Cluster.Wait(30);
+        Assert.Empty(Calls);
+
+        var item = Assert.Single(Cluster.Await(Admin.ListBacklogAsync("near", BacklogList.Effects)));
+        Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects, item.Id));
+        Cluster.Wait(1);
+
+        Assert.Equal("stuck", Called);
+    }
+}

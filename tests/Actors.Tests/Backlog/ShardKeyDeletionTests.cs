@@ -1,0 +1,83 @@
+using System.Text;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Storage;
+using Actors.Tests.ClusteringTests;
+using Actors.Typed;
+
+namespace Actors.Tests.BacklogTests;
+
+public sealed class ShardKeyDeletionTests : EffectStory
+{
+    private const string Erika = "erika@example.test";
+
+    [Fact]
+    public void A_deleted_key_still_sends_and_pays_and_then_neither_the_state_nor_a_backup_has_it()
+    {
+        BeginWithHandlers();
+        Do("bob", "close");
+        Do("ann", $"send {Erika} note hello");
+        Do(Erika, "after 20 note timer", token: "order-17");
+        Do(Erika, "emit done");
+        Do("ann", "note kept", token: "order-17");
+        StopFar();
+        Do(Erika, "tell far note sent");
+        Do(Erika, "tell far fail look");
+        Do(Erika, "call order 5 note result");
+        Do(Erika, "call order 0 note result");
+
+        Assert.Equal(new ShardKeyDeletion(Messages: 2, Effects: 2, Channels: 1), Delete());
+        Cluster["n4"].Start();
+
+        Assert.Equal("sent", Notes("far", after: 30));
+        Assert.Equal("done, 5 note result, 0 note result", Called);
+        Assert.Empty(RowsWith(Erika));
+        var stored = Cluster.Members.SelectMany(member => member.Machine.Disk.Scan(Table.State, [], null));
+        Assert.DoesNotContain(stored, row => Has(row.Key) || Has(row.Value));
+        Assert.True(Delete().IsComplete);
+        Assert.Equal("kept", Do("ann", "note kept", token: "order-17"));
+
+        static bool Has(byte[] bytes) => bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(Erika)) >= 0;
+    }
+
+    [Fact]
+    public void A_key_that_is_used_again_gets_the_results_of_its_new_effects_only()
+    {
+        BeginWithHandlers();
+        Do(Erika, "fill 100000");
+        Do(Erika, "call order 5 note old");
+        Delete();
+        Do(Erika, "call order 0 note fresh");
+
+        Assert.Equal("fresh", Notes(Erika, after: 10));
+    }
+
+    [Fact]
+    public void A_parked_return_goes_with_its_key()
+    {
+        BeginWithHandlers();
+        Do("bob", "close");
+        Do(Erika, "close");
+        Do(Erika, "send bob note a");
+        Cluster.Wait(5);
+        Assert.Single(Items("diaries", BacklogList.Parked));
+
+        Delete();
+        Cluster.Wait(1);
+
+        Assert.Empty(RowsWith(Erika));
+    }
+
+    [Fact]
+    public void Before_the_upgrade_of_all_nodes_a_deletion_is_refused()
+    {
+        Begin(AtLevel(GroupLevel.Backups, Diaries()));
+
+        Assert.EndsWith(
+            "the shard key was not deleted: all nodes must have been up with this version",
+            Assert.Throws<OperationFailedException>(Delete).Message);
+    }
+
+    private ShardKeyDeletion Delete() =>
+        Cluster.Await(new TypedKeyspace<string, string>(Cluster["n1"].Node.Replication.Keyspace("diaries")).DeleteAsync(Erika));
+}

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Actors.Hosting.Http;
+using Actors.Replication;
 
 namespace Actors.Node.Commands;
 
@@ -29,12 +30,24 @@ internal static class BacklogCommand
         List<string[]> rows = [["list", "id", "sent or due", "item"]];
         foreach (var list in BacklogEndpoints.Lists)
         {
-            var items = (await context.ReadAsync($"{context.Path}/backlog?list={list}&limit={limit}")).As<BacklogDocument>().Items;
+            var items = await ReadAsync(context, list, limit);
             rows.AddRange(items.Select(string[] (item) => [list, item.Id, $"{item.Time:u}", item.Text.ReplaceLineEndings(" ")]));
         }
 
         context.Terminal.Print(TextTable.Lines(rows));
         return ExitCode.Ok;
+    }
+
+    private static async Task<IReadOnlyList<BacklogItem>> ReadAsync(ClientContext context, string list, int limit)
+    {
+        try
+        {
+            return (await context.ReadAsync($"{context.Path}/backlog?list={list}&limit={limit}")).As<BacklogDocument>().Items;
+        }
+        catch (CommandException e) when (list is "effects" && e.ExitCode is ExitCode.Usage)
+        {
+            return [];      // a node of an earlier release lacks this list
+        }
     }
 
     private static async Task WarnAsync(ClientContext context, string query)

@@ -141,7 +141,7 @@ public abstract class ApplyContext
     /// <summary>Tells the watchers of <paramref name="key"/> about a change. Its number is <see cref="Index"/>, so a command can publish at most one event for each key.</summary>
     public abstract void Publish(byte[] key, byte[] payload);
 
-    /// <summary>The entry's <see cref="Replication.Backlog.GroupTime.Stamp"/>; 0 when it has none. Unlike log time, it may go back.</summary>
+    /// <summary>The entry's <see cref="Replication.Backlog.GroupTime.Stamp"/>, or 0. Unlike log time, it may go back.</summary>
     internal virtual long WallTime => 0;
 
     /// <summary>Null while every replica runs the application.</summary>

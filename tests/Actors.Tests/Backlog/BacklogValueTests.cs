@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
@@ -17,6 +18,21 @@ public sealed class BacklogValueTests
             var entry = LogEntry.FromFrame(LogEntry.Create(new LogPosition(new Epoch(1), 1), 0, 0, draft).Frame);
             return entry.Kind is EntryKind.Command && entry.WallTime == time && entry.Follows(0)
                 && entry.Token.Span.SequenceEqual(token) && entry.Payload.Span.SequenceEqual(data);
+        });
+
+    [Fact]
+    public void An_entry_and_a_letter_keep_their_trace_apart_from_their_other_fields() =>
+        Gen.Select(Gen.Long[1, long.MaxValue], Gen.Bool, Gen.Byte.Array, Gen.Byte.Array).Sample((number, hasTime, data, record) =>
+        {
+            var trace = new StoredTrace(ActivityContext.Parse($"00-{number:x32}-{number:x16}-01", null), (byte)number);
+            var draft = new EntryDraft(EntryKind.Command, default, 1, 1, default, data) { Record = record, Trace = trace };
+            draft = draft with { WallTime = hasTime ? number : 0 };
+            var entry = LogEntry.FromFrame(LogEntry.Create(new LogPosition(new Epoch(1), 1), 0, 0, draft).Frame);
+            var letter = Letter.Decode(new Letter(1, 2, 3, data) { Stamp = number, Trace = entry.Trace }.Encode());
+
+            Assert.Equal((EntryKind.Command, draft.WallTime), (entry.Kind, entry.WallTime));
+            Assert.Equal([data, record, data], [entry.Payload.ToArray(), entry.Record.ToArray(), letter.Command.ToArray()]);
+            Assert.Equal((trace.Context.TraceId, trace.Hops, number), (letter.Trace.Context.TraceId, letter.Trace.Hops, letter.Stamp));
         });
 
     [Fact]

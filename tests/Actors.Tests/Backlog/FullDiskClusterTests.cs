@@ -4,10 +4,11 @@ using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
+using Actors.Typed;
 
 namespace Actors.Tests.BacklogTests;
 
-public sealed class FullDiskClusterTests : DiaryStory
+public sealed class FullDiskClusterTests : EffectStory
 {
     [Theory]
     [InlineData("ann")]
@@ -25,6 +26,21 @@ public sealed class FullDiskClusterTests : DiaryStory
 
         LeaveFree(10, "n1", "n2", "n3", "n4");
         Assert.Equal("a", Notes(diary, after: 3));
+    }
+
+    [Fact]
+    public void A_result_waits_for_space_without_a_second_call_and_a_shard_key_can_be_deleted_meanwhile()
+    {
+        BeginWithHandlers();
+        Do("bob", "note gone");
+        Do("ann", "call order 5 note a");
+        LeaveFree(0.9, "n1", "n2", "n3", "n4");
+
+        Assert.Equal("", Notes("ann", after: 60));
+        Cluster.Await(new TypedKeyspace<string, string>(Cluster["n1"].Node.Replication.Keyspace("diaries")).DeleteAsync("bob"));
+
+        LeaveFree(10, "n1", "n2", "n3", "n4");
+        Assert.Equal(("a", "", "5 note a"), (Notes("ann", after: 3), Notes("bob"), Called));
     }
 
     [Fact]

@@ -15,9 +15,12 @@ internal sealed class BacklogSweep(StateSpace space, IBacklogRows rows)
     private readonly bool _isNeeded = rows.MayLackMarks;
     private bool _hasEnded;
 
-    public bool IsDue => _isNeeded && !_hasEnded && space.LibraryLevel >= GroupLevel.EffectHandlers;
+    public bool IsDue => _isNeeded && IsOpen;
 
-    public void Load() => _hasEnded = _isNeeded && space.GetFull(Key) is [Ended];
+    // The nodes of a roll-out may differ in their class, so only the leader looks at it.
+    private bool IsOpen => !_hasEnded && space.LibraryLevel >= GroupLevel.EffectHandlers;
+
+    public void Load() => _hasEnded = space.GetFull(Key) is [Ended];
 
     /// <summary>Called when rows have come from a backup or from another shard.</summary>
     public void Restart()
@@ -30,7 +33,7 @@ internal sealed class BacklogSweep(StateSpace space, IBacklogRows rows)
 
     public void Continue(ApplyContext context)
     {
-        if (!IsDue)
+        if (!IsOpen)
             return;
         var budget = PerStep;
         var next = rows.Sweep(space.GetFull(Key)?[1..] ?? [], ref budget, context);

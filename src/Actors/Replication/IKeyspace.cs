@@ -26,6 +26,20 @@ public interface IKeyspace
     /// <exception cref="ArgumentException">The key has fewer parts than the shard key.</exception>
     IReplicatedGroup Of(ReadOnlyMemory<byte> key);
 
+    /// <summary>A page of the shard keys that have stored data, in a keyspace with a state machine of its own.</summary>
+    /// <remarks>
+    /// A key that exists from the first page to the last comes exactly once, also while shards split, merge or move. The order is that of
+    /// the hashes, or with <see cref="Sharding.KeyspaceSettings.IsSorted"/> that of the keys.
+    /// </remarks>
+    /// <param name="from">The <see cref="ShardKeyPage.ContinueWith"/> of the page before; null for the first page.</param>
+    /// <param name="limit">The largest number of keys, from 1 to 1,000. Only the last page has fewer.</param>
+    /// <param name="cancellation">Ends the waiting.</param>
+    /// <exception cref="ArgumentException">The limit is out of range, or <paramref name="from"/> is not from a page.</exception>
+    /// <exception cref="Operations.OperationFailedException">A shard did not answer, or refused.</exception>
+    Task<ShardKeyPage> ListShardKeysAsync(
+        string? from = null, int limit = Paging.DefaultLimit, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ListShardKeysAsync)}");
+
     /// <summary>Hands the upper half of a shard's places to another group. Requests are answered meanwhile; those for these places wait a moment at the end.</summary>
     /// <param name="shard">One of <see cref="Shards"/>.</param>
     /// <param name="cancellation">Ends the waiting. The hand-over continues.</param>

@@ -62,6 +62,10 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         return new ShardKeyGroup(this, order.PlaceOf(shardKey), order.SpaceOf(shardKey));
     }
 
+    public Task<ShardKeyPage> ListShardKeysAsync(
+        string? from = null, int limit = Paging.DefaultLimit, CancellationToken cancellation = default) =>
+        ShardKeyScan.ListAsync(this, from, limit, cancellation);
+
     /// <summary>Why this node cannot serve the keyspace now; null when it can.</summary>
     public string? Trouble => _fault ?? (_routes is null ? $"{Name}: its shards are not known yet" : null);
 

@@ -72,6 +72,13 @@ internal sealed partial class ShardMachine(
                 _range.RequireServed(scan.From.Span, state);
                 Scan(scan, _range.OwnerIn(state).Served!, state, reply);
                 break;
+            case ShardRequest.ShardKeys when inner is KeyValueMachine:
+                throw new CommandRejectedException("the keyspace holds keys and values: scan IKeyspace.Keys for them");
+            case ShardRequest.ShardKeys:
+                var keys = ShardKeyScan.Decode(query);
+                _range.RequireServed(keys.From, state);
+                reply.Write(keys.Answer(state, order, _range.OwnerIn(state).Served!));
+                break;
             case ShardRequest.Middle:
                 reply.Write(_range.OwnerIn(state).Served is { } range ? DataMiddle.Find(range, order, (StateSpace)state) : null);
                 break;

@@ -19,6 +19,9 @@ internal static class ShardRequest
     /// <summary>A query for the place that divides the shard's latest writes. The answer is empty when no place does; see <see cref="WriteSample"/>.</summary>
     public const byte MiddleOfWrites = 131;
 
+    /// <summary>A query for the shard keys that have rows; see <see cref="ShardKeyScan"/>.</summary>
+    public const byte ShardKeys = 132;
+
     public static byte[] In(ReadOnlySpan<byte> space, ReadOnlySpan<byte> request)
     {
         var writer = new ByteWriter(1 + 4 + space.Length + request.Length);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Actors.Replication;
 using Actors.Wire;
 
@@ -96,7 +97,7 @@ internal sealed class Cells
     /// <summary>The number of items, or the value of a counter.</summary>
     public long Count
     {
-        get => _call.State.Get(_prefix) is { } bytes ? BinaryPrimitives.ReadInt64BigEndian(bytes) : 0;
+        get => _call.State.Get(_prefix) is { } bytes ? NumberIn(bytes) : 0;
         set
         {
             if (value == 0)
@@ -122,6 +123,11 @@ internal sealed class Cells
         return bytes;
     }
 
+    public static long NumberIn(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64BigEndian(bytes);
+
+    /// <summary>The name of the collection to which a stored key belongs.</summary>
+    public static string NameIn(byte[] stored) => new ByteReader(stored.AsMemory(1)).Text();
+
     public bool IsCount(byte[] key) => key.AsSpan().SequenceEqual(_prefix);
 
     public byte[]? Get(byte[] key) => _call.State.Get(Full(key));
@@ -130,8 +136,14 @@ internal sealed class Cells
     public byte[] EncodeKey<TKey>(TKey key)
     {
         _call.Checks.CheckKeys<TKey>(_name, this);
-        return Codec.Encode(key);
+        return EncodeKeyUnchecked(key);
     }
+
+    public byte[] EncodeKeyUnchecked<TKey>(TKey key) =>
+        typeof(TKey) == typeof(OrderedKey) ? ((OrderedKey)(object)key!).ToBytes() : Codec.Encode(key);
+
+    public TKey DecodeKey<TKey>(byte[] bytes) =>
+        typeof(TKey) == typeof(OrderedKey) ? (TKey)(object)OrderedKey.Parse(Encoding.UTF8.GetString(bytes)) : Codec.Decode<TKey>(bytes);
 
     public T DecodeValue<T>(ReadOnlySpan<byte> bytes) => _call.Checks.DecodeValue<T>(_name, bytes);
 
@@ -161,7 +173,11 @@ internal sealed class Cells
         Count = 0;
     }
 
-    public IEnumerable<(byte[] Key, byte[] Value)> All() => _call.State.Scan(Full([]), [.. _prefix, Item + 1]).Select(pair => (pair.Key[(_prefix.Length + 1)..], pair.Value));
+    public IEnumerable<(byte[] Key, byte[] Value)> All() => From([]);
+
+    /// <summary>The items from <paramref name="key"/> on. The store seeks to the first one.</summary>
+    public IEnumerable<(byte[] Key, byte[] Value)> From(byte[] key) =>
+        _call.State.Scan(Full(key), [.. _prefix, Item + 1]).Select(pair => (pair.Key[(_prefix.Length + 1)..], pair.Value));
 
     private byte[] Full(byte[] key) => [.. _prefix, Item, .. key];
 }

@@ -14,7 +14,7 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     public int Count => checked((int)_cells.Count);
 
     /// <inheritdoc/>
-    public IEnumerable<TKey> Keys => _cells.All().Select(item => _cells.Codec.Decode<TKey>(item.Key));
+    public IEnumerable<TKey> Keys => _cells.All().Select(item => _cells.DecodeKey<TKey>(item.Key));
 
     /// <inheritdoc/>
     public IEnumerable<TValue> Values => _cells.All().Select(item => _cells.DecodeValue<TValue>(item.Value));
@@ -47,13 +47,17 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     /// <summary>Removes all keys.</summary>
     public void Clear() => _cells.Clear();
 
+    /// <summary>The pairs from <paramref name="key"/> on, which need not exist. Earlier pairs are not read.</summary>
+    /// <remarks>For the order of numbers or times, use an <see cref="OrderedKey"/>.</remarks>
+    public IEnumerable<KeyValuePair<TKey, TValue>> From(TKey key) => _cells.From(_cells.EncodeKey(key)).Select(Decode);
+
     /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator()
-        => _cells.All()
-            .Select(item => KeyValuePair.Create(_cells.Codec.Decode<TKey>(item.Key), _cells.DecodeValue<TValue>(item.Value)))
-            .GetEnumerator();
+    public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator() => _cells.All().Select(Decode).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    private KeyValuePair<TKey, TValue> Decode((byte[] Key, byte[] Value) item) =>
+        new(_cells.DecodeKey<TKey>(item.Key), _cells.DecodeValue<TValue>(item.Value));
 }
 
 /// <summary>A set in the replicated state. Items are compared and ordered by their encoded bytes.</summary>
@@ -78,8 +82,11 @@ public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
     /// <summary>Removes all items.</summary>
     public void Clear() => _cells.Clear();
 
+    /// <summary>The items from <paramref name="item"/> on, which need not exist. Earlier items are not read.</summary>
+    public IEnumerable<T> From(T item) => _cells.From(_cells.EncodeKey(item)).Select(each => _cells.DecodeKey<T>(each.Key));
+
     /// <inheritdoc/>
-    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.Codec.Decode<T>(item.Key)).GetEnumerator();
+    public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.DecodeKey<T>(item.Key)).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
@@ -116,6 +123,14 @@ public sealed class StateList<T> : IReadOnlyList<T>
 
     /// <summary>Removes all items.</summary>
     public void Clear() => _cells.Clear();
+
+    /// <summary>The items from <paramref name="index"/> on; none when the list is shorter. Earlier items are not read.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The index is negative.</exception>
+    public IEnumerable<T> From(int index)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(index);
+        return _cells.From(Cells.BytesOf(index)).Select(item => _cells.DecodeValue<T>(item.Value));
+    }
 
     /// <inheritdoc/>
     public IEnumerator<T> GetEnumerator() => _cells.All().Select(item => _cells.DecodeValue<T>(item.Value)).GetEnumerator();

@@ -65,7 +65,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         Call.Begin(state, null);
-        reply.Write(query is [(byte)TypedRequest.Query, ..] ? QueryKind.Answer(this, query, Call.QueryCodec) : Answer(query));
+        if (query is [(byte)TypedRequest.Inspect, ..])
+            reply.Write(new InspectionReader(Call, ((IHasBacklog)this).Rows!).Answer(InspectionQuery.Decode(query)));
+        else
+            reply.Write(query is [(byte)TypedRequest.Query, ..] ? QueryKind.Answer(this, query, Call.QueryCodec) : Answer(query));
     }
 
     /// <summary>Applies a command. For reads, implement <see cref="IAnswers{TQuery, TAnswer}"/>.</summary>
@@ -185,4 +188,5 @@ internal enum TypedRequest : byte
     Project = 4,
     Query = 5,
     DeleteShardKey = 6,
+    Inspect = 7,
 }

@@ -35,15 +35,15 @@ internal sealed class StoredDataChecks(MachineCall call)
         var occasion = ++CollectionsMarshal.GetValueRefOrAddDefault(_occasions, (name, typeof(TKey)), out _);
         if (!long.IsPow2(occasion) || cells.Count == 0)
             return;
-        if (cells.All().FirstOrDefault().Key is { } stored && !EncodesAlike<TKey>(stored))
+        if (cells.All().FirstOrDefault().Key is { } stored && !EncodesAlike<TKey>(stored, cells))
             call.State.Calls?.Warn(DataWarning.ChangedKey(collection, typeof(TKey)));
     }
 
-    private bool EncodesAlike<TKey>(byte[] stored)
+    private static bool EncodesAlike<TKey>(byte[] stored, Cells cells)
     {
         try
         {
-            return call.Codec.Encode(call.Codec.Decode<TKey>(stored)).AsSpan().SequenceEqual(stored);
+            return cells.EncodeKeyUnchecked(cells.DecodeKey<TKey>(stored)).AsSpan().SequenceEqual(stored);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

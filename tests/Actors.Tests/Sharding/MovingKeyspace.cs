@@ -17,7 +17,8 @@ internal sealed class MovingKeyspace
     {
     }
 
-    public MovingKeyspace(PlaceOrder order, long noteBytes = ChangeNotes.MostBytes, bool isAtNewestLevel = false)
+    public MovingKeyspace(
+        PlaceOrder order, long noteBytes = ChangeNotes.MostBytes, bool isAtNewestLevel = false, Func<IStateMachine>? machine = null)
     {
         NodeId[] nodes = [new("n0"), new("n1"), new("n2")];
         var settings = new KeyspaceSettings
@@ -42,7 +43,8 @@ internal sealed class MovingKeyspace
 
         AppliedGroup NewShard(GroupId id)
         {
-            var shard = new AppliedGroup(new ShardMachine(new KeyValueMachine(), founded.FoundingRangeOf(id), order, noteBytes));
+            var inner = machine?.Invoke() ?? new KeyValueMachine();
+            var shard = new AppliedGroup(new ShardMachine(inner, founded.FoundingRangeOf(id), order, noteBytes));
             if (isAtNewestLevel)
                 shard.RaiseLevel(1);
             return shard;

@@ -59,6 +59,13 @@ internal sealed class LateKeyspace : IKeyspace
         ReadOnlyMemory<byte> prefix, string? after = null, CancellationToken cancellation = default) =>
         WatchAsync(() => Present, (keyspace, stop) => keyspace.WatchAsync(prefix, after, stop), cancellation);
 
+    public async Task<ShardKeyPage> ListShardKeysAsync(
+        string? from = null, int limit = Paging.DefaultLimit, CancellationToken cancellation = default)
+    {
+        var keyspace = await OpenedAsync(null, cancellation).ConfigureAwait(false);
+        return await keyspace.ListShardKeysAsync(from, limit, cancellation).ConfigureAwait(false);
+    }
+
     public async Task SplitAsync(GroupId shard, CancellationToken cancellation = default) =>
         await (await OpenedAsync(null, cancellation).ConfigureAwait(false)).SplitAsync(shard, cancellation).ConfigureAwait(false);
 

@@ -98,6 +98,7 @@ internal sealed class GroupCatalog : IGroupCatalog
             Authority = group.Authority,
             IsKeyValue = descriptor is { HasKeys: true },
             HasLeases = descriptor is { HasLeases: true },
+            IsTyped = Typed.StateInspector.CanInspect(descriptor?.MachineType),
         };
     }
 }

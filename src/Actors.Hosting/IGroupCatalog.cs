@@ -45,6 +45,9 @@ public sealed record CatalogGroup(GroupId Id, string Protocol, bool IsCreated, I
 
     /// <summary>True for a group with the state machine <c>leases</c>.</summary>
     internal bool HasLeases { get; init; }
+
+    /// <summary>True for a group with a typed state machine.</summary>
+    internal bool IsTyped { get; init; }
 }
 
 /// <summary>One keyspace of the cluster.</summary>

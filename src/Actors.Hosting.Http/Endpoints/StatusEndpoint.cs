@@ -104,6 +104,10 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? MachineLevel { get; init; }
 
+    /// <summary>True when the group or its keyspace has a typed state machine. Left out otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Typed { get; init; }
+
     /// <summary>About how many bytes a copy of the group's state takes, before compression.</summary>
     public long StateBytes { get; init; }
 
@@ -290,6 +294,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             Nodes = [.. (newest?.Nodes ?? []).Select(node => node.Value)],
             Keyspace = keyspace?.Name,
             KeyValue = known?.IsKeyValue ?? keyspace is not (null or Sharding.Keyspace { HasKeys: false }),
+            Typed = known?.IsTyped ?? StateEndpoints.IsTyped(keyspace),
             StateBytes = newest?.StateBytes ?? 0,
             EntriesPerSecond = Math.Round(newest?.EntriesPerSecond ?? 0, 1),
             Authority = mode?.Authority ?? GroupMode.Word(known?.Authority ?? ViewAuthority.Self),

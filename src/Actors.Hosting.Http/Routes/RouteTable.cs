@@ -18,6 +18,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
         .. Keys(Group, ""), .. Keys(Keyspace, "InKeyspace"), .. Groups(), .. Operations(), .. Shards(), .. Broadcasts(), .. Node(),
         .. JournalEndpoints.Routes(), .. ProjectionEndpoints.Routes(), .. NodesEndpoints.Routes(), .. BackupEndpoints.Routes(),
         .. BacklogEndpoints.Routes(Group, ""), .. BacklogEndpoints.Routes(Keyspace, "InKeyspace"),
+        .. StateEndpoints.Routes(Group, Keyspace),
         .. LeaseEndpoints.Routes(),
         .. features.SelectMany(feature => feature.Routes),
     ];

@@ -115,6 +115,7 @@ internal static class Cli
         ShardsCommand.Create(terminal),
         BalanceCommand.Create(terminal),
         BacklogCommand.Create(terminal),
+        StateCommand.Create(terminal),
         JournalCommand.Create(terminal),
         ProjectionsCommand.Create(terminal),
         BackupCommand.Create(terminal),

@@ -5,8 +5,15 @@ import { showDistributions } from "./distributions.js";
 import { showJournals } from "./journal.js";
 import { cluster } from "./model.js";
 import { showNodes, showWriter } from "./nodes.js";
+import { showTypedSpaces } from "./state.js";
 import { showTime } from "./time.js";
 
+/** @typedef {{ kind: string, name: string, hasKeys?: boolean, isTyped?: boolean }} Space */
+
+/**
+ * @param {Space[]} all
+ * @param {Space | undefined} chosen
+ */
 export function showDetails(all, chosen) {
   const stores = all.filter(space => space.hasKeys);
   const store = chosen?.hasKeys ? chosen : stores[0];
@@ -14,6 +21,7 @@ export function showDetails(all, chosen) {
   showNodes();
   showTime();
   showData(stores, store);
+  showTypedSpaces(all.filter(space => space.isTyped));
   showJournals(cluster.names);
   if (cluster.network)
     showDistributions();

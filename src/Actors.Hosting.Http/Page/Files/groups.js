@@ -12,8 +12,10 @@ export function spaces() {
   const control = cluster.network?.control;
   return [
     ...control ? [{ kind: "network", name: "delivery network" }] : [],
-    ...cluster.all.filter(group => !group.keyspace).map(group => ({ kind: "group", name: group.name, hasKeys: group.keyValue && group.name !== control })),
-    ...[...keyspaces].map(name => ({ kind: "keyspace", name, hasKeys: shardsOf(name)[0].keyValue })),
+    ...cluster.all.filter(group => !group.keyspace).map(group => ({
+      kind: "group", name: group.name, hasKeys: group.keyValue && group.name !== control, isTyped: group.typed,
+    })),
+    ...[...keyspaces].map(name => ({ kind: "keyspace", name, hasKeys: shardsOf(name)[0].keyValue, isTyped: shardsOf(name)[0].typed })),
     ...[...cluster.broadcast.keys()].filter(name => name !== control).map(name => ({ kind: "broadcast", name })),
   ];
 }

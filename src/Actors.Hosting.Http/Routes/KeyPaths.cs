@@ -16,6 +16,7 @@ internal sealed class KeyPaths : IStartupFilter
         app.Use(rest => context =>
         {
             RequestTarget.TakeKey(context, _prefixes);
+            RequestSpan.Redact(context, _prefixes);
             return rest(context);
         });
         next(app);

@@ -12,16 +12,19 @@ public class InvariantViolation : Exception
     {
     }
 
+    /// <summary>Within a call of a state machine, any other violation is the application's.</summary>
+    internal bool IsOfLibrary { get; private init; }
+
     internal static void Require([DoesNotReturnIf(false)] bool condition, string message)
     {
         if (!condition)
-            throw new InvariantViolation(message);
+            throw new InvariantViolation(message) { IsOfLibrary = true };
     }
 
     internal static void Require([DoesNotReturnIf(false)] bool condition, [InterpolatedStringHandlerArgument(nameof(condition))] ref TextIfBroken message)
     {
         if (!condition)
-            throw new InvariantViolation(message.ToStringAndClear());
+            throw new InvariantViolation(message.ToStringAndClear()) { IsOfLibrary = true };
     }
 }
 

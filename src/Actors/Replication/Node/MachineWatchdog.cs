@@ -55,6 +55,12 @@ internal sealed class MachineWatchdog
         return _hang;
     }
 
+    /// <summary>A line in place of the message of an application's violation, which may quote users' data. Otherwise null.</summary>
+    /// <remarks>Call it before <see cref="EndRun"/>.</remarks>
+    public string? PublicLineOf(Exception? failure) => failure is InvariantViolation { IsOfLibrary: false } && Calls.Running != 0
+        ? $"the state machine {Calls.Machine} has thrown {failure.GetType().Name} in {Calls.Call}: see the log of its node"
+        : null;
+
     /// <summary>Notes the end of a run.</summary>
     /// <param name="failure">The exception that the next run may meet again; otherwise null.</param>
     public void EndRun(Exception? failure)

@@ -361,6 +361,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             return;
         }
 
+        var publicLine = _watchdogs.GetValueOrDefault(group)?.PublicLineOf(failure);
         _watchdogs.GetValueOrDefault(group)?.EndRun(_groups[group].IsLossy ? null : failure);       // a lossy replica forgets its log
         if (failure is null && _elsewhere.Contains(group) && !_kept.ContainsKey(group))
         {
@@ -376,7 +377,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         OnReadsByLease(new ReadsByLease(group, false));
         if (failure is StoreFailedException or InvariantViolation)
         {
-            Retire(group, failure);
+            Retire(group, failure, publicLine);
             return;
         }
 
@@ -399,12 +400,13 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
         Timers.StartSingleTimer(group, new EndOfPause(group), pause);
     }
 
-    private void Retire(GroupId group, Exception failure)
+    /// <param name="publicLine">What health checks and the status say. Null for the message of the failure.</param>
+    private void Retire(GroupId group, Exception failure, string? publicLine = null)
     {
-        var fault = failure.Message;
+        var fault = publicLine ?? failure.Message;
         if (failure is StoreFailedException { IsDamage: true })
             _environment.Damage?.Add(fault, group);
-        _logger.Error("[{0}] replica out of service: {1}", group, fault);
+        _logger.Error("[{0}] replica out of service: {1}", group, failure.Message);
         NoteRole(group, ReplicaRole.OutOfService);
         if (_environment.Nodes is [var only])
             _hopeless[group] = new GroupReply(Outcome.Unavailable, default, 0, default, $"{only} is out of service: {fault}");

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Actors.Typed;
 
 namespace Actors.Persistence;
 
@@ -12,6 +13,7 @@ internal static class JournalKeys
     private const byte RunKind = (byte)'b', BlockKind = (byte)'w', BitmapKind = (byte)'m', BlocksFromKind = (byte)'x';
     private const byte SnapshotKind = (byte)'s';
     private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v', NoUploadKind = (byte)'n';
+    private const byte SubscriptionsKind = (byte)'a', KeptKind = (byte)'d', KeptSinceKind = (byte)'f', PartHoldersKind = (byte)'q';
 
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
@@ -30,6 +32,19 @@ internal static class JournalKeys
 
     /// <summary>No upload with a lower number is open.</summary>
     public static byte[] OldestUpload => [OldestUploadKind];
+
+    /// <summary>All <see cref="Persistence.Subscriptions"/>.</summary>
+    public static byte[] Subscriptions => [SubscriptionsKind];
+
+    /// <summary>One of the <see cref="KeptEvents"/> of a subscription.</summary>
+    public static byte[] Kept(long subscription, long place) => [.. WithNumber(KeptKind, subscription), .. Cells.BytesOf(place)];
+
+    /// <summary>The place of a kept event, by the time of its deletion.</summary>
+    public static byte[] KeptSince(long subscription, long time, long place) =>
+        [.. WithNumber(KeptSinceKind, subscription), .. Cells.BytesOf(time), .. Cells.BytesOf(place)];
+
+    /// <summary>How many kept events refer to the parts of an upload.</summary>
+    public static byte[] PartHolders(long upload) => WithNumber(PartHoldersKind, upload);
 
     /// <summary>The numbers of an id; see <see cref="IdRecord"/>.</summary>
     public static byte[] Id(ReadOnlySpan<byte> id) => [IdKind, .. id];

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Actors.Persistence.Failover;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Wire;
 
@@ -14,11 +15,11 @@ namespace Actors.Persistence;
 /// counted in <see cref="Removals"/>, parts that nothing refers to are removed early, and events can get <see cref="SkipMarks"/>.
 /// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
 /// At the fourth level, a group can hold the <see cref="Roster"/>.
-/// At the fifth level, only the events of busy ids and of long writes share rows.
+/// At the fifth level, only the events of busy ids and of long writes share rows, and <see cref="Subscriptions"/> keep deleted events.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
-internal sealed class JournalMachine : IStateMachine, ILossAware
+internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, IKeepsDeletedData
 {
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;
@@ -50,7 +51,13 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     public byte HighestLevel => FifthLevel;
 
     public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
-        (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.Motion);
+        (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.Motion
+            or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents);
+
+    /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
+    public bool IsData(byte[] key) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
+
+    public PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context) => new Subscriptions(context).Purge(cursor);
 
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
@@ -75,7 +82,15 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
             case JournalRequest.Mark: SkipMarks.Apply(ref reader, context, answer); break;
             case JournalRequest.Motion when context.State.Level >= FourthLevel: Roster.Apply(Motion.Read(ref reader), context); break;
-            case JournalRequest.Motion: throw new CommandRejectedException($"{request:D} is not a command of this version");
+            case JournalRequest.Subscribe when context.State.Level >= FifthLevel:
+                answer.Bool(new Subscriptions(context).Subscribe(ref reader));
+                break;
+            case JournalRequest.ExpireKeptEvents when context.State.Level >= FifthLevel:
+                answer.Int64(new Subscriptions(context).Expire());
+                break;
+            case JournalRequest.Motion or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents:
+            case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents:
+                throw new CommandRejectedException($"{request:D} is not a command of this version");
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
 
@@ -97,6 +112,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
                 break;
             case JournalRequest.ReadSnapshot: ReadSnapshot(ref reader, state, answer); break;
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
+            case JournalRequest.ReadSlice: ReadSlice(ref reader, state, answer); break;
+            case JournalRequest.HasKeptEvents: answer.Bool(Subscriptions.In(state).Exists(each => each.Count > 0)); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
             case JournalRequest.ReadGroups:
                 ReadLayout(state, answer);
@@ -122,6 +139,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
         if (context.State.Level >= FourthLevel)
             Roster.OnAcceptedLoss(context);
     }
+
+    public void OnRestored(ApplyContext context) => new Subscriptions(context, isRestored: true).Save();
 
     /// <summary>True when a page has no room for an item with <paramref name="next"/> bytes.</summary>
     public static bool IsFull(ByteWriter page, int next) => page.Length > 0 && page.Length + next > PageBytes;
@@ -167,8 +186,11 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             return false;
         record = record with { Deleted = Math.Max(record.Deleted, Math.Min(to, record.Highest)) };
         var (rows, blocksFrom) = (new EventRows(state, id), EventLists.BlocksFrom(state));
+        var subscriptions = new Subscriptions(context);
         for (var last = record.Removed + Math.Min(MaxSteps, record.Deleted - record.Removed); record.Removed < last;)
         {
+            if (subscriptions.HasCopiedEnough && record.Removed % EventRows.RunEvents == 0)
+                break;
             record = record with { Removed = record.Removed + 1 };
             if (rows.Get(record.Removed) is not { IsEmpty: false } bytes)
                 continue;
@@ -178,9 +200,10 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
             if (SkipMarks.IsSkipped(bytes))
                 SkipMarks.Count(state, id.Span, -1);
             EventLists.Remove(state, place, stored.Tags, isInBlock: place >= blocksFrom, removals);
-            Uploads.Remove(state, stored.Content);
+            subscriptions.OnDeleted(new ListedEvent(place, record.Removed, id), stored, bytes);
         }
 
+        subscriptions.Save();
         record.Save(state, id.Span);
         if (state.Level >= SecondLevel)
             removals.Save(state);
@@ -275,14 +298,32 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
     private static void ReadAll(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var (tag, after, to) = (reader.Block(), reader.Int64(), reader.Int64());
-        var (slice, others) = (reader.Remaining > 0 ? new IdSlice(reader.Byte(), reader.Byte()) : default, 0);
-        var last = JournalCounters.Of(state).Events;
+        var slice = reader.Remaining > 0 ? new IdSlice(reader.Byte(), reader.Byte()) : default;
+        ReadList(state, tag, (after, to), slice, null, answer);
+    }
+
+    /// <summary>As <see cref="ReadAll"/>, with the events that are kept for a subscriber. The answer also says if it misses any.</summary>
+    private static void ReadSlice(ref ByteReader reader, IStateReader state, ByteWriter answer)
+    {
+        var (subscriber, tag, after, to) = (Subscriber.Read(ref reader), reader.Block(), reader.Int64(), reader.Int64());
+        var subscription = Subscriptions.In(state).Find(each => each.Subscriber == subscriber);
+        answer.Bool(subscription?.LastGone > after);
+        ReadList(state, tag, (after, to), subscriber.Slice, subscription, answer);
+    }
+
+    private static void ReadList(
+        IStateReader state, ReadOnlyMemory<byte> tag, (long After, long To) places, IdSlice slice, Subscription? owner, ByteWriter answer)
+    {
+        var (after, to) = places;
+        var (last, others) = (JournalCounters.Of(state).Events, 0);
         to = Removals.EndOfPage(state, tag.Span, after, Math.Min(to, last));
         var (page, seen) = (new ByteWriter(), Math.Max(after, to));
         var runs = new Dictionary<byte[], EventRows>(BytesComparer.Instance);      // a page often has several events of one run
         var wasAlone = false;       // most events of a list are stored alike
-        foreach (var (place, number, id) in EventLists.Between(state, tag, after, to))
+        var live = EventLists.Between(state, tag, after, to);
+        foreach (var listed in owner is null ? live : KeptEvents.Merge(live, state, owner, after, to))
         {
+            var (place, number, id) = listed;
             if (!slice.Contains(id.Span))
             {
                 if (++others < MaxSteps)
@@ -293,7 +334,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware
 
             var key = id.ToArray();
             var rows = runs.GetValueOrDefault(key, new EventRows(state, id));
-            var stored = rows.Get(number, ref wasAlone);
+            var stored = listed.Stored.IsEmpty ? rows.Get(number, ref wasAlone) : listed.Stored;
             runs[key] = rows;
             if (SkipMarks.IsSkipped(stored))
                 continue;

@@ -31,6 +31,10 @@ internal enum JournalRequest : byte
     /// <summary>Changes the roster of fast failover. From the fourth level on.</summary>
     Motion = 11,
 
+    /// <summary>Begins or renews one of the <see cref="Subscriptions"/>. This and the next command need the fifth level.</summary>
+    Subscribe = 12,
+    ExpireKeptEvents = 13,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -40,4 +44,6 @@ internal enum JournalRequest : byte
     ReadGroups = 70,
     ListIds = 71,
     ListSnapshots = 72,
+    ReadSlice = 73,
+    HasKeptEvents = 74,
 }

@@ -102,16 +102,23 @@ internal sealed class PersistenceGroups : IExtension
     private JournalGroups JournalOf(string first, string plugin)
     {
         var patience = Settings.TimeoutOf(plugin);
-        var clients = Settings.NamesOf(first).Select(name => new JournalClient(GroupOf(name, first), TimeProvider.System, patience));
+        var keepsFor = Settings.KeepsDeletedEventsFor(plugin);
+        var groups = Settings.NamesOf(first).Select(name => GroupOf(name, first, keepsFor));
+        var clients = groups.Select(group => new JournalClient(group, TimeProvider.System, patience));
         return new JournalGroups([.. clients], Settings.NumberSettingOf(first));
     }
 
-    private IReplicatedGroup GroupOf(string name, string first)
+    private IReplicatedGroup GroupOf(string name, string first, TimeSpan keepsFor)
     {
         lock (_lock)
         {
             if (!_journals.TryGetValue(name, out var known))
+            {
                 _journals[name] = known = (Start<JournalMachine>(name, nameof(PersistenceHosting.WithReplicatedPersistence)), first);
+                var client = new JournalClient(known.Group, TimeProvider.System, NewsPatience);
+                KeptEventExpiry.Start(client, keepsFor, Jobs, TimeProvider.System);
+            }
+
             return known.First == first
                 ? known.Group
                 : throw new ConfigurationException(

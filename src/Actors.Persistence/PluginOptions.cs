@@ -25,6 +25,9 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
     /// <summary>How long a request may wait for its group. Default 30 s. Akka's own limits follow it.</summary>
     public TimeSpan? Timeout { get; set; }
 
+    /// <summary>How long a deleted event is kept for a projection that has not read it yet: 0 to 7 days. Default 1 hour.</summary>
+    public TimeSpan? KeepDeletedEvents { get; set; }
+
     /// <summary>The id of this journal's <see cref="ReplicatedReadJournal"/>.</summary>
     public string QueryPluginId => $"akka.persistence.query.journal.{Identifier}";
 
@@ -35,6 +38,7 @@ public sealed class ReplicatedJournalOptions(bool isDefaultPlugin = true, string
     protected override StringBuilder Build(StringBuilder sb)
     {
         sb.Set("group", Group?.ToHocon()).Set("groups", Groups?.ToHocon()).SetTimeout(PluginId, Timeout)
+            .Set("keep-deleted-events", KeepDeletedEvents)
             .Set("recovery-event-timeout", Timeout + TimeSpan.FromSeconds(30));
         return base.Build(sb)
             .Set($"{QueryPluginId}.class", $"\"{typeof(ReplicatedReadJournalProvider).FullName}, Actors.Persistence\"")

@@ -61,6 +61,24 @@ internal sealed class PluginSettings(Config config)
 
     public TimeSpan TimeoutOf(string id) => config.GetTimeSpan($"{id}.timeout", config.GetTimeSpan($"{Journals}{Default}.timeout"));
 
+    /// <summary>How long the journal of a plugin keeps a deleted event for a projection that has not read it.</summary>
+    /// <exception cref="ConfigurationException">The setting is no time, or out of range.</exception>
+    public TimeSpan KeepsDeletedEventsFor(string id)
+    {
+        const string Key = "keep-deleted-events";
+        var setting = config.HasPath($"{id}.{Key}") ? $"{id}.{Key}" : $"{DefaultJournal}.{Key}";
+        var refusal = new ConfigurationException($"{setting} = {config.GetString(setting)} is refused: write a time from 0 to 7 d");
+        try
+        {
+            var time = config.GetTimeSpan(setting, allowInfinite: false);
+            return time >= TimeSpan.Zero && time <= TimeSpan.FromDays(7) ? time : throw refusal;
+        }
+        catch (Exception e) when (e is FormatException or OverflowException)
+        {
+            throw refusal;
+        }
+    }
+
     /// <summary>The serializer that the application has chosen for a plugin; null when the bindings decide.</summary>
     /// <param name="id">The plugin's id.</param>
     /// <param name="withFallback">Its settings as Akka hands them over. Akka adds <c>json</c> to those of every plugin.</param>

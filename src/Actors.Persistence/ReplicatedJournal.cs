@@ -18,6 +18,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     private readonly PayloadCodec _codec;
     private readonly PendingChanges _pending = new();
     private readonly WriteReplies _replies = new(Context.Self);
+    private readonly Func<WriteMessages, Task> _write;
 
     /// <summary>For writes. Null unless the settings let a circuit breaker act before the journal's own time-out.</summary>
     private readonly CircuitBreaker? _breaker;
@@ -30,6 +31,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     {
         ArgumentNullException.ThrowIfNull(config);
         (_data, _codec) = PersistenceGroups.Of(Context.System).Open(Self, config);
+        _write = AdaptAndWriteAsync;
         var maxFailures = config.GetInt("circuit-breaker.max-failures");
         var callTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
         if (maxFailures < int.MaxValue || callTimeout < config.GetTimeSpan("timeout"))
@@ -76,7 +78,7 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
     {
         switch (message)
         {
-            case WriteMessages request: _ = _replies.SendAsync(request, AdaptAndWriteAsync(request)); return true;
+            case WriteMessages request: _ = _replies.SendAsync(request, PersistTrace.RunAsync(request, _write)); return true;
             case ReplayMessages request when _recoversDirectly: _ = RecoverAsync(request); return true;
             default: return base.AroundReceive(receive, message);
         }

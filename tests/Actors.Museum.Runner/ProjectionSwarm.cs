@@ -14,12 +14,19 @@ namespace Actors.Museum;
 /// <summary>
 /// Runs a projection into a state machine and one that handles events at least once, on three simulated nodes under faults. An operator
 /// pauses, resumes and rebuilds them. The number of an event says whether it has the tag, and whether it fails.
+/// The writers take snapshots and delete their events. In some runs these expire within moments, and a projection must say if it has
+/// missed any. In some runs an event fails only on one node, and its slice must try another one.
 /// In a third of the runs the state machine runs once, with random results. In another third it switches to that.
 /// </summary>
 /// <remarks>It is not in the test kit, because that package does not depend on Akka.Persistence.</remarks>
 internal sealed class ProjectionSwarm
 {
     private const string Once = "Each Event Counts Once";
+    private const string StaysDeleted = "A Deleted Event Reaches No New Reader";
+    private const string NoFalseAlarm = "Only A Projection That Has Missed Events Says So";
+    private const string Kept = "a deleted event was handled";
+    private const string Missed = "a projection has missed events";
+    private const string Retried = "an event has failed on one node only";
     private const string Moved = "an event was handled on another node than the one before";
     private const string Repeated = "an event was handled again";
     private const string Rebuilt = "a projection was rebuilt";
@@ -33,12 +40,19 @@ internal sealed class ProjectionSwarm
     private readonly GroupId[] _journal;
     private readonly ProjectionSettings _settings;
     private readonly Dictionary<string, (long Number, NodeId Node)> _handled = [];
+    private readonly HashSet<(string Id, long Number)> _mailed = [];
+    private readonly Dictionary<string, long> _deletedTo = [];      // as far as the writers know
+    private readonly DeletionHistory _deletions = new();
     private readonly Dictionary<NodeId, Func<Task>> _ends = [];
     private readonly Dictionary<NodeId, ClusterNode> _nodes = [];      // the latest run of each
     private readonly StateHistory _states;
     private readonly Rollout _rollout;
     private readonly bool _switches;
+    private readonly bool _expires;
+    private readonly TimeSpan _keepsFor;
     private bool _isCalm;
+    private bool _hasLeaked;
+    private bool _hasFalseAlarm;
     private bool _isMiscounted;
     private int _written;
 
@@ -53,25 +67,26 @@ internal sealed class ProjectionSwarm
             BatchSize = 1 << random.Next(8),
             Retries = random.Next(2),
             RetryAfter = TimeSpan.FromMilliseconds(50),
-            OnFailure = OnFailure.Skip,
+            OnFailure = random.Chance(1.0 / 3) ? OnFailure.Retry : OnFailure.Skip,
         };
+        _expires = random.Chance(1.0 / 3);
+        _keepsFor = _expires ? TimeSpan.FromSeconds(random.Next(3)) : TimeSpan.FromHours(1);
         var releases = simulation.RandomFor("releases");
         var first = releases.Chance(1.0 / 3) ? AppRelease.Random : AppRelease.Everywhere;
         _switches = first is AppRelease.Everywhere && releases.Chance(0.5);
         _rollout = new Rollout(simulation, Nodes, first);
         _states = new StateHistory(simulation);
         simulation.Always(Once, () => !_isMiscounted);
-        Array.ForEach([Moved, Repeated, Rebuilt], simulation.Sometimes);
+        simulation.Always(StaysDeleted, () => !_hasLeaked);
+        simulation.Always(NoFalseAlarm, () => !_hasFalseAlarm);
+        Array.ForEach([Moved, Repeated, Rebuilt, Kept, Missed, Retried], simulation.Sometimes);
     }
 
     public static Swarm Swarm { get; } = new("projections", Run) { HasMembers = false };
 
     private static bool HasTag(long number) => number % 5 != 0;
 
-    private static bool Fails(long number) => number % 23 == 0;
-
-    /// <summary>The next event that a projection must get.</summary>
-    private static long After(long number) => HasTag(++number) && !Fails(number) ? number : After(number);
+    private static bool IsOdd(long number) => number % 23 == 0;
 
     private static string[] IdsOf(NodeId node) => [$"{node} a", $"{node} b"];
 
@@ -94,8 +109,19 @@ internal sealed class ProjectionSwarm
         }
     }
 
+    private static async Task<ProjectionRecord?> RecordOfAsync(ProjectionParts projection) =>
+        (await projection.AskAsync(new ControlRequest.Look(projection.Name)).ConfigureAwait(false)).Record;
+
     private static GroupSettings Group(GroupId id, Func<IStateMachine> machine) =>
         new GroupSettings { Id = id, InitialMembers = Nodes, StateMachine = machine, LogLimitBytes = 50_000 }.Validated();
+
+    private bool Fails(long number) => IsOdd(number) && _settings.OnFailure is OnFailure.Skip;
+
+    /// <summary>The events between two numbers that a projection gets, unless they are deleted.</summary>
+    private IEnumerable<long> Between(long after, long before) => Enumerable.Range(1, (int)Math.Max(0, before - after - 1))
+        .Select(step => after + step).Where(number => HasTag(number) && !Fails(number));
+
+    private bool HasGap(string id, long last, long number) => Between(last, number).Any(lacking => !_deletions.MayBeDeleted(id, lacking));
 
     private void Run(FaultPlan plan)
     {
@@ -148,14 +174,18 @@ internal sealed class ProjectionSwarm
         var clients = Array.ConvertAll(_journal, id => new JournalClient(node.Connect(id), time, TimeSpan.FromSeconds(3)));
         var (journal, control) = (new JournalGroups(clients, "groups"), node.Connect(ProjectionControl.Group));
         var news = clients.ToDictionary(client => client.Group, client => new JournalNews(client, node.Jobs));
-        Project(Names[0], NewModel(), node.Connect(Model));
-        Project(Names[1], new Mails(this, context.Id, time), control);
+        ProjectionParts[] projections =
+            [Project(Names[0], NewModel(), node.Connect(Model)), Project(Names[1], new Mails(this, context.Id, time), control)];
+        foreach (var projection in projections)
+            new ProjectionWorker(projection, node.Jobs).Start();
+        foreach (var client in clients)
+            KeptEventExpiry.Start(client, _keepsFor, node.Jobs, time);
 
         var admin = new ProjectionAdmin(control, time);
         foreach (var id in IdsOf(context.Id))
-            Repeat(800, () => WriteAsync(journal, id, context.Random));
+            Repeat(800, () => WriteAsync(journal, id, context.Random, projections));
         Repeat(25_000, () => OperateAsync(admin, context.Random));
-        _ends[context.Id] = () => EndAsync(admin, journal, new(node.Connect(Model)), time);
+        _ends[context.Id] = () => EndAsync(admin, projections, new(node.Connect(Model)));
 
         // Few faults last long enough for a move. So a node also loses its slices while it still runs them.
         Repeat(10_000, () => new TypedGroup<ControlRequest, ControlReply>(control)
@@ -170,7 +200,7 @@ internal sealed class ProjectionSwarm
                 await work().ConfigureAwait(false);
         });
 
-        void Project(string name, IProjection projection, IReplicatedGroup group) => new ProjectionWorker(new ProjectionParts
+        ProjectionParts Project(string name, IProjection projection, IReplicatedGroup group) => new()
         {
             Name = name,
             Node = context.Id.Value,
@@ -179,14 +209,27 @@ internal sealed class ProjectionSwarm
             Control = control,
             Target = projection.TargetIn(group),
             Journal = Task.FromResult(journal),
+            FindJournal = () => new(journal),
+            KeepsDeletedEventsFor = _keepsFor,
             NewsOf = of => news[of],
-            Decode = (stored, _, offset) => [new EventEnvelope(offset, stored.Id, stored.Number, "", 0, [])],
+            Decode = (stored, _, offset) => Decode(context.Id, stored, offset),
             Time = time,
             Random = context.Random,
-        }, node.Jobs).Start();
+        };
     }
 
-    private async Task WriteAsync(JournalGroups journal, string id, Random random)
+    private EventEnvelope[] Decode(NodeId node, StoredEvent stored, Offset offset)
+    {
+        if (_settings.OnFailure is OnFailure.Retry && IsOdd(stored.Number) && node == Nodes[0])
+        {
+            _simulation.Reached(Retried);
+            throw new InvalidOperationException("this node does not know the type");
+        }
+
+        return [new EventEnvelope(offset, stored.Id, stored.Number, "", 0, [])];
+    }
+
+    private async Task WriteAsync(JournalGroups journal, string id, Random random, ProjectionParts[] projections)
     {
         var client = await journal.WriterAsync(id).ConfigureAwait(false);
         var first = 1 + await client.HighestAsync(id).ConfigureAwait(false);
@@ -194,6 +237,28 @@ internal sealed class ProjectionSwarm
             (new byte[random.Next(100) == 0 ? Content.MaxInline + 1 : sizeof(long)], HasTag(first + step) ? ["tag"] : []));
         await client.WriteAsync(id, first, [.. events]).ConfigureAwait(false);
         _written++;
+        if (random.Next(4) == 0)
+            await TrimAsync(client, id, first, projections).ConfigureAwait(false);
+    }
+
+    /// <summary>Takes a snapshot, deletes the events up to it, and recovers.</summary>
+    private async Task TrimAsync(JournalClient client, string id, long to, ProjectionParts[] projections)
+    {
+        foreach (var projection in projections)
+        {
+            if (await RecordOfAsync(projection).ConfigureAwait(false) is { } record && record.Slices.All(slice => slice.IsOpen))
+                _deletions.OnSubscribed(projection.Name, record.IsClearing ? 0 : record.Generation);
+        }
+
+        await client.SaveSnapshotAsync(id, to, DateTime.UnixEpoch, new byte[sizeof(long)]).ConfigureAwait(false);
+        var deletion = _deletions.Begin(id, to);
+        await client.DeleteAsync(id, to).ConfigureAwait(false);
+        _deletedTo[id] = to;
+        var recovered = (await client.ReadAsync(id, 1, to).ConfigureAwait(false)).Events;
+        var queried = (await client.ReadAllAsync("tag", 0, long.MaxValue).ConfigureAwait(false)).Events;
+        _hasLeaked |= recovered.Concat(queried).Any(stored => stored.Id == id && stored.Number <= to);
+        if (await RecordOfAsync(projections[0]).ConfigureAwait(false) is { Generation: > 0 } model)
+            deletion.GenerationAfter = model.Generation;
     }
 
     private async Task OperateAsync(ProjectionAdmin admin, Random random)
@@ -201,54 +266,83 @@ internal sealed class ProjectionSwarm
         if (await admin.ListAsync().ConfigureAwait(false) is not [_, ..] known)
             return;
         var (name, order) = (known[random.Next(known.Count)].Name, (ProjectionOrder)random.Next(3));
-        await admin.OrderAsync(name, order).ConfigureAwait(false);
+        var isWithoutMessages = order is ProjectionOrder.Rebuild && name == Model.Value && random.Next(2) == 0;
+        await (isWithoutMessages ? admin.RebuildWithoutMessagesAsync(name) : admin.OrderAsync(name, order)).ConfigureAwait(false);
         if (order is ProjectionOrder.Rebuild)
             _simulation.Reached(Rebuilt);
     }
 
     /// <summary>Ends when both projections have all events. Only a paused one gets help, because that would hide a lost wake-up.</summary>
-    private async Task EndAsync(ProjectionAdmin admin, JournalGroups journal, TypedGroup<Seen, long> model, TimeProvider time)
+    private async Task EndAsync(ProjectionAdmin admin, ProjectionParts[] projections, TypedGroup<Seen, long> model)
     {
-        for (var left = Nodes.SelectMany(IdsOf).ToList(); left.Count > 0;)
+        var left = projections.SelectMany(projection => Nodes.SelectMany(IdsOf).Select(id => (Projection: projection, Id: id))).ToList();
+        while (left.Count > 0)
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(200), time).ConfigureAwait(false);
+            await Task.Delay(TimeSpan.FromMilliseconds(200), projections[0].Time).ConfigureAwait(false);
             try
             {
                 var all = await admin.ListAsync().ConfigureAwait(false);
-                foreach (var paused in all.Where(status => status.Slices[0].State is ProjectionState.Paused))
-                    await admin.ResumeAsync(paused.Name).ConfigureAwait(false);
-                var highest = await (await journal.ReaderAsync(left[0]).ConfigureAwait(false)).HighestAsync(left[0]).ConfigureAwait(false);
-                var counted = await model.QueryAsync(new Seen(left[0], 0)).ConfigureAwait(false);
-                if (After(Math.Min(counted, _handled.GetValueOrDefault(left[0]).Number)) > highest)
+                foreach (var name in all.Select(status => status.Name))
+                {
+                    if (await RecordOfAsync(projections.First(each => each.Name == name)).ConfigureAwait(false) is { IsPaused: true })
+                        await admin.ResumeAsync(name).ConfigureAwait(false);
+                }
+
+                if (await IsCompleteAsync(left[0].Projection, left[0].Id, model).ConfigureAwait(false))
                     left.RemoveAt(0);
             }
             catch (OperationFailedException)
             {
-                // A group is still away.
+                // A group is still away, or the projection is behind.
             }
         }
     }
 
-    /// <param name="Number">0 asks for the last number of the id.</param>
+    /// <summary>After a wait for its events, a projection must have all that it is owed, or say that it has missed some.</summary>
+    private async Task<bool> IsCompleteAsync(ProjectionParts projection, string id, TypedGroup<Seen, long> model)
+    {
+        var journal = await (await projection.Journal.ConfigureAwait(false)).ReaderAsync(id).ConfigureAwait(false);
+        var highest = await journal.HighestAsync(id).ConfigureAwait(false);
+        await ProjectionWait.RunAsync(projection, id, TimeSpan.FromSeconds(5), CancellationToken.None).ConfigureAwait(false);
+        var isModel = projection.Name == Model.Value;
+        var got = isModel
+            ? await model.QueryAsync(new NumbersOf(id)).ConfigureAwait(false)
+            : [.. _mailed.Where(mail => mail.Id == id).Select(mail => mail.Number)];
+        var record = (await RecordOfAsync(projection).ConfigureAwait(false))!;
+        var hasMissed = record.Slices[IdSlice.Of(id, _settings.Slices).Index].HasMissedEvents;
+        var lacking = Between(0, highest + 1).Except(got)
+            .Where(number => _deletions.IsOwed(projection.Name, record.Generation, id, number));
+        _hasLeaked |= isModel && got.Any(number => _deletions.IsForbidden(record.Generation, id, number));
+        _hasFalseAlarm |= hasMissed && !_expires;
+        _isMiscounted |= lacking.Any(number => !_expires || !_deletions.MayBeDeleted(id, number));
+        if (hasMissed)
+            _simulation.Reached(Missed);
+        return hasMissed || !lacking.Any();
+    }
+
     private sealed record Seen(string Id, long Number);
 
-    private sealed class LastNumbers(ProjectionSwarm swarm, MachineCode code) : StateMachine<Seen, long>, IProjection<Seen>
+    private sealed record NumbersOf(string Id) : IQuery<long[]>;
+
+    private sealed class LastNumbers(ProjectionSwarm swarm, MachineCode code)
+        : StateMachine<Seen, long>, IProjection<Seen>, IAnswers<NumbersOf, long[]>
     {
         protected override bool RunsOnce => code.RunsOnce;
 
         public Seen CommandOf(EventEnvelope envelope) => new(envelope.PersistenceId, envelope.SequenceNr);
 
+        public long[] Answer(NumbersOf query) => [.. Set<long>(query.Id)];
+
         protected override long Apply(Seen command)
         {
             var numbers = Dictionary<string, long>("last");
             var last = numbers.GetValueOrDefault(command.Id);
-            if (command.Number == 0)
-                return last;
-            if (Fails(command.Number))
+            if (swarm.Fails(command.Number))
                 throw new CommandRejectedException("this event fails");
-            swarm._isMiscounted |= command.Number != After(last);
+            swarm._isMiscounted |= command.Number <= last || !HasTag(command.Number) || swarm.HasGap(command.Id, last, command.Number);
             if (code.Variant > 0)
                 Counter($"luck {code.Variant}").Add(code.Draw());
+            Set<long>(command.Id).Add(command.Number);
             return numbers[command.Id] = command.Number;
         }
     }
@@ -257,13 +351,17 @@ internal sealed class ProjectionSwarm
     {
         protected override Task HandleAsync(EventEnvelope envelope, CancellationToken cancellation)
         {
-            var (number, last) = (envelope.SequenceNr, swarm._handled.GetValueOrDefault(envelope.PersistenceId, (Number: 0, Node: node)));
-            if (Fails(number))
+            var (id, number) = (envelope.PersistenceId, envelope.SequenceNr);
+            var last = swarm._handled.GetValueOrDefault(id, (Number: 0, Node: node));
+            if (swarm.Fails(number))
                 throw new InvalidOperationException("this event fails");
-            swarm._isMiscounted |= number > After(last.Number);
+            swarm._isMiscounted |= swarm.HasGap(id, last.Number, number);
             if (number <= last.Number || node != last.Node)
                 swarm._simulation.Reached(number <= last.Number ? Repeated : Moved);
-            swarm._handled[envelope.PersistenceId] = (Math.Max(number, last.Number), node);
+            if (number <= swarm._deletedTo.GetValueOrDefault(id))
+                swarm._simulation.Reached(Kept);
+            swarm._handled[id] = (Math.Max(number, last.Number), node);
+            swarm._mailed.Add((id, number));
             return Task.Delay(TimeSpan.FromMilliseconds(40), time, CancellationToken.None);      // so that faults hit a batch
         }
     }

@@ -27,6 +27,8 @@ public abstract class JournalNode : IAsyncLifetime
 
     protected ActorSystem Sys => _host!.Services.GetRequiredService<ActorSystem>();
 
+    protected IServiceProvider Provider => _host!.Services;
+
     /// <summary>The folder that has the data folders.</summary>
     protected string Folder => _folder;
 

@@ -24,7 +24,7 @@ public sealed class StoredRecordsTests
             [
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
-                .. await RosterAsync(), .. await FifthLevelAsync(),
+                .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -69,6 +69,41 @@ public sealed class StoredRecordsTests
         group.RaiseLevel(JournalMachine.FifthLevel);
         await new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1)).WriteAsync("cart", 1, [(Bytes(3), [])]);
         return Records("journal at level 5", group);
+    }
+
+    private static async Task<IEnumerable<string>> SubscriptionsAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.FifthLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        await journal.SubscribeAsync(new Subscriber("totals", 7, new IdSlice(0, 1)), "tag", TimeSpan.FromHours(1), 0);
+        await journal.WriteAsync("cart", 1, [(Bytes(Content.MaxInline + 1), ["tag"])]);
+        await journal.DeleteAsync("cart", 1);
+        await journal.ExpireKeptEventsAsync(TimeSpan.Zero);
+        return Records("journal with a kept event", group);
+    }
+
+    private static async Task<IEnumerable<string>> RecoveriesAsync()
+    {
+        var group = new AppliedGroup(new ProjectionControl());
+        group.RaiseLevel(1);
+        var (control, offsets) = (new TypedGroup<ControlRequest, ControlReply>(group), new OffsetsInGroup(group));
+        var beat = new ControlRequest.Beat("totals", "n1", new("all events", 1), []) { Start = "2", IsStateMachine = true };
+        await control.SubmitAsync(beat);
+        await control.SubmitAsync(new ControlRequest.RebuildWithoutMessages("totals"));
+        await control.SubmitAsync(new ControlRequest.Skip("totals", new EventId("cart", 3)));
+        var note = new ControlRequest.Note("totals", (await control.SubmitAsync(beat)).Turns![0], SliceNews.Missed);
+        await control.SubmitAsync(note);
+        await control.SubmitAsync(note with { News = SliceNews.Projected, Projected = [new(beat.Shape, 0, [5])] });
+        await control.SubmitAsync(note with { News = SliceNews.Stopped, Retry = new(new("cart", 4), TimeSpan.FromSeconds(1)) });
+        await offsets.OpenAsync(new SliceFence("totals", 0, 7));
+        await offsets.CommitAsync(new SliceFence("totals", 0, 7), "5", [], ProjectStep.Replay);
+
+        return
+        [
+            .. group.Commands.Select(command => Line("projections that recover, command", command)),
+            .. group.State.Select(pair => Pair("projections that recover, state", pair)),
+        ];
     }
 
     private static async Task<IEnumerable<string>> RosterAsync()
@@ -122,7 +157,7 @@ public sealed class StoredRecordsTests
     private static async Task<IEnumerable<string>> ProjectionsAsync()
     {
         var group = new AppliedGroup(new ProjectionControl());
-        group.RaiseLevel(1);
+        group.RaiseLevel(1, Actors.Replication.GroupLevel.Projections);
         var (control, offsets) = (new TypedGroup<ControlRequest, ControlReply>(group), new OffsetsInGroup(group));
         var beat = new ControlRequest.Beat("totals", "n1", new($"{Source.Tag("order").In("other")}", 1), []);
         var (turn, fence) = ((await control.SubmitAsync(beat)).Turns![0], new SliceFence("totals", 0, 7));

@@ -1,5 +1,8 @@
+using System.Globalization;
 using System.Text.Json;
+using Actors.Hosting.Journals;
 using Actors.Hosting.Projections;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using static Actors.Hosting.Http.ApiContent;
 
@@ -7,15 +10,35 @@ namespace Actors.Hosting.Http;
 
 internal sealed record ProjectionList(IReadOnlyList<ProjectionEntry> Projections);
 
-internal sealed record ProjectionEntry(string Name, string Source, IReadOnlyList<SliceEntry> Slices);
+internal sealed record ProjectionEntry(string Name, string Source, IReadOnlyList<SliceEntry> Slices)
+{
+    /// <summary>What <c>actors status</c> prints.</summary>
+    public string Line()
+    {
+        var states = Slices.CountBy(slice => slice.State).ToList();
+        var words = states is [var same] ? same.Key : string.Join(", ", states.Select(each => $"{each.Value} {each.Key}"));
+        var lag = Slices.Select(slice => slice.LagSeconds).DefaultIfEmpty().Max().ToString("0.###", CultureInfo.InvariantCulture);
+        var error = Slices.OrderBy(slice => slice.State is "running").FirstOrDefault(slice => slice.Error.Length > 0)?.Trouble();
+        return $"projection {Name}: {words}, lag {lag} s" + (error is null ? "" : $": {error}");
+    }
+}
 
 /// <summary>See <see cref="SliceStatus"/>.</summary>
-internal sealed record SliceEntry(string State, string Node, string Offset, double LagSeconds, long Skipped, string Error);
+internal sealed record SliceEntry(string State, string Node, string Offset, double LagSeconds, long Skipped, string Error)
+{
+    public bool WillRetry { get; init; }
+
+    public bool HasMissedEvents { get; init; }
+
+    public string Trouble() => WillRetry ? $"{Error} (it will try again)" : Error;
+}
 
 /// <summary>The routes below <c>/v1/projections</c>.</summary>
 internal static class ProjectionEndpoints
 {
     private const string One = "/v1/projections/{name}";
+
+    private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);
 
     public static ApiRoute[] Routes() =>
     [
@@ -26,10 +49,28 @@ internal static class ProjectionEndpoints
         new("POST", One + "/resume", Right.Operate, "resumeProjection", "Lets a paused or stopped projection continue.",
             r => OrderAsync(r, ProjectionOrder.Resume)) { Answer = Json<ProjectionEntry>() },
         new("POST", One + "/rebuild", Right.Operate, "rebuildProjection", "Empties a read model, and projects all events again.",
-            r => OrderAsync(r, ProjectionOrder.Rebuild)) { Answer = Json<ProjectionEntry>() },
+            RebuildAsync) { Parameters = [new ApiParameter("without-messages", "boolean")], Answer = Json<ProjectionEntry>() },
+        new("POST", One + "/skip", Right.Operate, "skipProjectionEvent", "Lets a projection pass over one event.", SkipAsync)
+        { Parameters = [ApiParameter.Required("id"), ApiParameter.Required("number", "integer")], Answer = Json<ProjectionEntry>() },
         new("DELETE", One, Right.Operate, "deleteProjection", "Deletes a retired projection. The parameter confirm repeats the name.",
             DeleteAsync) { Parameters = [ApiParameter.Required("confirm")] },
     ];
+
+    /// <summary>For the status, which must also answer while the group of the projections does not. Null when there are none.</summary>
+    public static async Task<IReadOnlyList<ProjectionEntry>?> TryListAsync(ApiRequest request)
+    {
+        if (!request.Replication.Groups.Contains(ProjectionControl.Group) || AdminOf(request) is not { } admin)
+            return null;
+        try
+        {
+            var projections = await admin.ListAsync().WaitAsync(StatusLimit);
+            return projections.Count == 0 ? null : [.. projections.Select(EntryOf)];
+        }
+        catch (Exception e) when (e is OperationFailedException or TimeoutException)
+        {
+            return null;
+        }
+    }
 
     private static async Task ListAsync(ApiRequest request)
     {
@@ -38,12 +79,32 @@ internal static class ProjectionEndpoints
         await request.Context.AnswerAsync(new ProjectionList([.. projections.Select(EntryOf)]));
     }
 
-    private static Task OrderAsync(ApiRequest request, ProjectionOrder order) => WithNameAsync(request, async name =>
+    private static Task OrderAsync(ApiRequest request, ProjectionOrder order)
     {
         _ = new Query(request.Context);
-        var admin = AdminOf(request) ?? throw NoProjections(name);
-        await request.Context.AnswerAsync(EntryOf(await admin.OrderAsync(name, order)));
-    });
+        return OrderAsync(request, (admin, name) => admin.OrderAsync(name, order));
+    }
+
+    private static Task RebuildAsync(ApiRequest request)
+    {
+        var isWithout = new Query(request.Context, "without-messages").OneOf("without-messages", "false", "true") is "true";
+        return OrderAsync(request, (admin, name) => isWithout ? admin.RebuildWithoutMessagesAsync(name) : admin.RebuildAsync(name));
+    }
+
+    private static Task SkipAsync(ApiRequest request)
+    {
+        var query = new Query(request.Context, "id", "number");
+        var id = query.Required("id", "the persistence id of the event");
+        if (query.Bytes("id").Length > JournalLimits.MaxIdBytes || !System.Text.Unicode.Utf8.IsValid(query.Bytes("id")))
+            throw new ProblemException(Problem.BadParameter("id", $"must be UTF-8 text of at most {JournalLimits.MaxIdBytes} bytes"));
+        _ = query.Required("number", "the sequence number of the event");
+        var number = query.Number("number", 1, long.MaxValue, absent: 0);
+        return OrderAsync(request, (admin, name) => admin.SkipAsync(name, id, number));
+    }
+
+    private static Task OrderAsync(ApiRequest request, Func<ProjectionAdmin, string, Task<ProjectionStatus>> order) =>
+        WithNameAsync(request, async name =>
+            await request.Context.AnswerAsync(EntryOf(await order(AdminOf(request) ?? throw NoProjections(name), name))));
 
     private static Task DeleteAsync(ApiRequest request) => WithNameAsync(request, async name =>
     {
@@ -83,5 +144,9 @@ internal static class ProjectionEndpoints
 
     private static SliceEntry EntryOf(SliceStatus slice) => new(
         JsonNamingPolicy.KebabCaseLower.ConvertName(slice.State.ToString()),
-        slice.Node, slice.Offset, Math.Round(slice.Lag.TotalSeconds, 3), slice.Skipped, slice.Error);
+        slice.Node, slice.Offset, Math.Round(slice.Lag.TotalSeconds, 3), slice.Skipped, slice.Error)
+    {
+        WillRetry = slice.WillRetry,
+        HasMissedEvents = slice.HasMissedEvents,
+    };
 }

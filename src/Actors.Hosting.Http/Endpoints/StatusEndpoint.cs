@@ -5,7 +5,6 @@ using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
-using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
 
@@ -192,6 +191,10 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     /// <summary>Null when there is nothing to report. Also null for one group, because a token may be limited to it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BackupState? Backup { get; init; }
+
+    /// <summary>Left out when there is none, while their group does not answer, and for one group.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ProjectionEntry>? Projections { get; init; }
 }
 
 /// <summary><c>GET /v1/status</c>: the nodes and groups, as far as this node knows them.</summary>
@@ -199,10 +202,12 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
 {
     private readonly ConcurrentDictionary<NodeId, NodeEntry> _lastSeen = [];
 
-    public async Task GetAsync(HttpContext context)
+    public async Task GetAsync(ApiRequest request)
     {
-        var one = new Query(context, "group").Group("group");
-        await context.AnswerAsync(await CollectAsync(one));
+        var one = new Query(request.Context, "group").Group("group");
+        var projections = one is null ? ProjectionEndpoints.TryListAsync(request) : null;
+        var status = await CollectAsync(one);
+        await request.Context.AnswerAsync(projections is null ? status : status with { Projections = await projections });
     }
 
     /// <summary>The status of all groups, or of <paramref name="one"/>.</summary>

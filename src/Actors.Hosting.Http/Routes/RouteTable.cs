@@ -88,7 +88,7 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             r => r.Get<GroupsEndpoint>().ShowKeyspaceAsync(r.Context, r.Keyspace.Name)) { Answer = Json<KeyspaceEntry>() },
         .. Deletion(Keyspace, "Keyspace"),
         new("GET", "/v1/status", Right.Read, "getStatus", "Reports the nodes, and all groups or one.",
-            r => r.Get<StatusEndpoint>().GetAsync(r.Context))
+            r => r.Get<StatusEndpoint>().GetAsync(r))
         {
             Parameters = ["group"],
             Answer = Json<StatusDocument>(),

@@ -1,17 +1,21 @@
+using System.Text;
 using Actors.Hosting.Configuration;
+using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 
 namespace Actors.Hosting.Projections;
 
-/// <summary>Shows, pauses, resumes, rebuilds and deletes the projections of a cluster.</summary>
+/// <summary>Shows, pauses, resumes, rebuilds and deletes the projections of a cluster, and lets them skip events.</summary>
 /// <remarks>
 /// An order is stored at once. Its call then waits up to 5 s until the nodes follow it, and returns the status.
 /// Each call throws an <see cref="OperationFailedException"/> when the group <c>projections</c> does not answer.
 /// </remarks>
 public sealed class ProjectionAdmin
 {
+    internal const string MissedEvents = "it has missed events that were deleted before it read them";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly TypedGroup<ControlRequest, ControlReply> _control;
@@ -75,6 +79,22 @@ public sealed class ProjectionAdmin
     public Task<ProjectionStatus> RebuildAsync(string name, CancellationToken cancellation = default) =>
         OrderAsync(name, ProjectionOrder.Rebuild, cancellation);
 
+    /// <summary>Rebuilds a state machine. Events that it has got before send no messages and emit no effects this time.</summary>
+    /// <inheritdoc cref="StatusAsync"/>
+    public Task<ProjectionStatus> RebuildWithoutMessagesAsync(string name, CancellationToken cancellation = default) =>
+        OrderAsync(new ControlRequest.RebuildWithoutMessages(name), cancellation);
+
+    /// <summary>Lets one projection pass over one event, until its next rebuild. Its stopped slices continue.</summary>
+    /// <inheritdoc cref="StatusAsync"/>
+    public Task<ProjectionStatus> SkipAsync(string name, string persistenceId, long sequenceNr, CancellationToken cancellation = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(persistenceId);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(sequenceNr);
+        if (Encoding.UTF8.GetByteCount(persistenceId) > JournalLimits.MaxIdBytes)
+            throw new ArgumentException($"a persistence id has at most {JournalLimits.MaxIdBytes} bytes", nameof(persistenceId));
+        return OrderAsync(new ControlRequest.Skip(name, new EventId(persistenceId, sequenceNr)), cancellation);
+    }
+
     /// <summary>Deletes a projection that no program has any more: its offsets, and the retired group with its name.</summary>
     /// <remarks>An SQL database keeps its tables and offsets. Repeat the call if it fails half-way.</remarks>
     /// <inheritdoc cref="StatusAsync"/>
@@ -88,10 +108,16 @@ public sealed class ProjectionAdmin
         await _control.SubmitAsync(new ControlRequest.Delete(name), cancellation).ConfigureAwait(false);
     }
 
-    internal async Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order, CancellationToken cancellation = default)
+    internal Task<ProjectionStatus> OrderAsync(string name, ProjectionOrder order, CancellationToken cancellation = default) =>
+        OrderAsync(new ControlRequest.Order(name, order), cancellation);
+
+    private async Task<ProjectionStatus> OrderAsync(ControlRequest order, CancellationToken cancellation)
     {
-        await ReadAsync(name, cancellation).ConfigureAwait(false);
-        await _control.SubmitAsync(new ControlRequest.Order(name, order), cancellation).ConfigureAwait(false);
+        var name = order.Name;
+        var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
+        if (order is not ControlRequest.Order && record.Generation == 0)
+            throw GroupOperator.Refused($"projection '{name}' takes this order when all nodes have run this version together");
+        await _control.SubmitAsync(order, cancellation).ConfigureAwait(false);
         for (var start = _time.GetTimestamp(); ; await Task.Delay(Pause, _time, cancellation).ConfigureAwait(false))
         {
             var status = await StatusAsync(name, cancellation).ConfigureAwait(false);
@@ -108,11 +134,19 @@ public sealed class ProjectionAdmin
             _ when slice.Node.Length == 0 => (ProjectionState.Waiting, record.Workers is [.., var other]
                 ? $"its offsets are for {record.Shape}, but {other.Node} has {other.Shape}: change that back, or rebuild it"
                 : "no node with this projection is up"),
-            ProjectionState.Stopped => (ProjectionState.Stopped, slice.StoppedBy!),
+            ProjectionState.Running when slice is { StoppedBy: not null, Report.Error.Length: > 0 } =>
+                (ProjectionState.Stopped, slice.Report.Error),
+            _ when slice.StoppedBy is { } reason => (ProjectionState.Stopped, reason),
             _ when slice.Report is { Error.Length: > 0 } failed => (ProjectionState.Retrying, failed.Error),
             var task => (slice.IsOpen || record.IsClearing ? task : ProjectionState.Waiting, slice.LastSkipped),
         };
-        return new SliceStatus(state, slice.Node, slice.Report?.Offset ?? "", slice.Report?.Lag ?? TimeSpan.Zero, slice.Skipped, error);
+        if (slice.HasMissedEvents)
+            error = error.Length == 0 ? MissedEvents : $"{error}; {MissedEvents}";
+        return new SliceStatus(state, slice.Node, slice.Report?.Offset ?? "", slice.Report?.Lag ?? TimeSpan.Zero, slice.Skipped, error)
+        {
+            WillRetry = state is ProjectionState.Stopped && (slice.IsRetry || slice.RetryAt is not null),
+            HasMissedEvents = slice.HasMissedEvents,
+        };
     }
 
     private async Task<string[]> NamesAsync(CancellationToken cancellation) =>

@@ -20,18 +20,27 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
 
     private StateDictionary<string, ProjectionRecord> Records => Dictionary<string, ProjectionRecord>("projections");
 
+    private StateDictionary<string, ProjectionHistory> Histories => Dictionary<string, ProjectionHistory>("histories");
+
+    private bool CanRecover => Call.State.LibraryLevel >= GroupLevel.ProjectionRecovery;
+
     // This includes the offsets of handlers, which would otherwise get the same events again and again.
     bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => false;
 
-    // Until the group has that level, a deletion gets the same refusal as from a version that cannot read it.
-    protected override int LevelOf(ControlRequest command) =>
-        command is Delete && Call.State.LibraryLevel < GroupLevel.ProjectionDeletions ? int.MaxValue : GroupLevel.First;
+    // Until the group has its level, a request gets the same refusal as from a version that cannot read it.
+    protected override int LevelOf(ControlRequest command) => command switch
+    {
+        Delete when Call.State.LibraryLevel < GroupLevel.ProjectionDeletions => int.MaxValue,
+        Skip or RebuildWithoutMessages or LookWithHistory when !CanRecover => int.MaxValue,
+        _ => GroupLevel.First,
+    };
 
     protected override ControlReply Apply(ControlRequest command)
     {
         if (command is Delete)
         {
             Records.Remove(command.Name);
+            Histories.Remove(command.Name);
             new Cells(Call, CellKind.Offsets, command.Name).Clear();
             return new ControlReply();
         }
@@ -41,16 +50,23 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
         if (command is Beat { Shape.Slices: < 1 or > MaxSlices })
             throw new CommandRejectedException($"a projection has 1 to {MaxSlices} slices");
         var record = Records.GetValueOrDefault(command.Name) ?? (command is Beat first ? ProjectionRecord.New(first.Shape, []) : null);
+        if (command is LookWithHistory)
+            return new ControlReply(Record: record) { History = HistoryOf(command.Name) };
         if (command is Look || record is null)
             return command is Note ? throw TurnIsOver() : new ControlReply(Record: record);
 
         record.Workers.RemoveAll(worker => worker.IsSilentAt(Context.Timestamp));
+        if (CanRecover && record.Generation == 0)
+            BeginGeneration(record, after: 0);
         switch (command)
         {
             case Beat beat: OnBeat(record, beat); break;
             case Leave leave: record.Workers.RemoveAll(worker => worker.Node == leave.Node); break;
             case Note note: OnNote(record, note); break;
-            case Order order: record = OnOrder(record, order.What); break;
+            case Order { What: ProjectionOrder.Rebuild }: record = Rebuilt(command.Name, record, leavesOutMessages: false); break;
+            case Order order: PauseOrResume(record, order.What is ProjectionOrder.Pause); break;
+            case RebuildWithoutMessages: record = Rebuilt(command.Name, record, leavesOutMessages: true); break;
+            case Skip skip: OnSkip(record, skip); break;
         }
 
         Assign(record);
@@ -63,21 +79,39 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
     // The first slice clears the read model for all.
     private static Turn[] TurnsOf(ProjectionRecord record, string node) => [.. record.Slices.Index()
         .Where(slice => slice.Item.Node == node && (slice.Index == 0 || !record.IsClearing))
-        .Select(slice => new Turn(slice.Index, slice.Item.Turn, record.TaskOf(slice.Item)))];
+        .Select(slice => new Turn(slice.Index, slice.Item.Turn, record.TaskOf(slice.Item))
+        {
+            Generation = record.Generation,
+            IsRetry = slice.Item.IsRetry,
+        })];
 
     private static SliceRecord? SliceOf(ProjectionRecord record, Turn turn) =>
         record.Slices.ElementAtOrDefault(turn.Slice) is { } slice && slice.Turn == turn.Number ? slice : null;
+
+    private static void EndStop(SliceRecord slice)
+    {
+        slice.StoppedBy = null;
+        slice.RetryAt = null;
+        slice.LastRetry = null;
+    }
+
+    private ProjectionHistory HistoryOf(string name) => Histories.GetValueOrDefault(name) ?? ProjectionHistory.None;
 
     private void OnBeat(ProjectionRecord record, Beat beat)
     {
         var worker = new WorkerRecord(beat.Node, beat.Shape, Context.Timestamp);
         record.Workers.RemoveAll(other => other.Node == beat.Node && other.Shape != beat.Shape);
         if (record.Workers.FindIndex(other => other.Node == beat.Node) is >= 0 and var known)
-            record.Workers[known] = worker;
+            record.Workers[known] = worker with { FailedAt = record.Workers[known].FailedAt };
         else
             record.Workers.Add(worker);
         foreach (var report in beat.Reports)
             SliceOf(record, report.Turn)?.Report = report;
+        if (!CanRecover || beat.Shape != record.Shape)
+            return;
+        var hasOffsets = record.Slices.Any(slice => slice.Report is { Offset.Length: > 0 });
+        record.Start ??= hasOffsets ? "" : beat.Start ?? "";
+        record.IsStateMachine |= beat.IsStateMachine;
     }
 
     private void OnNote(ProjectionRecord record, Note note)
@@ -89,52 +123,122 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
             case SliceNews.Skipped when slice.LastSkipped != note.Error:
                 (slice.Skipped, slice.LastSkipped) = (slice.Skipped + 1, note.Error);
                 break;
-            case SliceNews.Stopped:
-                slice.StoppedBy = note.Error;
-                BeginTurn(slice);
-                break;
+            case SliceNews.Stopped: OnStopped(record, slice, note); break;
             case SliceNews.Cleared:
                 record.IsClearing = false;
+                record.EarlierShape = null;
                 BeginTurn(slice);
+                break;
+            case SliceNews.Recovered when CanRecover: slice.StoppedBy = null; break;
+            case SliceNews.Missed when CanRecover: slice.HasMissedEvents = true; break;
+            case SliceNews.Stuck when CanRecover:
+                Suspect(record, slice.Node);
+                Move(slice, SlicePlacement.AfterFailure(record));
+                break;
+            case SliceNews.Projected when CanRecover:
+                var ranges = (note.Projected ?? []).Take(ProjectionHistory.MaxRanges);
+                Histories[note.Name] = HistoryOf(note.Name) with { Projected = [.. ranges] };
                 break;
         }
     }
 
-    private ProjectionRecord OnOrder(ProjectionRecord record, ProjectionOrder order)
+    private void OnStopped(ProjectionRecord record, SliceRecord slice, Note note)
     {
-        if (order is ProjectionOrder.Rebuild)
-        {
-            record = ProjectionRecord.New(record.Workers.LastOrDefault()?.Shape ?? record.Shape, record.Workers);
-            record.IsClearing = true;
-        }
+        slice.StoppedBy = note.Error;
+        slice.IsRetry = false;
+        BeginTurn(slice);
+        if (!CanRecover || note.Retry is not { } retry)
+            return;
+        var pause = slice.LastRetry is { } last && last.Event == retry.Event ? 2 * last.Pause : retry.Pause;
+        slice.LastRetry = retry with { Pause = new TimeSpan(Math.Clamp(pause.Ticks, 1, Retry.LongestPause.Ticks)) };
+        slice.RetryAt = Context.Timestamp + slice.LastRetry.Pause;
+        Suspect(record, slice.Node);
+    }
 
-        record.IsPaused = order is ProjectionOrder.Pause;
+    private void OnSkip(ProjectionRecord record, Skip skip)
+    {
+        var history = HistoryOf(skip.Name);
+        var skips = history.Skips.Where(other => other != skip.Event).Append(skip.Event).TakeLast(ProjectionHistory.MaxSkips);
+        Histories[skip.Name] = history with { Skips = [.. skips] };
         foreach (var slice in record.Slices)
         {
-            slice.StoppedBy = record.IsPaused ? slice.StoppedBy : null;
+            EndStop(slice);
             BeginTurn(slice);
         }
+    }
 
+    private void PauseOrResume(ProjectionRecord record, bool pauses)
+    {
+        record.IsPaused = pauses;
+        foreach (var slice in record.Slices)
+        {
+            slice.IsRetry = false;
+            slice.RetryAt = null;
+            if (!pauses)
+                EndStop(slice);
+            BeginTurn(slice);
+        }
+    }
+
+    private ProjectionRecord Rebuilt(string name, ProjectionRecord old, bool leavesOutMessages)
+    {
+        if (leavesOutMessages && !old.IsStateMachine)
+            throw new CommandRejectedException($"projection '{name}' is no state machine, so it has no messages and effects to leave out");
+        var record = ProjectionRecord.New(old.Workers.LastOrDefault()?.Shape ?? old.Shape, old.Workers);
+        record.IsClearing = true;
+        Array.ForEach(record.Slices, BeginTurn);
+        if (!CanRecover)
+            return record;
+        BeginGeneration(record, after: old.Generation);
+        record.Start = record.Shape.Source == old.Shape.Source ? old.Start : null;
+        record.IsStateMachine = old.IsStateMachine;
+        record.LeavesOutMessages = leavesOutMessages;
+        record.EarlierShape = old.EarlierShape ?? old.Shape;
+        Histories[name] = HistoryOf(name) with { Skips = [] };
         return record;
     }
 
-    /// <summary>Moves the slices of nodes that are gone, and of those that have two more than another node.</summary>
-    private void Assign(ProjectionRecord record)
+    /// <summary>The number follows the time, because a journal may come from the backup of another cluster.</summary>
+    private void BeginGeneration(ProjectionRecord record, long after)
     {
-        var nodes = record.Workers.Where(worker => worker.Shape == record.Shape).Select(worker => worker.Node).ToList();
-        foreach (var slice in record.Slices)
-        {
-            var idlest = nodes.MinBy(LoadOf) ?? "";
-            if (slice.Node != idlest && (!nodes.Contains(slice.Node) || LoadOf(slice.Node) > LoadOf(idlest) + 1))
-            {
-                slice.Node = idlest;
-                BeginTurn(slice);
-            }
-        }
-
-        int LoadOf(string node) => record.Slices.Count(slice => slice.Node == node);
+        record.Generation = Math.Max(after + 1, Context.Timestamp.ToUnixTimeMilliseconds());
+        Array.ForEach(record.Slices, BeginTurn);
     }
 
-    private void BeginTurn(SliceRecord slice) =>
+    private void Suspect(ProjectionRecord record, string node)
+    {
+        if (record.Workers.FindIndex(worker => worker.Node == node) is >= 0 and var known)
+            record.Workers[known] = record.Workers[known] with { FailedAt = Context.Timestamp };
+    }
+
+    private void Assign(ProjectionRecord record)
+    {
+        foreach (var slice in record.Slices)
+        {
+            // After a restore, log time may be long before the stored times.
+            if (slice.RetryAt <= Context.Timestamp || slice.RetryAt > Context.Timestamp + Retry.LongestPause)
+            {
+                slice.RetryAt = null;
+                slice.IsRetry = true;
+                slice.Node = SlicePlacement.AfterFailure(record);
+                BeginTurn(slice);
+            }
+
+            Move(slice, SlicePlacement.Balanced(record, slice, Context.Timestamp));
+        }
+    }
+
+    private void Move(SliceRecord slice, string node)
+    {
+        if (slice.Node == node)
+            return;
+        slice.Node = node;
+        BeginTurn(slice);
+    }
+
+    private void BeginTurn(SliceRecord slice)
+    {
         (slice.Turn, slice.IsOpen, slice.Report) = (Context.Index, false, slice.Report is { } old ? old with { Error = "" } : null);
+        slice.IsRetry &= slice.StoppedBy is not null;
+    }
 }

@@ -12,7 +12,7 @@ public enum ProjectionState
     /// <summary>An event has failed, or the journal or the target is away. It tries again.</summary>
     Retrying = 2,
 
-    /// <summary>It has given up, until an operator resumes or rebuilds the projection.</summary>
+    /// <summary>It has stopped at an event or offset. It waits for an operator, unless <see cref="SliceStatus.WillRetry"/>.</summary>
     Stopped = 3,
 
     /// <summary>An operator has paused the projection.</summary>
@@ -33,6 +33,13 @@ public sealed record ProjectionStatus(string Name, string Source, IReadOnlyList<
 /// <param name="Node">The node that runs it; empty when none does.</param>
 /// <param name="Offset">The offset of its last event, with a number for each group of the journal; empty before the first one.</param>
 /// <param name="Lag">The age of the oldest event that waits for it; zero when none does.</param>
-/// <param name="Skipped">The number of failing events that it has skipped since the last rebuild.</param>
-/// <param name="Error">Why it does not run, or else why it skipped the last of those events; usually empty.</param>
-public sealed record SliceStatus(ProjectionState State, string Node, string Offset, TimeSpan Lag, long Skipped, string Error);
+/// <param name="Skipped">The number of events that it has skipped since the last rebuild.</param>
+/// <param name="Error">Why it does not run, or else why it skipped the last of those events, and if it has missed any.</param>
+public sealed record SliceStatus(ProjectionState State, string Node, string Offset, TimeSpan Lag, long Skipped, string Error)
+{
+    /// <summary>True for a stopped slice that tries its event again by itself.</summary>
+    public bool WillRetry { get; init; }
+
+    /// <summary>True when events were deleted and removed before it had read them. It stays so until a rebuild.</summary>
+    public bool HasMissedEvents { get; init; }
+}

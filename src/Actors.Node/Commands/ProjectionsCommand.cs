@@ -4,7 +4,7 @@ using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors projections [pause|resume|rebuild|delete NAME]</c>.</summary>
+/// <summary><c>actors projections [pause|resume|rebuild|skip|delete NAME]</c>.</summary>
 internal static class ProjectionsCommand
 {
     private const string Path = "/v1/projections";
@@ -16,7 +16,8 @@ internal static class ProjectionsCommand
             terminal.Print(Table((await context.ReadAsync(Path)).As<ProjectionList>().Projections)), hasGroup: false);
         command.Add(Order(terminal, "pause", "Lets a projection wait, also after restarts"));
         command.Add(Order(terminal, "resume", "Lets a paused or stopped projection continue"));
-        command.Add(Order(terminal, "rebuild", "Empties a read model, and projects the events that the journal still has", erases: true));
+        command.Add(Rebuild(terminal));
+        command.Add(Skip(terminal));
         command.Add(Delete(terminal));
         return command;
     }
@@ -39,25 +40,55 @@ internal static class ProjectionsCommand
         }, hasGroup: false, timeoutSeconds: 60);
     }
 
-    private static Command Order(Terminal terminal, string verb, string description, bool erases = false)
+    private static Command Order(Terminal terminal, string verb, string description)
     {
         var name = new Argument<string>("NAME") { Description = "The projection" };
+        return ClientCommand.Create(
+            terminal, verb, description, [name], context => OrderAsync(terminal, context, name, verb), hasGroup: false);
+    }
+
+    private static Command Rebuild(Terminal terminal)
+    {
+        const string Description = "Empties a read model, and projects the events that the journal still has";
+        var name = new Argument<string>("NAME") { Description = "The projection" };
         var yes = new Option<bool>("--yes") { Description = "Confirms that the read model loses what deleted events have added to it" };
-        return ClientCommand.Create(terminal, verb, description, erases ? [name, yes] : [name], async context =>
+        var without = new Option<bool>("--without-messages")
+        { Description = "Leaves out the messages and effects of the events that the state machine has got before" };
+        return ClientCommand.Create(terminal, "rebuild", Description, [name, yes, without], context =>
         {
-            if (erases && !context.Parsed.GetValue(yes))
+            if (!context.Parsed.GetValue(yes))
                 throw new CommandException(ExitCode.Usage, "a rebuild empties the read model, and cannot repeat deleted events: add --yes");
-            var answer = await context.WriteAsync(HttpMethod.Post, $"{Path}/{Uri.EscapeDataString(context.Parsed.GetValue(name)!)}/{verb}");
-            return terminal.Print(Table([answer.As<ProjectionEntry>()]));
+            return OrderAsync(terminal, context, name, context.Parsed.GetValue(without) ? "rebuild?without-messages=true" : "rebuild");
         }, hasGroup: false);
     }
+
+    private static Command Skip(Terminal terminal)
+    {
+        var name = new Argument<string>("NAME") { Description = "The projection" };
+        var id = new Argument<string>("ID") { Description = "The persistence id" };
+        var number = new Argument<string>("NUMBER") { Description = "The sequence number of the event" };
+        return ClientCommand.Create(terminal, "skip", "Lets one projection pass over one event", [name, id, number], context =>
+        {
+            var query = $"id={Escaped(context, id)}&number={Escaped(context, number)}";
+            return OrderAsync(terminal, context, name, $"skip?{query}");
+        }, hasGroup: false);
+    }
+
+    private static async Task<int> OrderAsync(Terminal terminal, ClientContext context, Argument<string> name, string order)
+    {
+        var answer = await context.WriteAsync(HttpMethod.Post, $"{Path}/{Escaped(context, name)}/{order}");
+        return terminal.Print(Table([answer.As<ProjectionEntry>()]));
+    }
+
+    private static string Escaped(ClientContext context, Argument<string> argument) =>
+        Uri.EscapeDataString(context.Parsed.GetValue(argument)!);
 
     private static IEnumerable<string> Table(IEnumerable<ProjectionEntry> projections) => TextTable.Lines(
     [
         ["projection", "source", "slice", "state", "node", "offset", "lag", "skipped", "error"],
         .. projections.SelectMany(projection => projection.Slices.Select((slice, index) => Cells(
             projection.Name, projection.Source, TextTable.Number(index), slice.State, slice.Node, slice.Offset,
-            slice.LagSeconds.ToString("0.### s", CultureInfo.InvariantCulture), TextTable.Number(slice.Skipped), slice.Error))),
+            slice.LagSeconds.ToString("0.### s", CultureInfo.InvariantCulture), TextTable.Number(slice.Skipped), slice.Trouble()))),
     ]);
 
     private static string[] Cells(params string[] texts) => Array.ConvertAll(texts, text => text is "" ? "-" : EscapedText.Escape(text));

@@ -6,7 +6,11 @@ using Actors.Wire;
 namespace Actors.Persistence;
 
 /// <summary>An event in the order of all events.</summary>
-internal readonly record struct ListedEvent(long Place, long Number, ReadOnlyMemory<byte> Id);
+internal readonly record struct ListedEvent(long Place, long Number, ReadOnlyMemory<byte> Id)
+{
+    /// <summary>The row of one of the <see cref="KeptEvents"/>. Empty for an event that is not deleted.</summary>
+    public ReadOnlyMemory<byte> Stored { get; init; }
+}
 
 /// <summary>The lists of all events and of each tag, in the order of places. An empty tag means all events.</summary>
 /// <remarks>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Wire;
@@ -64,6 +65,21 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
         return command;
     }
 
+    /// <summary>A command is in one trace only: that of its first traced write. The spans of the others get a link to that write.</summary>
+    private static Activity? SpanOf(List<Write> writes)
+    {
+        var first = writes.Find(write => write.Span is { Recorded: true })?.Span;
+        if (first is null)
+            return writes[0].Span;
+        foreach (var write in writes)
+        {
+            if (write.Span is { Recorded: true } other && other != first)
+                other.AddLink(new ActivityLink(first.Context));
+        }
+
+        return first;
+    }
+
     /// <summary>Runs under the lock, so that commands keep their order.</summary>
     private void Send()
     {
@@ -77,6 +93,7 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     private async Task SendAsync(List<Write> writes)
     {
         _flying += writes.Count;
+        Activity.Current = SpanOf(writes);
         var sent = submit(writes is [var only] ? only.Command : Join(writes));
         await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var failure = sent.IsCanceled ? new TaskCanceledException(sent) : sent.Exception?.InnerException;
@@ -108,5 +125,6 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     {
         public string Id => id;
         public ByteWriter Command => command;
+        public Activity? Span { get; } = Activity.Current;
     }
 }

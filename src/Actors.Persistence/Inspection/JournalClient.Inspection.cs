@@ -53,17 +53,8 @@ internal sealed partial class JournalClient
         return new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool();
     }
 
-    private async Task<ReadOnlyMemory<byte>> ListAsync(ByteWriter query)
-    {
-        try
-        {
-            return await QueryAsync(query).ConfigureAwait(false);
-        }
-        catch (OperationFailedException e) when (JournalMachine.UnknownQuery.Matches(e.Message))
-        {
-            throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
-        }
-    }
+    private async Task<ReadOnlyMemory<byte>> ListAsync(ByteWriter query) => await TryQueryAsync(query).ConfigureAwait(false)
+        ?? throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
 
     private OperationFailedException NeedsUpgrade(string reason)
         => new(Outcome.Failed, $"group '{group.Id}' {reason}: run this version on all its nodes");

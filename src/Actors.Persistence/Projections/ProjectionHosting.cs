@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using Actors.Hosting;
+using Actors.Hosting.Configuration;
 using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -9,13 +12,16 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Projections;
 
 /// <summary>Projections of the replicated journal, in an application that is assembled with Akka.Hosting.</summary>
 public static class ProjectionHosting
 {
-    /// <summary>Runs a projection once in the cluster. Call it on every node.</summary>
+    private static readonly TimeSpan DefaultWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>Runs a projection once in the cluster. Call it on every node. Adds the health check <c>projections</c>.</summary>
     /// <typeparam name="T">Its constructor may ask for services. The services get the typed group of a state machine.</typeparam>
     /// <param name="builder">The builder, after <c>WithReplicatedPersistence</c>.</param>
     /// <param name="name">The name of the projection, and of the group of a state machine. That group is added if it is missing.</param>
@@ -38,12 +44,32 @@ public static class ProjectionHosting
         FeatureOf<ProjectionControl>(ProjectionControl.Group.Value).AddTo(builder);
         if (typeof(T).IsAssignableTo(typeof(IStateMachine)))
             FeatureOf<T>(name).AddTo(builder);
-        return builder.WithActors((system, _) => Projections.Of(system).Start<T>(name, source, settings));
+        return builder
+            .WithHealthCheck("projections", (system, _, stop) => CheckAsync(system, stop), tags: ["replication"])
+            .WithActors((system, _) => Projections.Of(system).Start<T>(name, source, settings));
     }
 
     /// <summary>The operations on the projections of an actor system that was started with <see cref="WithProjection"/>.</summary>
     public static ProjectionAdmin GetProjections(this ActorSystem system) =>
         new(Projections.Of(system).Control, TimeProvider.System, IHostedNode.Of(system).Projections);
+
+    /// <summary>Waits until a projection has the events that a persistent actor has stored before this call.</summary>
+    /// <param name="system">The actor system of any node that has the projection.</param>
+    /// <param name="name">The name of the projection.</param>
+    /// <param name="persistenceId">The id of the actor.</param>
+    /// <param name="timeout">Null for 10 s.</param>
+    /// <param name="cancellation">Ends the waiting.</param>
+    /// <exception cref="KeyNotFoundException">This node's program has no such projection.</exception>
+    /// <exception cref="OperationFailedException">The time is up, or a group does not answer. The events stay stored.</exception>
+    public static Task WaitForProjectionAsync(
+        this ActorSystem system, string name, string persistenceId, TimeSpan? timeout = null, CancellationToken cancellation = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(persistenceId);
+        return ProjectionWait.RunAsync(Projections.Of(system).PartsOf(name), persistenceId, timeout ?? DefaultWait, cancellation);
+    }
+
+    private static Task<HealthCheckResult> CheckAsync(ActorSystem system, CancellationToken stop) =>
+        ProjectionHealth.CheckAsync(system.GetProjections(), stop);
 
     private static FeatureGroup FeatureOf<T>(string name) where T : class =>
         new(name, typeof(T), system => Projections.Of(system).Create<T>(), system => Projections.Of(system).GroupOf<T>(name));
@@ -53,7 +79,7 @@ public static class ProjectionHosting
     {
         private readonly IHostedNode _host = IHostedNode.Of(system);
         private readonly Dictionary<string, IReplicatedGroup> _groups = [];
-        private readonly HashSet<string> _started = [];
+        private readonly ConcurrentDictionary<string, ProjectionParts> _started = [];
         private readonly string _clientName = $"client-{Random.Shared.Next():x8}";
 
         public IReplicatedGroup Control => GroupOf<ProjectionControl>(ProjectionControl.Group.Value);
@@ -66,11 +92,15 @@ public static class ProjectionHosting
                 return _groups.GetValueOrDefault(name) ?? (_groups[name] = FindOrAdd<T>(new GroupId(name)));
         }
 
+        public ProjectionParts PartsOf(string name) => _started.GetValueOrDefault(name)
+            ?? throw new KeyNotFoundException($"this node has no projection '{name}'; {Nearest.Hint(name, [.. _started.Keys.Order()])}");
+
         public void Start<T>(string name, Source source, ProjectionSettings settings) where T : IProjection
         {
-            if (!_started.Add(name))
+            if (_started.ContainsKey(name))
                 throw new ConfigurationException($"the projection '{name}' appears twice: give each its own name");
-            if (!new PluginSettings(system.Settings.Config).Ids.Contains(source.Plugin))
+            var plugins = new PluginSettings(system.Settings.Config);
+            if (!plugins.Ids.Contains(source.Plugin))
             {
                 throw new ConfigurationException(
                     $"projection '{name}': {source.Plugin} is no replicated journal: check the id, and call WithReplicatedPersistence()");
@@ -86,12 +116,15 @@ public static class ProjectionHosting
                 Control = Control,
                 Target = projection.TargetIn(projection is IStateMachine ? GroupOf<T>(name) : Control),
                 Journal = journals.DataOf(source.Plugin).Settled,
+                FindJournal = journals.DataOf(source.Plugin).FindAsync,
+                KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
                 NewsOf = journals.NewsOf,
                 Decode = new EventDecoder(system, source.Plugin).Decode,
                 Time = TimeProvider.System,
                 Random = Random.Shared,
                 Log = Logging.GetLogger(system, typeof(T)),
             }, journals.Jobs);
+            _started[name] = worker.Parts;
             worker.Start();
             _host.Projections?.Add(name);
             ProjectionMeter.Observe(worker, journals.Jobs.Stopping);

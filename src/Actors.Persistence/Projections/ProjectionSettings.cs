@@ -6,11 +6,25 @@ namespace Actors.Persistence.Projections;
 /// <summary>What a projection does with an event that has failed in all attempts.</summary>
 public enum OnFailure
 {
-    /// <summary>Its slice stops before the event, until an operator resumes the projection.</summary>
+    /// <summary>Its slice stops before the event, as with <see cref="Retry"/>.</summary>
+    /// <remarks>But an <see cref="AtLeastOnceProjection"/> waits for an operator, because each attempt may have effects.</remarks>
     Stop = 0,
 
     /// <summary>The event is left out, logged and counted.</summary>
     Skip = 1,
+
+    /// <summary>Its slice stops before the event, and tries it again on each node in turn. The pauses grow to ten minutes.</summary>
+    Retry = 2,
+}
+
+/// <summary>The first event of a new projection.</summary>
+public enum StartFrom
+{
+    /// <summary>The first event that the journal has.</summary>
+    Beginning = 0,
+
+    /// <summary>The first event after the start of the first node with the projection. A rebuild begins there too.</summary>
+    Now = 1,
 }
 
 /// <summary>The settings of a projection.</summary>
@@ -33,13 +47,17 @@ public sealed record ProjectionSettings
     /// <summary>What follows the last retry. Default <see cref="OnFailure.Stop"/>.</summary>
     public OnFailure OnFailure { get; init; }
 
+    /// <summary>Where a new projection begins. Default <see cref="StartFrom.Beginning"/>.</summary>
+    public StartFrom StartFrom { get; init; }
+
     internal ProjectionSettings Validated(string name)
     {
         Require(Slices is >= 1 and <= ProjectionControl.MaxSlices, $"Slices = {Slices} must be from 1 to {ProjectionControl.MaxSlices}");
         Require(BatchSize is >= 1 and <= 100_000, $"BatchSize = {BatchSize} must be from 1 to 100000");
         Require(Retries >= 0, $"Retries = {Retries} must be 0 or more");
         Require(RetryAfter > TimeSpan.Zero && RetryAfter <= LongestPause, $"RetryAfter = {RetryAfter} must be above 0 and at most 1 min");
-        Require(Enum.IsDefined(OnFailure), $"OnFailure = {OnFailure} must be Stop or Skip");
+        Require(Enum.IsDefined(OnFailure), $"OnFailure = {OnFailure} must be Stop, Skip or Retry");
+        Require(Enum.IsDefined(StartFrom), $"StartFrom = {StartFrom} must be Beginning or Now");
         return this;
 
         void Require(bool holds, string line)

@@ -29,4 +29,8 @@ public sealed class Source
     /// <summary>A text such as <c>tag 'order'</c>. The cluster stores it, to notice a changed source.</summary>
     public override string ToString() =>
         (TagName.Length == 0 ? "all events" : $"tag '{TagName}'") + (Plugin == DefaultPlugin ? "" : $" in {Plugin}");
+
+    /// <summary>True when an event of this source with these tags also belongs to the source with a stored text.</summary>
+    internal bool WasIn(string storedSource, IReadOnlyList<string> tags) =>
+        tags.Append("").Any(tag => new Source(tag, Plugin).ToString() == storedSource);
 }

@@ -8,6 +8,9 @@ internal readonly record struct IdSlice(int Index, int Count)
 {
     public bool IsAll => Count <= 1;
 
+    public static IdSlice Of(string id, int count) =>
+        Enumerable.Range(0, count).Select(index => new IdSlice(index, count)).First(slice => slice.Contains(id));
+
     /// <summary>Stored offsets depend on this hash.</summary>
     public bool Contains(ReadOnlySpan<byte> id) => IsAll || XxHash32.HashToUInt32(id) % Count == Index;
 

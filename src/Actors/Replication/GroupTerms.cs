@@ -21,6 +21,7 @@ namespace Actors.Replication;
 /// A typed state machine cuts no derived value down, applies no unrelated message, and cancels a timer with an infinite delay.
 /// It can run once. A view can have trailing members.
 /// Effects are in the backlog, and handlers claim them. Idle channels close. A shard key can be deleted. An entry can carry a trace.
+/// Projections have generations and try failed events again. A rebuild removes timers.
 /// </item>
 /// </list>
 /// </remarks>
@@ -39,6 +40,7 @@ internal static class GroupLevel
     public const int Backups = 4;
     public const int Backlogs = 4;
     public const int ProjectionDeletions = 5;
+    public const int ProjectionRecovery = 5;
     public const int WholeValues = 5;
     public const int RunningHashes = 5;
     public const int RestorePlans = 5;

@@ -30,6 +30,9 @@ internal sealed class MachineCall(IValueCodec codec)
     /// <summary>False for a message, a return or a timer.</summary>
     public bool IsOfClient { get; private set; }
 
+    /// <summary>True for an event that a rebuild repeats without its messages and effects.</summary>
+    public bool IsReplay { get; set; }
+
     public void Begin(IStateReader state, ApplyContext? context, bool isOfClient = true) =>
         (_state, _context, IsOfClient) = (state, context, isOfClient);
 

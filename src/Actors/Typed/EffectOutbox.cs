@@ -115,6 +115,8 @@ internal sealed class EffectOutbox(MachineCall call)
     /// <param name="key">The application's own key; null for none.</param>
     public void Add(byte[] effect, string? key = null)
     {
+        if (call.IsReplay)
+            return;
         if (effect.Length > MaxEffectBytes)
             throw new CommandRejectedException($"an effect of {effect.Length} bytes is over the limit of {MaxEffectBytes}");
         if (key is not null && Encoding.UTF8.GetByteCount(key) > KeyValueLimits.MaxKeyBytes)

@@ -75,6 +75,8 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
 
     private void Post<TMessage>(string target, string? shardKey, TMessage message)
     {
+        if (Call.IsReplay)
+            return;
         if (!Name.IsValid(target) || ReservedGroups.Contains(new GroupId(target)))
             throw new CommandRejectedException($"a message needs the name of one of your groups or keyspaces, not '{target}'");
         if (Call.IsOfClient && Context.WaitingMessages >= OutboxLimit)

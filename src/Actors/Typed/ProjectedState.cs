@@ -1,4 +1,5 @@
 using Actors.Replication;
+using Actors.Typed.Messaging;
 using Actors.Wire;
 
 namespace Actors.Typed;
@@ -28,8 +29,15 @@ internal enum ProjectStep : byte
     /// <summary>Forgets all offsets of the projection, and the fences of its other slices.</summary>
     Rewind = 3,
 
-    /// <summary>Removes some items of the machine's collections. The reply is empty when none was left.</summary>
+    /// <summary>Removes some of the machine's timers, or items of its collections. The reply is empty when none was left.</summary>
     Clear = 4,
+
+    /// <summary>As <see cref="Commit"/>, but the commands send no messages and emit no effects.</summary>
+    /// <remarks>This and the next step need <see cref="GroupLevel.ProjectionRecovery"/>.</remarks>
+    Replay = 5,
+
+    /// <summary>A query for the offset. It needs no fence.</summary>
+    Read = 6,
 }
 
 /// <summary>The offsets of projections, in the state that their events change.</summary>
@@ -37,6 +45,8 @@ internal static class ProjectedState
 {
     public static readonly StoredRefusal Fenced =
         new("another instance has opened this slice of the projection, or its last commits were lost");
+
+    public static readonly StoredRefusal UnknownStep = new("is not a step of a projection", TextPosition.End);
 
     private const int RemovalsPerStep = 2_000;
 
@@ -60,6 +70,9 @@ internal static class ProjectedState
         var (step, slices) = ((ProjectStep)reader.Byte(), new Cells(call, CellKind.Offsets, reader.Text()));
         var (slice, number) = (reader.Raw(1).ToArray(), reader.Int64());
         var (row, fence) = (slices.Get(slice), Cells.BytesOf(number));
+        var isLatest = call.State.LibraryLevel >= GroupLevel.ProjectionRecovery;
+        if (step is ProjectStep.Read && isLatest)
+            return row?[fence.Length..] ?? [];
         if (step is not ProjectStep.Open && !row.AsSpan().StartsWith(fence))
             throw new CommandRejectedException(Fenced.Text);
         switch (step)
@@ -69,28 +82,57 @@ internal static class ProjectedState
                 slices.Put(slice, [.. fence, .. offset]);
                 return offset;
             case ProjectStep.Commit:
+            case ProjectStep.Replay when isLatest:
                 slices.Put(slice, [.. Cells.BytesOf(number + 1), .. reader.Block().Span]);
                 var origin = CallGuard.Hash(row.AsSpan(fence.Length), slice[0]);        // only the offset is the same in each try
-                while (reader.Remaining > 0)
-                    call.Run(origin, reader.Block().Span, apply);
+                call.IsReplay = step is ProjectStep.Replay;
+                try
+                {
+                    while (reader.Remaining > 0)
+                        call.Run(origin, reader.Block().Span, apply);
+                }
+                finally
+                {
+                    call.IsReplay = false;
+                }
+
                 return [];
             case ProjectStep.Rewind:
                 slices.Clear();
                 slices.Put(slice, fence);
                 return [];
+            case ProjectStep.Clear when isLatest:
+                return ClearWithTimers(call.Context.State, reader.Block().ToArray());
             case ProjectStep.Clear:
-                return Clear(call.Context.State, reader.Block().Span);
+                return ClearCollections(call.Context.State, reader.Block().ToArray());
             default:
-                throw new CommandRejectedException($"{(byte)step} is not a step of a projection");
+                throw new CommandRejectedException($"{(byte)step} {UnknownStep}");
         }
     }
 
+    // The timers go first. One that fired later would fill a collection again.
+    private static byte[] ClearWithTimers(IStateSpace state, byte[] from)
+    {
+        if (from.Length > 0 && RowKeys.KindOf(from) is not RowKind.Timer)
+            return ClearCollections(state, from);
+        var first = RowKeys.Timer("");
+        byte[] end = [.. first, byte.MaxValue];       // UTF-8 never has this byte
+        var last = Clear(state, from.Length > 0 ? from : first, end);
+
+        // A timer that fired between two steps may have set one before the cursor.
+        if (last.Length == 0 && from.Length > 0)
+            last = Clear(state, first, end);
+        return last.Length > 0 ? last : ClearCollections(state, []);
+    }
+
+    private static byte[] ClearCollections(IStateSpace state, byte[] from) =>
+        Clear(state, from.Length > 0 ? from : [(byte)CellKind.Dictionary], [(byte)CellKind.Effects]);
+
     /// <returns>The beginning of the last removed key. The next step starts there, because a scan over removed keys is slow.</returns>
-    private static byte[] Clear(IStateSpace state, ReadOnlySpan<byte> from)
+    private static byte[] Clear(IStateSpace state, byte[] from, byte[] to)
     {
         const int MaxReplyBytes = 1_000;
-        var keys = state.Scan(from.IsEmpty ? [(byte)CellKind.Dictionary] : from.ToArray(), [(byte)CellKind.Effects])
-            .Take(RemovalsPerStep).Select(pair => pair.Key).ToList();
+        var keys = state.Scan(from, to).Take(RemovalsPerStep).Select(pair => pair.Key).ToList();
         keys.ForEach(state.Delete);
         return keys is [.., var last] ? [.. last.Take(MaxReplyBytes)] : [];
     }

@@ -51,7 +51,7 @@ internal sealed class SeededCluster(string settings) : IDisposable
     }
 
     /// <param name="folder">By default the node's name.</param>
-    public RealNode Start(string name, string? folder = null, string own = "")
+    public RealNode Start(string name, string? folder = null, string own = "", NodeBuild? build = null)
     {
         var (port, file) = (_port + (2 * _nodes.Count), _folder.File($"{_nodes.Count}.conf"));
         File.WriteAllText(file, $"""
@@ -62,7 +62,7 @@ internal sealed class SeededCluster(string settings) : IDisposable
             {settings}
             {own}
             """);
-        _nodes.Add(new RealNode(folder ?? name, file, $"http://127.0.0.1:{port + 1}", _folder.Path, networkNamespace: null));
+        _nodes.Add(new RealNode(folder ?? name, file, $"http://127.0.0.1:{port + 1}", _folder.Path, networkNamespace: null, build: build));
         _nodes[^1].Start();
         return _nodes[^1];
     }

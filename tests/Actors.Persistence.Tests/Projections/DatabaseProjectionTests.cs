@@ -33,6 +33,21 @@ public sealed class DatabaseProjectionTests : ProjectionNode
     }
 
     [LongFact]
+    public async Task After_the_wait_PostgreSQL_has_the_write()
+    {
+        using var postgres = new Postgres();
+        await UseAsync(postgres.Database, new());
+        await StartAsync();
+
+        for (var round = 1; round <= 20; round++)
+        {
+            await WriteAsync("a", round, 1);
+            await Sys.WaitForProjectionAsync(Name, "a", Limit);
+            Assert.Equal(round, await RowsAsync());
+        }
+    }
+
+    [LongFact]
     public async Task The_statement_timeout_of_PostgreSQL_skips_no_event()
     {
         using var postgres = new Postgres();
@@ -111,7 +126,10 @@ public sealed class DatabaseProjectionTests : ProjectionNode
         RestoreFrom = "";
         await StartAsync(data: "other");
         await WriteAsync("b", 1, 2);
-        Assert.StartsWith("rebuild it", (await SliceAsync(slice => slice.State is ProjectionState.Stopped)).Error);
+        var stopped = await SliceAsync(slice => slice.State is ProjectionState.Stopped);
+        Assert.StartsWith("rebuild it", stopped.Error);
+        Assert.False(stopped.WillRetry);
+        await Assert.ThrowsAsync<OperationFailedException>(() => Sys.WaitForProjectionAsync(Name, "b", TimeSpan.FromSeconds(1)));
         await Admin.RebuildAsync(Name);
         await UntilAsync(RowsAsync, rows => rows == 2);
     }

@@ -52,7 +52,7 @@ public sealed class ProjectionTests : ProjectionNode
         await CountedAsync(10_000);
 
         await Admin.ResumeAsync(Name);
-        await CountedAsync(10_095);
+        await CountedAsync(10_100);
         await Admin.RebuildAsync(Name);
         await CountedAsync(9_095);
     }
@@ -104,7 +104,7 @@ public sealed class ProjectionTests : ProjectionNode
         var stopped = await SliceAsync(slice => slice.State is ProjectionState.Stopped);
 
         Assert.EndsWith("or a later event of its batch, is parked: it has killed two nodes", stopped.Error, StringComparison.Ordinal);
-        Assert.Equal(0, stopped.Skipped);
+        Assert.Equal((0, false), (stopped.Skipped, stopped.WillRetry));
     }
 
     [Fact]
@@ -137,6 +137,7 @@ public sealed class ProjectionTests : ProjectionNode
         Assert.Equal("event 3 of 'a' has failed: the inbox is full", stopped.Error);
         Assert.Equal([1, 2], inbox.Numbers);
         Assert.InRange(inbox.Refusals, 3, 4);
+        Assert.False(stopped.WillRetry);
         inbox.Room = 5;
         await Admin.ResumeAsync(Name);
 

@@ -53,9 +53,9 @@ internal sealed class AppliedGroup : IReplicatedGroup
         => Task.FromResult(Locked(() => Reply(_applier.Query(query))));
 
     /// <summary>All nodes know a higher level of the state machine. Sessions then last for a century.</summary>
-    public void RaiseLevel(int machineLevel) => Locked(() =>
+    public void RaiseLevel(int machineLevel, int level = GroupLevel.Newest) => Locked(() =>
     {
-        var terms = new GroupTerms(GroupLevel.Newest, Limits with { SessionTimeoutMs = 36_500 * TimeSpan.MillisecondsPerDay }, 1 << 20)
+        var terms = new GroupTerms(level, Limits with { SessionTimeoutMs = 36_500 * TimeSpan.MillisecondsPerDay }, 1 << 20)
         {
             MachineLevel = machineLevel,
         };

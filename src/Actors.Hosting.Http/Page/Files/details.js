@@ -5,6 +5,7 @@ import { showDistributions } from "./distributions.js";
 import { showJournals } from "./journal.js";
 import { cluster } from "./model.js";
 import { showNodes, showWriter } from "./nodes.js";
+import { showProjections } from "./projections.js";
 import { showTypedSpaces } from "./state.js";
 import { showTime } from "./time.js";
 
@@ -23,6 +24,7 @@ export function showDetails(all, chosen) {
   showData(stores, store);
   showTypedSpaces(all.filter(space => space.isTyped));
   showJournals(cluster.names);
+  showProjections(cluster.names);
   if (cluster.network)
     showDistributions();
 }

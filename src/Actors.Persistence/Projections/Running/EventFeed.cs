@@ -4,7 +4,9 @@ namespace Actors.Persistence.Projections;
 
 /// <summary>Reads the events of a slice from all groups of a journal, a little ahead of their commit.</summary>
 /// <param name="reached">For each group, the place after which the events begin.</param>
-internal sealed class EventFeed(ProjectionParts parts, JournalGroups journal, IdSlice slice, long[] reached)
+/// <param name="onMissed">Called when an event is gone. No later event enters the feed before it has ended.</param>
+internal sealed class EventFeed(
+    ProjectionParts parts, JournalGroups journal, Subscriber subscriber, SlicePlan plan, long[] reached, Func<Task> onMissed)
 {
     private const int MaxBytes = 4 << 20;
 
@@ -14,6 +16,7 @@ internal sealed class EventFeed(ProjectionParts parts, JournalGroups journal, Id
     private TaskCompletionSource? _changed;
     private Exception? _failure;
     private long _bytes;
+    private int _groupsAtEnd;       // those that have been read to their end at least once
 
     /// <summary>The <see cref="PendingEvent.Timestamp"/> of the next event; null when none waits.</summary>
     public long? WaitsSince
@@ -29,6 +32,14 @@ internal sealed class EventFeed(ProjectionParts parts, JournalGroups journal, Id
     {
         for (var group = 0; group < journal.Count; group++)
             _ = ReadAsync(group, stop);
+    }
+
+    /// <summary>Waits for the first reads. True when they have found no event.</summary>
+    public async Task<bool> IsEmptyAsync(CancellationToken stop)
+    {
+        await UntilAsync(() => _events.Count > 0 || _failure is not null || _groupsAtEnd == journal.Count, stop).ConfigureAwait(false);
+        lock (_lock)
+            return _events.Count == 0 && _failure is null;
     }
 
     /// <summary>Waits for events, and returns the first ones. They stay in the feed.</summary>
@@ -51,22 +62,36 @@ internal sealed class EventFeed(ProjectionParts parts, JournalGroups journal, Id
         {
             var (tag, client) = (parts.Source.TagName, await journal.ReaderAsync(group).ConfigureAwait(false));
             var listener = parts.NewsOf(client.Group).Listen(Topics.OfTag(tag), stop);
-            for (var after = reached[group]; ;)
+            for (var (after, wasAtEnd) = (reached[group], false); ;)
             {
                 await RoomAsync(stop).ConfigureAwait(false);
                 var news = listener.NextAsync();
                 stop.ThrowIfCancellationRequested();
-                (var page, var last, after) = await client.ReadAllAsync(tag, after, long.MaxValue, slice).ConfigureAwait(false);
+                var page = await client.ReadSliceAsync(subscriber, tag, after, long.MaxValue).ConfigureAwait(false);
                 await journal.ReaderAsync(group).ConfigureAwait(false);     // the first write may have fixed another number of groups
-                await AddAsync(group, client, page, stop).ConfigureAwait(false);
-                if (after >= last)
-                    await news.ConfigureAwait(false);
+                if (page.MissesEvents)
+                    await MissedAsync(stop).ConfigureAwait(false);
+                await AddAsync(group, client, page.Events, stop).ConfigureAwait(false);
+                after = page.Seen;
+                if (after < page.Last)
+                    continue;
+                if (!wasAtEnd)
+                    Change(() => _groupsAtEnd++);
+                wasAtEnd = true;
+                await news.ConfigureAwait(false);
             }
         }
         catch (Exception e)
         {
             Change(() => _failure ??= e);
         }
+    }
+
+    // A feed that was stopped may be behind its successor, and misses only what that one has committed.
+    private Task MissedAsync(CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        return onMissed();
     }
 
     private async ValueTask AddAsync(int group, JournalClient client, IReadOnlyList<StoredEvent> page, CancellationToken stop)
@@ -84,6 +109,8 @@ internal sealed class EventFeed(ProjectionParts parts, JournalGroups journal, Id
 
             if (await client.FindBytesAsync(stored.Event.Content).ConfigureAwait(false) is { } content)
                 found.Add((stored, content));
+            else
+                await MissedAsync(stop).ConfigureAwait(false);
         }
 
         Add(group, found);
@@ -97,7 +124,7 @@ internal sealed class EventFeed(ProjectionParts parts, JournalGroups journal, Id
             {
                 reached[group] = one.Stored.Place;
                 Offset offset = reached is [var only] ? new Sequence(only) : new GroupOffsets(reached);
-                return new PendingEvent(one.Stored, one.Content, offset, parts.Decode);
+                return new PendingEvent(one.Stored, one.Content, offset, parts.Decode) { IsReplay = plan.Replays(one.Stored, group) };
             });
             events.ForEach(pending => pending.Prepare());
             Change(() =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Hosting.Projections;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Projections;
@@ -13,6 +14,15 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     public IReadOnlyList<EventEnvelope> Envelopes => _envelopes ??= decode(stored, content, offset);
 
     public string OffsetText => offset is Sequence one ? one.Value.ToString(CultureInfo.InvariantCulture) : offset.ToString();
+
+    public long[] Places => offset is Sequence one ? [one.Value] : [.. ((GroupOffsets)offset).Positions];
+
+    public EventId Id => new(stored.Id, stored.Number);
+
+    /// <inheritdoc cref="SlicePlan.Replays"/>
+    public bool IsReplay { get; init; }
+
+    public bool IsSkipped { get; private set; }
 
     public int Bytes => content.Length;
 
@@ -33,7 +43,11 @@ internal sealed class PendingEvent(StoredEvent stored, ReadOnlyMemory<byte> cont
     }
 
     /// <summary>Leaves only the offset to commit.</summary>
-    public void Skip() => _envelopes = [];
+    public void Skip()
+    {
+        _envelopes = [];
+        IsSkipped = true;
+    }
 
     public override string ToString() => $"event {stored.Number} of '{stored.Id}'";
 }

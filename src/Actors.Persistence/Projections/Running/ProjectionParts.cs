@@ -26,6 +26,9 @@ internal sealed record ProjectionParts
 
     public required Task<JournalGroups> Journal { get; init; }
 
+    /// <inheritdoc cref="PluginData.FindAsync"/>
+    public required Func<ValueTask<JournalGroups?>> FindJournal { get; init; }
+
     public required Func<IReplicatedGroup, JournalNews> NewsOf { get; init; }
 
     public required DecodeEvent Decode { get; init; }
@@ -36,8 +39,18 @@ internal sealed record ProjectionParts
 
     public ILoggingAdapter Log { get; init; } = NoLogger.Instance;
 
-    public Task<ControlReply> TellAsync(ControlRequest request) =>
-        new TypedGroup<ControlRequest, ControlReply>(Control).SubmitAsync(request);
+    /// <summary>The journal's setting <c>keep-deleted-events</c>.</summary>
+    public required TimeSpan KeepsDeletedEventsFor { get; init; }
+
+    public ProjectionShape Shape => new(Source.ToString(), Settings.Slices);
+
+    public async Task<ControlReply> TellAsync(ControlRequest request)
+    {
+        UntracedWork.Begin();
+        return await new TypedGroup<ControlRequest, ControlReply>(Control).SubmitAsync(request).ConfigureAwait(false);
+    }
+
+    public Task<ControlReply> AskAsync(ControlRequest query) => new TypedGroup<ControlRequest, ControlReply>(Control).QueryAsync(query);
 
     /// <summary>Ends early at the stop. A cancelled <c>Task.Delay</c> would continue on another thread.</summary>
     public async Task PauseAsync(TimeSpan pause, CancellationToken stop) =>

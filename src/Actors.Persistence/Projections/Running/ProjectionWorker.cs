@@ -10,6 +10,7 @@ internal sealed class ProjectionWorker(ProjectionParts parts, Jobs jobs)
 
     private readonly Jobs _jobs = jobs.Part();
     private volatile SliceRun[] _runs = [];
+    private string? _start;
 
     public ProjectionParts Parts => parts;
 
@@ -28,10 +29,23 @@ internal sealed class ProjectionWorker(ProjectionParts parts, Jobs jobs)
             await work.WaitAsync(LeaveLimit, parts.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    private async Task<string> EndOfJournalAsync()
+    {
+        if (await parts.FindJournal().ConfigureAwait(false) is not { } journal)
+            return "";
+        var (_, last) = await LastEvents.FindAsync(journal, "", count: 0).ConfigureAwait(false);
+        return string.Join('.', last);
+    }
+
     private async Task BeatAsync()
     {
-        var shape = new ProjectionShape(parts.Source.ToString(), parts.Settings.Slices);
-        var beat = new ControlRequest.Beat(parts.Name, parts.Node, shape, [.. _runs.Select(run => run.Report).OfType<SliceReport>()]);
+        if (parts.Settings.StartFrom is StartFrom.Now)
+            _start ??= await EndOfJournalAsync().ConfigureAwait(false);
+        var beat = new ControlRequest.Beat(parts.Name, parts.Node, parts.Shape, [.. _runs.Select(run => run.Report).OfType<SliceReport>()])
+        {
+            Start = _start,
+            IsStateMachine = parts.Target is MachineTarget,
+        };
         var turns = (await parts.TellAsync(beat).ConfigureAwait(false)).Turns!;
         var over = Array.FindAll(_runs, run => !turns.Contains(run.Turn));
         foreach (var run in over)

@@ -11,12 +11,21 @@ namespace Actors.Persistence.Projections;
 /// It writes a new fence into the target, and then asks whether the turn is still its own. So a successor's fence always comes later, and
 /// fences need not grow. That keeps them right when the cluster and a database are restored to different moments.
 /// </remarks>
-internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
+internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
 {
     private const int MaxErrorLength = 300;
 
+    /// <summary>Moves and failovers cause so many short setbacks, which are not worth a warning.</summary>
+    private const int QuietSetbacks = 6;
+
+    /// <summary>After so many, which take about 11 s, the slice asks for another node.</summary>
+    private const int SetbacksBeforeMove = 8;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
 
+    private readonly SliceSubscription _subscription = new(parts, turn, jobs);
+    private volatile bool _isRetry = turn.IsRetry;
+    private volatile bool _hasMissed;
     private volatile EventFeed? _feed;
     private volatile string? _offset;
     private volatile string _error = "";
@@ -29,7 +38,7 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
 
     public TimeSpan Lag => new(_feed?.WaitsSince is { } since ? Math.Max(0, parts.Time.GetUtcNow().UtcTicks - since) : 0);
 
-    public bool IsFailing => _error.Length > 0 || turn.Task is ProjectionState.Stopped;
+    public bool IsFailing => _error.Length > 0 || _isRetry || turn.Task is ProjectionState.Stopped;
 
     /// <summary>Null while there is nothing to say.</summary>
     public SliceReport? Report => _offset is null && _error.Length == 0 ? null : new(turn, _offset ?? "", Lag, _error);
@@ -46,6 +55,10 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
 
     private static string Line(string text) => string.Concat(text.ReplaceLineEndings(" ").EnumerateRunes().Take(MaxErrorLength));
 
+    /// <summary>Outer exceptions often say only that something has failed.</summary>
+    private static string InnermostMessage(Exception failure) =>
+        failure.InnerException is { } inner ? InnermostMessage(inner) : failure.Message;
+
     private async Task RunAsync(Task earlier)
     {
         await earlier.WaitAsync(ProjectionControl.Silence, parts.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -58,11 +71,11 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
             }
             catch (Exception e) when (!Stopping.IsCancellationRequested)
             {
-                // Moves and failovers cause short setbacks, which are not worth a warning.
-                const int QuietSetbacks = 6;
-                _error = Line(e.Message);
+                _error = Line(InnermostMessage(e));
                 if (_setbacks == QuietSetbacks)
                     parts.Log.Warning("projection '{0}' must wait: {1}", parts.Name, _error);
+                if (_setbacks >= SetbacksBeforeMove && turn.Task is ProjectionState.Running or ProjectionState.Clearing)
+                    await ((Task)NoteAsync(SliceNews.Stuck)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 await parts.PauseAsync(Doubled(FirstPause, _setbacks++, ProjectionControl.Silence), Stopping).ConfigureAwait(false);
             }
         }
@@ -70,17 +83,21 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
 
     private async Task DoTaskAsync()
     {
+        // This comes first, so that deleted events are kept while the target is away.
+        if (turn.Task is not ProjectionState.Clearing && await parts.FindJournal().ConfigureAwait(false) is { } known)
+            await _subscription.BeginAsync(known).ConfigureAwait(false);
         var offset = await OpenAsync().ConfigureAwait(false);
+        var plan = await SlicePlan.ReadAsync(parts, turn).ConfigureAwait(false);
         if (turn.Task is ProjectionState.Clearing)
         {
-            await parts.Target.ClearAsync(_fence, Stopping).ConfigureAwait(false);
-            await NoteAsync(SliceNews.Cleared).ConfigureAwait(false);
+            await ClearAsync(offset, plan).ConfigureAwait(false);
             return;
         }
 
         _offset = offset;
         var journal = await parts.Journal.WaitAsync(Stopping).ConfigureAwait(false);
-        var places = offset.Length == 0 ? new long[journal.Count] : [.. GroupOffsets.Parse(offset).Positions];
+        await _subscription.BeginAsync(journal).ConfigureAwait(false);
+        var places = plan.PlacesAfter(offset, journal);
         if (!await journal.HasReachedAsync(places).ConfigureAwait(false))
         {
             if (turn.Task is ProjectionState.Running)
@@ -88,15 +105,16 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
             return;
         }
 
+        _subscription.Report([.. places]);
         var reading = jobs.Part();
         try
         {
-            var feed = new EventFeed(parts, journal, new IdSlice(turn.Slice, parts.Settings.Slices), places);
+            var feed = new EventFeed(parts, journal, _subscription.Subscriber, plan, places, OnMissedAsync);
             (_feed, _error) = (feed, "");
             feed.Start(reading.Stopping);
 
             // A slice that must wait reads only its next event, to know its lag.
-            await (turn.Task is ProjectionState.Running ? ProjectAsync(feed) : feed.PeekAsync(1, Stopping)).ConfigureAwait(false);
+            await (turn.Task is ProjectionState.Running ? ProjectAsync(feed, plan) : feed.PeekAsync(1, Stopping)).ConfigureAwait(false);
         }
         finally
         {
@@ -104,28 +122,34 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
         }
     }
 
+    private SliceFence NewFence(int slice) => new(parts.Name, slice, parts.Random.NextInt64(long.MaxValue / 2));
+
     private async Task<string> OpenAsync()
     {
         await NoteAsync(SliceNews.None).ConfigureAwait(false);      // a node that is cut off must not disturb its successor
-        _fence = new SliceFence(parts.Name, turn.Slice, parts.Random.NextInt64(long.MaxValue / 2));
+        _fence = NewFence(turn.Slice);
         var offset = await parts.Target.OpenAsync(_fence, Stopping).ConfigureAwait(false);
         await NoteAsync(SliceNews.Opened).ConfigureAwait(false);
         return offset;
     }
 
     /// <summary>Commits batches until the slice stops. A batch that fails is halved until its failing event is alone.</summary>
-    private async Task ProjectAsync(EventFeed feed)
+    private async Task ProjectAsync(EventFeed feed, SlicePlan plan)
     {
-        for (var (limit, failures) = (parts.Settings.BatchSize, 0); ;)
+        if (await feed.IsEmptyAsync(Stopping).ConfigureAwait(false))
+            await OnProgressAsync().ConfigureAwait(false);
+        for (var (limit, failures) = (parts.Settings.BatchSize, _isRetry ? parts.Settings.Retries : 0); ;)
         {
-            var events = await feed.PeekAsync(limit, Stopping).ConfigureAwait(false);
+            var events = await NextBatchAsync(feed, plan, limit).ConfigureAwait(false);
             try
             {
                 var count = await parts.Target.CommitAsync(_fence, events, Stopping).ConfigureAwait(false);
-                (_fence, _offset, _error, _setbacks) = (_fence.Next, events[count - 1].OffsetText, "", 0);
+                (_fence, _offset, _error) = (_fence.Next, events[count - 1].OffsetText, "");
                 (limit, failures) = (Math.Min(2 * limit, parts.Settings.BatchSize), 0);
                 ProjectionMeter.Count(ProjectionMeter.Events, parts, count);
                 feed.Remove(count);
+                _subscription.Report(events[count - 1].Places);
+                await OnProgressAsync().ConfigureAwait(false);
             }
             catch (BlamedException e)
             {
@@ -146,9 +170,37 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
         }
     }
 
+    /// <summary>An event that an operator has skipped begins its batch, so that it is counted once.</summary>
+    private async Task<PendingEvent[]> NextBatchAsync(EventFeed feed, SlicePlan plan, int limit)
+    {
+        var events = await feed.PeekAsync(limit, Stopping).ConfigureAwait(false);
+        if (!events[0].IsSkipped && plan.Skips(events[0]))
+            await SkipAsync(events[0], Line($"{events[0]} was skipped by an operator")).ConfigureAwait(false);
+        return Array.FindIndex(events, 1, plan.Skips) is > 0 and var next ? events[..next] : events;
+    }
+
+    private async Task OnProgressAsync()
+    {
+        _setbacks = 0;
+        if (!_isRetry)
+            return;
+        await NoteAsync(SliceNews.Recovered).ConfigureAwait(false);
+        _isRetry = false;
+        parts.Log.Info("projection '{0}' continues", parts.Name);
+    }
+
+    private async Task OnMissedAsync()
+    {
+        if (_hasMissed)
+            return;
+        await NoteAsync(SliceNews.Missed).ConfigureAwait(false);
+        _hasMissed = true;
+        parts.Log.Error("projection '{0}': {1}", parts.Name, ProjectionAdmin.MissedEvents);
+    }
+
     private async Task<bool> MayContinueAsync(PendingEvent failed, Exception cause, int retries)
     {
-        var (settings, line) = (parts.Settings, _error = Line($"{failed} has failed: {cause.Message}"));
+        var (settings, line) = (parts.Settings, _error = Line($"{failed} has failed: {InnermostMessage(cause)}"));
         ProjectionMeter.Count(ProjectionMeter.Failures, parts, 1);
         if (retries < settings.Retries)
         {
@@ -157,26 +209,34 @@ internal sealed class SliceRun(ProjectionParts parts, Turn turn, Jobs jobs)
             return true;
         }
 
-        if (settings.OnFailure is OnFailure.Stop || retries > settings.Retries)     // then even the offset alone has failed
+        if (settings.OnFailure is not OnFailure.Skip || retries > settings.Retries)     // then even the offset alone has failed
         {
-            await GiveUpAsync(line, cause).ConfigureAwait(false);
+            var mayRetry = settings.OnFailure is OnFailure.Retry || parts.Target is not HandlerTarget;
+            var pause = Doubled(settings.RetryAfter, settings.Retries, ProjectionSettings.LongestPause);
+            await GiveUpAsync(line, cause, mayRetry ? new Retry(failed.Id, pause) : null).ConfigureAwait(false);
             return false;
         }
 
-        await NoteAsync(SliceNews.Skipped, line).ConfigureAwait(false);
+        await SkipAsync(failed, line).ConfigureAwait(false);
         parts.Log.Error(cause, "projection '{0}' skips an event: {1}", parts.Name, line);
-        ProjectionMeter.Count(ProjectionMeter.Skipped, parts, 1);
-        failed.Skip();
         return true;
     }
 
-    private Task<ControlReply> GiveUpAsync(string line, Exception? cause)
+    private async Task SkipAsync(PendingEvent pending, string line)
+    {
+        await NoteAsync(SliceNews.Skipped, line).ConfigureAwait(false);
+        ProjectionMeter.Count(ProjectionMeter.Skipped, parts, 1);
+        pending.Skip();
+    }
+
+    private Task<ControlReply> GiveUpAsync(string line, Exception? cause, Retry? retry = null)
     {
         parts.Log.Error(cause, "projection '{0}' stops: {1}", parts.Name, line);
-        return NoteAsync(SliceNews.Stopped, line);
+        return parts.TellAsync(NoteOf(SliceNews.Stopped, line) with { Retry = retry });
     }
 
     /// <exception cref="OperationFailedException">The turn is over, or the group does not answer.</exception>
-    private Task<ControlReply> NoteAsync(SliceNews news, string error = "") =>
-        parts.TellAsync(new ControlRequest.Note(parts.Name, turn, news, error));
+    private Task<ControlReply> NoteAsync(SliceNews news, string error = "") => parts.TellAsync(NoteOf(news, error));
+
+    private ControlRequest.Note NoteOf(SliceNews news, string error = "") => new(parts.Name, turn, news, error);
 }

@@ -20,6 +20,7 @@ internal sealed class DatabaseTarget(
     private const string Probe = "SELECT fence FROM actors_projections WHERE 1 = 0";
     private const string Fence = $"UPDATE actors_projections SET fence = @fence WHERE {Row}";
     private const string Read = $"SELECT reached FROM actors_projections WHERE {Row} AND fence = @fence";
+    private const string ReadUnfenced = $"SELECT reached FROM actors_projections WHERE {Row}";
     private const string DeleteOthers = "DELETE FROM actors_projections WHERE projection = @projection AND slice <> @slice";
 
     // Another fence becomes -1 until the rollback. So the row has the next fence only if this very statement has advanced it.
@@ -62,6 +63,15 @@ internal sealed class DatabaseTarget(
                 await ExecuteAsync(transaction, Insert, fence, "", stop).ConfigureAwait(false);
         }, stop).ConfigureAwait(false);
         return offset ?? "";
+    }
+
+    // A transaction would make it wait for the slice in SQLite.
+    public async Task<string> ReadOffsetAsync(string projection, int slice, CancellationToken stop)
+    {
+        var connection = await database.OpenConnectionAsync(stop).ConfigureAwait(false);
+        await using var closing = connection.ConfigureAwait(false);
+        using var command = CommandOf(connection, ReadUnfenced, new SliceFence(projection, slice, 0), "");
+        return (string?)await command.ExecuteScalarAsync(stop).ConfigureAwait(false) ?? "";
     }
 
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
@@ -121,12 +131,19 @@ internal sealed class DatabaseTarget(
         await command.ExecuteNonQueryAsync(stop).ConfigureAwait(false);
     }
 
-    [SuppressMessage("Security", "CA2100:Review SQL queries for security vulnerabilities", Justification = "All texts are constants.")]
     private static DbCommand CommandOf(DbTransaction transaction, string sql, SliceFence fence, string offset)
     {
         var connection = transaction.Connection ?? throw new InvalidOperationException("a projection must not end its transaction");
+        var command = CommandOf(connection, sql, fence, offset);
+        command.Transaction = transaction;
+        return command;
+    }
+
+    [SuppressMessage("Security", "CA2100:Review SQL queries for security vulnerabilities", Justification = "All texts are constants.")]
+    private static DbCommand CommandOf(DbConnection connection, string sql, SliceFence fence, string offset)
+    {
         var command = connection.CreateCommand();
-        (command.Transaction, command.CommandText) = (transaction, sql);
+        command.CommandText = sql;
         Add("@projection", fence.Projection);
         Add("@slice", fence.Slice);
         Add("@fence", fence.Number);

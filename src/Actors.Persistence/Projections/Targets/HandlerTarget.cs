@@ -12,6 +12,8 @@ internal sealed class HandlerTarget(
 {
     public Task<string> OpenAsync(SliceFence fence, CancellationToken stop) => offsets.OpenAsync(fence);
 
+    public Task<string> ReadOffsetAsync(string projection, int slice, CancellationToken stop) => offsets.ReadAsync(projection, slice);
+
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
     {
         var count = 0;

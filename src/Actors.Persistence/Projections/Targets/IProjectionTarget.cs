@@ -8,6 +8,9 @@ internal interface IProjectionTarget
     /// <summary>Ends all earlier fences of the slice, and returns its offset. That is empty at first.</summary>
     Task<string> OpenAsync(SliceFence fence, CancellationToken stop);
 
+    /// <summary>The committed offset of a slice. It changes nothing, so every node may ask.</summary>
+    Task<string> ReadOffsetAsync(string projection, int slice, CancellationToken stop);
+
     /// <summary>Commits some of the first events, with their offset and the next fence. Returns their number.</summary>
     /// <exception cref="EventFailedException">One of the events is to blame. After any other exception, the target is.</exception>
     Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop);

@@ -13,12 +13,15 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
 
     public Task<string> OpenAsync(SliceFence fence, CancellationToken stop) => offsets.OpenAsync(fence);
 
+    public Task<string> ReadOffsetAsync(string projection, int slice, CancellationToken stop) => offsets.ReadAsync(projection, slice);
+
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
     {
         var (commands, count) = Encode(events);
+        var step = events[0].IsReplay ? ProjectStep.Replay : ProjectStep.Commit;
         try
         {
-            await offsets.CommitAsync(fence, events[count - 1].OffsetText, commands.Written).ConfigureAwait(false);
+            await offsets.CommitAsync(fence, events[count - 1].OffsetText, commands.Written, step).ConfigureAwait(false);
             return count;
         }
         catch (OperationFailedException e) when (e.Outcome is Outcome.Failed or Outcome.TooLarge)
@@ -33,13 +36,13 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
         await offsets.ClearCollectionsAsync(fence, stop).ConfigureAwait(false);
     }
 
-    /// <summary>The commands of as many events as fit into an entry.</summary>
+    /// <summary>The commands of as many events as fit into an entry. Either all of them are replayed, or none is.</summary>
     private (ByteWriter Commands, int Count) Encode(IReadOnlyList<PendingEvent> events)
     {
         var (commands, count) = (new ByteWriter(), 0);
         try
         {
-            for (; count < events.Count; count++)
+            for (; count < events.Count && events[count].IsReplay == events[0].IsReplay; count++)
             {
                 var before = commands.Length;
                 foreach (var envelope in events[count].Envelopes)

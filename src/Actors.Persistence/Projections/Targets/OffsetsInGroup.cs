@@ -9,12 +9,21 @@ namespace Actors.Persistence.Projections;
 /// <summary>The client of a group's <see cref="ProjectedState"/>. It repeats nothing: after a doubt, the slice is opened again.</summary>
 internal sealed class OffsetsInGroup(IReplicatedGroup group)
 {
-    public async Task<string> OpenAsync(SliceFence fence) =>
-        Encoding.UTF8.GetString((await SubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence)).ConfigureAwait(false)).Span);
-
-    public Task CommitAsync(SliceFence fence, string offset, ReadOnlySpan<byte> commands)
+    public async Task<string> OpenAsync(SliceFence fence)
     {
-        var request = ProjectedState.Begin(ProjectStep.Commit, fence);
+        UntracedWork.Begin();
+        return Encoding.UTF8.GetString((await SubmitAsync(ProjectedState.Begin(ProjectStep.Open, fence)).ConfigureAwait(false)).Span);
+    }
+
+    public async Task<string> ReadAsync(string projection, int slice)
+    {
+        var query = ProjectedState.Begin(ProjectStep.Read, new SliceFence(projection, slice, 0));
+        return Encoding.UTF8.GetString(PayloadOf(await group.QueryAsync(query.Memory).ConfigureAwait(false)).Span);
+    }
+
+    public Task CommitAsync(SliceFence fence, string offset, ReadOnlySpan<byte> commands, ProjectStep step = ProjectStep.Commit)
+    {
+        var request = ProjectedState.Begin(step, fence);
         request.Text(offset);
         request.Raw(commands);
         return SubmitAsync(request);
@@ -35,16 +44,19 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
         while (!from.IsEmpty);
     }
 
-    private async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter request)
+    private async Task<ReadOnlyMemory<byte>> SubmitAsync(ByteWriter request) =>
+        PayloadOf(await group.SubmitAsync(request.Memory).ConfigureAwait(false));
+
+    private ReadOnlyMemory<byte> PayloadOf(GroupReply reply)
     {
-        var reply = await group.SubmitAsync(request.Memory).ConfigureAwait(false);
         if (reply.Outcome is Outcome.Ok)
             return reply.Payload;
         if (Applied.IsBlame(reply))
             throw new BlamedException(reply.Error);
 
         // A command above the group's level waits for the upgrade, so it must not look like a failing event.
-        var mustWait = ProjectedState.Fenced.Matches(reply.Error) || MachineCall.UnknownCommand.Matches(reply.Error);
+        var isAboveLevel = MachineCall.UnknownCommand.Matches(reply.Error) || ProjectedState.UnknownStep.Matches(reply.Error);
+        var mustWait = isAboveLevel || ProjectedState.Fenced.Matches(reply.Error);
         throw new OperationFailedException(mustWait ? Outcome.Unavailable : reply.Outcome, $"group '{group.Id}': {reply.Error}");
     }
 }

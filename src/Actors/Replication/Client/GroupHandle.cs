@@ -33,7 +33,7 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
         var done = new TaskCompletionSource<GroupReply>(Continuations);
-        var span = Tracing.StartClient(id);
+        var span = UntracedWork.IsRunning ? null : Tracing.StartClient(id);
         client(new Submit(command, token, timeout, Complete) { Trace = span?.Context ?? default });
         return done.Task;
 

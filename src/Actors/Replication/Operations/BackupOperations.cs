@@ -14,7 +14,7 @@ internal sealed class BackupOperations(IStateMachine machine, StateSpace space, 
 
     public StateFacts Describe(bool looksForKeys, string stateMachine)
     {
-        var isEmpty = looksForKeys && !space.Scan([], null).Any();
+        var isEmpty = looksForKeys && !restores.HasData;
         var savesKeys = machine is not IBackupAware { SavesKeys: false };
         return new StateFacts(stateMachine, space.Level, isEmpty, savesKeys, restores.UnderWay) { Level = space.LibraryLevel };
     }

@@ -132,6 +132,8 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         var step = default(PurgeStep);
         while (step.Point is null)
         {
+            if (step.Waits)
+                await Time.PauseAsync(PurgeStep.Pause, cancellation).ConfigureAwait(false);
             var operation = Operation.Purge(step.Next);
             step = PurgeStep.Decode((await OperateAsync(operation, cancellation, AbsenceLimit).ConfigureAwait(false)).Payload);
         }

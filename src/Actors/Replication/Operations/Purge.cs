@@ -55,6 +55,7 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
     {
         var report = new Report(group.Id);
         var (index, refusal) = await BeginAsync(group).ConfigureAwait(false);
+        var begunAt = Stopwatch.GetTimestamp();     // a journal may have waited for its projections
         for (var heardAt = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
         {
             report.Add(await group.StatusAsync(StatusLimit, asksAll: true).ConfigureAwait(false), index);
@@ -66,7 +67,7 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
                 return report with { Failures = [.. open.Except(working).Select(node => Why(report, node)), refusal] };
             if (report.Members.Count > 0 && open.Count == 0)
                 return report;
-            if (Stopwatch.GetElapsedTime(heardAt) > GroupOperations.AbsenceLimit || Stopwatch.GetElapsedTime(_start) > timeout)
+            if (Stopwatch.GetElapsedTime(heardAt) > GroupOperations.AbsenceLimit || Stopwatch.GetElapsedTime(begunAt) > timeout)
                 return report with { Failures = open.Count > 0 ? [.. open.Select(node => Why(report, node))] : ["no member answers"] };
         }
     }

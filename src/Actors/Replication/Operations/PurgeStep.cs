@@ -10,18 +10,33 @@ internal readonly record struct PurgeStep(PurgePoint? Point, ReadOnlyMemory<byte
     /// <summary>A step reads so many tokens, so that other entries need not wait long.</summary>
     public const int Tokens = 2_000;
 
+    public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>True when the next step can do more only after some time.</summary>
+    public bool Waits { get; init; }
+
     public void Write(ByteWriter writer)
     {
         writer.Block(Next.Span);
         Point?.Write(writer);
+        if (Waits)
+            writer.Bool(true);
     }
 
     public static PurgeStep Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes);
         var next = reader.Block();
-        return new PurgeStep(next.IsEmpty ? PurgePoint.Read(ref reader) : null, next);
+        return new PurgeStep(next.IsEmpty ? PurgePoint.Read(ref reader) : null, next) { Waits = reader.Remaining > 0 && reader.Bool() };
     }
+}
+
+/// <summary>A state machine that keeps deleted data in its state for a while. A purge ends that time.</summary>
+internal interface IKeepsDeletedData
+{
+    /// <param name="cursor">The <see cref="PurgeStep.Next"/> of the step before; empty at first.</param>
+    /// <returns>Null when nothing is left that was deleted before the purge.</returns>
+    PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context);
 }
 
 /// <summary>The entry that completed the last purge of a group. It is part of the state, so a replica that was away learns of it.</summary>

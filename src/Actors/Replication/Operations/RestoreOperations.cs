@@ -21,6 +21,9 @@ internal sealed class RestoreOperations(
     /// <summary>Null when no restore is under way. The group serves nothing during a restore.</summary>
     public Restore? UnderWay => _last is { IsUnderWay: true } ? _last : null;
 
+    /// <summary>False for a group that is empty enough for a restore.</summary>
+    public bool HasData => space.Scan([], null).Any(row => (machine as IBackupAware)?.IsData(row.Key) ?? true);
+
     /// <summary>The log must be cut up to this index; usually 0.</summary>
     /// <remarks>
     /// Below <see cref="GroupLevel.DeclaredNames"/>, a restore compares the name of a class. After a rename, a new member that replays it
@@ -132,8 +135,9 @@ internal sealed class RestoreOperations(
     private long Close(in Operation begin, bool replaces)
     {
         var mayClear = UnderWay is not null || replaces;
-        if (!mayClear && space.Scan([], null).Any())
+        if (!mayClear && HasData)
             throw new CommandRejectedException("the group is not empty: a backup is restored into a group that holds no keys");
+        mayClear = mayClear || space.Scan([], null).Any();
         if (_last is { Next: >= 0 } && _last.Backup == begin.Backup)
             return _last.Next;
 

@@ -62,6 +62,9 @@ internal interface IBackupAware
     /// <summary>False when only the revision is saved. A restore then changes no key, so the group need not be empty.</summary>
     bool SavesKeys => true;
 
+    /// <summary>False for a row that leaves the group empty for a restore. The restore removes it.</summary>
+    bool IsData(byte[] key) => true;
+
     /// <summary>What an operator should know after a restore, in one line; usually nothing.</summary>
     string RestoreWarning => "";
 

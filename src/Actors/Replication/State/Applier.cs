@@ -577,6 +577,8 @@ internal sealed class Applier
 
     private PurgeStep ContinuePurge(ReadOnlySpan<byte> from)
     {
+        if ((_machine as IKeepsDeletedData)?.Purge(from, _context) is { } unfinished)
+            return unfinished;
         if (_machine is IQuotesData machine)
         {
             if (_tokens.Shorten(machine, from, PurgeStep.Tokens) is { Length: > 0 } next)

@@ -1,0 +1,99 @@
+using System.Data.Common;
+using Actors.Hosting.Projections;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Timing;
+
+namespace Actors.Persistence.Projections;
+
+/// <summary>Waits until a projection has committed the events that a persistence id has stored so far.</summary>
+/// <remarks>It reads the offset in the target, so it works on each node. The journal says if an event follows that offset.</remarks>
+internal static class ProjectionWait
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+
+    /// <exception cref="OperationFailedException">The time is up.</exception>
+    public static async Task RunAsync(ProjectionParts parts, string id, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            await UntilCommittedAsync(parts, id, timeout, cancellation).WaitAsync(timeout, parts.Time, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw new OperationFailedException(
+                Outcome.Unavailable,
+                $"projection '{parts.Name}' has not caught up within {timeout.TotalSeconds} s: 'actors projections' shows its lag");
+        }
+    }
+
+    private static async Task UntilCommittedAsync(ProjectionParts parts, string id, TimeSpan timeout, CancellationToken stop)
+    {
+        var start = parts.Time.GetTimestamp();
+        var journal = await parts.Journal.WaitAsync(stop).ConfigureAwait(false);
+        var (group, client) = (journal.IndexOf(id), await journal.ReaderAsync(id).ConfigureAwait(false));
+        var (slice, tag) = (IdSlice.Of(id, parts.Settings.Slices), parts.Source.TagName);
+        var last = (await client.ReadAllAsync(tag, 0, 0).ConfigureAwait(false)).Last;
+        var awaited = 0L;       // the place of an event that the slice was seen to lack
+        for (var pause = FirstPause; ; pause = pause < LongestPause / 2 ? pause * 2 : LongestPause)
+        {
+            RequireTime();
+            var progress = await ProgressAsync(parts, slice, journal, stop).ConfigureAwait(false);
+            if (progress is var (subscriber, places) && places[group] >= awaited)
+            {
+                if (await NextPlaceAsync(subscriber, places[group]).ConfigureAwait(false) is { } next)
+                    awaited = next;
+                else if (places[group] <= last || await journal.HasReachedAsync(places).ConfigureAwait(false))
+                    return;     // otherwise the offset is of another journal
+            }
+
+            await parts.Time.PauseAsync(pause, stop).ConfigureAwait(false);
+        }
+
+        void RequireTime()
+        {
+            stop.ThrowIfCancellationRequested();
+            if (timeout != Timeout.InfiniteTimeSpan && parts.Time.GetElapsedTime(start) > timeout)
+                throw new TimeoutException();
+        }
+
+        async Task<long?> NextPlaceAsync(Subscriber subscriber, long after)
+        {
+            while (after < last)
+            {
+                RequireTime();
+                var page = await client.ReadSliceAsync(subscriber, tag, after, last).ConfigureAwait(false);
+                if (page.Events.FirstOrDefault(stored => stored.Id == id) is { } own)
+                    return own.Place;
+                (after, last) = (page.Seen, Math.Min(last, page.Last));      // an accepted loss takes places back
+            }
+
+            return null;
+        }
+    }
+
+    /// <returns>Null while the projection has no offset that fits this program.</returns>
+    private static async Task<(Subscriber, long[])?> ProgressAsync(
+        ProjectionParts parts, IdSlice slice, JournalGroups journal, CancellationToken stop)
+    {
+        var record = (await parts.AskAsync(new ControlRequest.Look(parts.Name)).ConfigureAwait(false)).Record;
+        if (record is not { IsClearing: false } || record.Shape != parts.Shape)
+            return null;
+        string offset;
+        try
+        {
+            offset = await parts.Target.ReadOffsetAsync(parts.Name, slice.Index, stop).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is OperationFailedException or DbException)
+        {
+            // The target is away, or of an earlier version. What the slice has reported is older, but true.
+            offset = record.Slices[slice.Index].Report?.Offset ?? "";
+        }
+
+        if (record.Start is null && parts.Settings.StartFrom is StartFrom.Now && offset.Length == 0)
+            return null;
+        var places = new SlicePlan(parts, record, ProjectionHistory.None).PlacesAfter(offset, journal);
+        return places.Length == journal.Count ? (new Subscriber(parts.Name, record.Generation, slice), places) : null;
+    }
+}

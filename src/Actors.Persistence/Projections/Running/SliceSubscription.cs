@@ -1,0 +1,53 @@
+using Actors.Hosting.Projections;
+using Actors.Replication;
+using Actors.Timing;
+
+namespace Actors.Persistence.Projections;
+
+/// <summary>Tells each group of the journal that a slice runs, and how far it has come. The groups keep deleted events for it.</summary>
+internal sealed class SliceSubscription(ProjectionParts parts, Turn turn, Jobs jobs)
+{
+    /// <summary>The groups of a new cluster reach their levels at nearly the same time.</summary>
+    private const int LevelTries = 20;
+
+    private static readonly TimeSpan LevelPause = TimeSpan.FromMilliseconds(100);
+
+    private volatile long[]? _committed;
+    private (long Place, long At)?[] _told = [];       // by group; null until it has accepted the subscription
+    private bool _hasBegun;
+
+    public Subscriber Subscriber => new(parts.Name, turn.Generation, new IdSlice(turn.Slice, parts.Settings.Slices));
+
+    /// <summary>For each group, the place of the slice's offset.</summary>
+    public void Report(long[] committed) => _committed = committed;
+
+    /// <summary>Subscribes at the first call, and renews that until the turn ends.</summary>
+    public async Task BeginAsync(JournalGroups journal)
+    {
+        if (_hasBegun || turn.Generation == 0)
+            return;
+        _told = new (long, long)?[journal.Count];
+        for (var tries = 1; !await RenewAsync(journal).ConfigureAwait(false) && tries < LevelTries; tries++)
+            await parts.Time.PauseAsync(LevelPause, jobs.Stopping).ConfigureAwait(false);
+        _hasBegun = true;
+        jobs.Repeat($"renew the subscription of {parts.Name}", ProjectionControl.BeatInterval, _ => RenewAsync(journal));
+    }
+
+    private async Task<bool> RenewAsync(JournalGroups journal)
+    {
+        var accepted = await Task.WhenAll(Enumerable.Range(0, journal.Count).Select(RenewInAsync)).ConfigureAwait(false);
+        return !accepted.Contains(false);
+
+        async Task<bool> RenewInAsync(int group)
+        {
+            var place = _committed?[group] ?? Subscriptions.UnknownPlace;
+            if (_told[group] is { } told && told.Place == place && parts.Time.GetElapsedTime(told.At) < Subscription.RenewalInterval)
+                return true;
+            var client = await journal.ReaderAsync(group).ConfigureAwait(false);
+            if (!await client.SubscribeAsync(Subscriber, parts.Source.TagName, parts.KeepsDeletedEventsFor, place).ConfigureAwait(false))
+                return false;
+            _told[group] = (place, parts.Time.GetTimestamp());
+            return true;
+        }
+    }
+}

@@ -1,0 +1,152 @@
+using System.Buffers.Binary;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Wire;
+
+namespace Actors.Persistence;
+
+/// <summary>The subscriptions of a group, during one command. They share a row, so that a deletion needs one read to find them.</summary>
+/// <remarks>Their clock is log time plus an offset. After a restore, it continues where it stood in the backup.</remarks>
+internal sealed class Subscriptions
+{
+    /// <summary>In place of <see cref="Subscription.Committed"/>, from a slice that has not read its offset yet.</summary>
+    public const long UnknownPlace = -1;
+
+    /// <summary>How long a purge waits for the projections.</summary>
+    public static readonly TimeSpan PurgeGrace = TimeSpan.FromMinutes(1);
+
+    /// <summary>The words of earlier versions for <see cref="JournalRequest.Subscribe"/>.</summary>
+    public static readonly StoredRefusal BelowLevel = new("12 is not a command of this version", TextPosition.End);
+
+    private const int MaxRemovals = 1_000;
+    private const int MaxCopiedBytes = 1 << 20;
+
+    private readonly IStateSpace _state;
+    private readonly List<Subscription> _all;
+    private readonly long _offset;
+    private readonly long _now;
+    private int _copiedBytes;
+
+    /// <param name="isRestored">True when the row has just come from a backup.</param>
+    public Subscriptions(ApplyContext context, bool isRestored = false)
+    {
+        _state = context.State;
+        var (all, savedAt, offset) = Read(_state);
+        var logTime = context.Timestamp.ToUnixTimeMilliseconds();
+        _all = all;
+        _offset = isRestored ? savedAt - logTime : offset;
+        _now = logTime + _offset;
+    }
+
+    /// <summary>True when this command has copied enough, and should leave the rest of a deletion to the next one.</summary>
+    public bool HasCopiedEnough => _copiedBytes >= MaxCopiedBytes;
+
+    public static List<Subscription> In(IStateReader state) => Read(state).All;
+
+    /// <summary>Begins or renews a subscription. Returns true when there may be more committed events to remove.</summary>
+    public bool Subscribe(ref ByteReader reader)
+    {
+        var (subscriber, tag, keepsFor, committed) = (Subscriber.Read(ref reader), reader.Text(), reader.Int64(), reader.Int64());
+        var own = _all.Find(each => each.Subscriber == subscriber);
+        if (own is null)
+        {
+            own = new Subscription(1 + _all.Select(each => each.Id).DefaultIfEmpty().Max(), subscriber, tag);
+            _all.Add(own);
+        }
+
+        foreach (var other in _all)
+        {
+            if (other.Subscriber.Projection == subscriber.Projection && other.Subscriber.Generation < subscriber.Generation)
+                other.End();
+        }
+
+        own.RenewedAt = _now;
+        own.KeepsFor = keepsFor;
+        if (committed != UnknownPlace)
+            own.Committed = committed;
+        var removed = KeptEvents.RemoveCommitted(_state, own, MaxRemovals);
+        Save();
+        return removed == MaxRemovals;
+    }
+
+    /// <summary>Copies an event for the subscriptions that need it. If there is none, it removes the event's parts.</summary>
+    public void OnDeleted(ListedEvent deleted, EventRecord record, ReadOnlyMemory<byte> stored)
+    {
+        var copies = 0;
+        foreach (var subscription in _all)
+        {
+            if (!subscription.Covers(deleted.Id.Span, record.Tags) || SkipMarks.IsSkipped(stored))
+                continue;
+            if (!subscription.Needs(deleted.Place, _now))
+            {
+                subscription.LastGone = Math.Max(subscription.LastGone, deleted.Place);
+                continue;
+            }
+
+            KeptEvents.Add(_state, subscription, deleted, stored.Span, _now);
+            _copiedBytes += stored.Length;
+            copies++;
+        }
+
+        if (copies > 0)
+            KeptEvents.HoldParts(_state, record.Content, copies);
+        else
+            Uploads.Remove(_state, record.Content);
+    }
+
+    /// <summary>Removes some events whose time is up. Returns the milliseconds until the next one is due.</summary>
+    public long Expire()
+    {
+        RemoveExpired(purgedUpTo: long.MinValue);
+        var dues = _all.Where(each => each.Count > 0).Select(each => each.FirstTime + each.KeepsFor - _now);
+        return Math.Max(0, dues.DefaultIfEmpty(long.MaxValue).Min());
+    }
+
+    /// <summary>One step of a purge. The cursor is the time of its first step. Null when no event from before that is left.</summary>
+    public PurgeStep? Purge(ReadOnlySpan<byte> cursor)
+    {
+        if (_all.TrueForAll(each => each.Count == 0))
+            return null;
+        var start = cursor.Length == sizeof(long) ? Math.Min(_now, BinaryPrimitives.ReadInt64LittleEndian(cursor)) : _now;
+        var isGraceOver = _now - start >= PurgeGrace.TotalMilliseconds;
+        var removed = RemoveExpired(purgedUpTo: isGraceOver ? start : long.MinValue);
+        var isDone = !_all.Exists(each => each.Count > 0 && each.FirstTime <= start);
+        return isDone ? null : new PurgeStep(null, EventLists.RowOf(start)) { Waits = removed == 0 };
+    }
+
+    public void Save()
+    {
+        if (_all.Count == 0)
+            return;
+        var remaining = _all.FindAll(each => !each.IsObsolete(_now));
+        if (remaining.Count == 0)
+        {
+            _state.Delete(JournalKeys.Subscriptions);
+            return;
+        }
+
+        var row = new ByteWriter();
+        row.Int32(remaining.Count);
+        remaining.ForEach(each => each.Write(row));
+        row.Int64(_now);
+        row.Int64(_offset);
+        _state.Put(JournalKeys.Subscriptions, row.ToArray());
+    }
+
+    private static (List<Subscription> All, long SavedAt, long Offset) Read(IStateReader state)
+    {
+        if (state.Get(JournalKeys.Subscriptions) is not { } row)
+            return ([], 0, 0);
+        var reader = new ByteReader(row);
+        return ([.. ByteReader.Array(ref reader, Subscription.MinBytes, Subscription.Read)], reader.Int64(), reader.Int64());
+    }
+
+    private int RemoveExpired(long purgedUpTo)
+    {
+        var removed = 0;
+        foreach (var each in _all)
+            removed += KeptEvents.RemoveUpTo(_state, each, Math.Max(_now - each.KeepsFor, purgedUpTo), MaxRemovals - removed);
+        Save();
+        return removed;
+    }
+}

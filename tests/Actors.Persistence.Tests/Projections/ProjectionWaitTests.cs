@@ -1,0 +1,74 @@
+using Actors.Hosting;
+using Actors.Hosting.Projections;
+using Actors.Persistence.Projections;
+using Actors.Typed;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>A request waits for its own write, and a new projection begins from now.</summary>
+public sealed class ProjectionWaitTests : ProjectionNode
+{
+    [Fact]
+    public async Task After_the_wait_the_read_model_has_the_write()
+    {
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 3, BatchSize = 7 });
+        await StartAsync(groups: 2);
+
+        for (var round = 1; round <= 30; round++)
+        {
+            await WriteAsync($"{round}", 1, 50);
+            await Sys.WaitForProjectionAsync(Name, $"{round}", Limit);
+            Assert.Equal(50 * round, await CountAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Nobody_waits_for_events_that_the_projection_does_not_read_or_for_those_of_other_ids()
+    {
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.Tag("7"));
+        await StartAsync();
+        await SliceAsync(slice => slice.State is ProjectionState.Running);
+        await Admin.PauseAsync(Name);
+        await WriteAsync("other", 1, 7);
+        await WriteAsync("own", 1, 6);
+
+        await Sys.WaitForProjectionAsync(Name, "own");
+
+        using var cancellation = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Sys.WaitForProjectionAsync(Name, "other", Limit, cancellation.Token));
+        var unknown = await Assert.ThrowsAsync<KeyNotFoundException>(() => Sys.WaitForProjectionAsync("count", "own"));
+        Assert.Contains("counts", unknown.Message);
+    }
+
+    [Fact]
+    public async Task A_projection_from_now_keeps_its_beginning_through_a_restart_and_a_rebuild()
+    {
+        await StartAsync(groups: 2);
+        await WriteTenAsync(1, 5);
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 3, StartFrom = StartFrom.Now });
+        await StartAsync(groups: 2);
+        await SliceAsync(slice => slice.State is ProjectionState.Running);
+        await Admin.PauseAsync(Name);
+        await WriteTenAsync(6, 2);
+
+        await StartAsync(groups: 2);
+        await Admin.ResumeAsync(Name);
+        Assert.Equal(20, await CountTenAsync());
+        await Admin.RebuildAsync(Name);
+        Assert.Equal(20, await CountTenAsync());
+
+        More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 3 });
+        await StartAsync(groups: 2);
+        await Admin.RebuildAsync(Name);
+        Assert.Equal(70, await CountTenAsync());
+    }
+
+    private async Task<long> CountTenAsync()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(id => Sys.WaitForProjectionAsync(Name, $"{id}", Limit)));
+        return await CountAsync();
+    }
+
+    private Task<long> CountAsync() =>
+        new TypedGroup<string, long>(new RequiredGroup<EventCounter>(Sys).Group).QueryAsync(EventCounter.Ask);
+}

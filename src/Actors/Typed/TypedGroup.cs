@@ -57,6 +57,9 @@ public class TypedGroup<TCommand, TReply>(IReplicatedGroup group, IValueCodec? c
         IQuery<TAnswer> query, CancellationToken cancellation, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null) =>
         Cancellable.RunAsync(() => QueryAsync(query, mode, timeout), cancellation);
 
+    /// <summary>Shows the stored collections, messages and timers, as an operator sees them.</summary>
+    public StateInspector Inspect() => new(group);
+
     private byte[] Encode(TCommand command) =>
         Encode(command, (value, with) => [(byte)TypedRequest.Command, .. with.Encode(value)], "the command was not applied");
 

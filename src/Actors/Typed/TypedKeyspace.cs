@@ -9,6 +9,11 @@ public class TypedKeyspace<TCommand, TReply>(IKeyspace keyspace, IValueCodec? co
     /// <inheritdoc cref="IKeyspace.Of"/>
     public TypedGroup<TCommand, TReply> Of(string key) => new(keyspace.Of(key), codec);
 
+    /// <inheritdoc cref="IKeyspace.ListShardKeysAsync"/>
+    public Task<ShardKeyPage> ListShardKeysAsync(
+        string? from = null, int limit = Paging.DefaultLimit, CancellationToken cancellation = default) =>
+        keyspace.ListShardKeysAsync(from, limit, cancellation);
+
     /// <summary>Deletes the collections, timers and idempotency tokens of a shard key, and says what is left.</summary>
     /// <remarks>Its waiting messages and effects are still carried out, but their returns and results are dropped.</remarks>
     /// <exception cref="Replication.Operations.OperationFailedException">There is no reply. The call may be repeated.</exception>

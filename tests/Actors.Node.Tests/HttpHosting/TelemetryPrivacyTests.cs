@@ -31,9 +31,10 @@ public sealed class TelemetryPrivacyTests
         while (!(await TextAsync(node, "v1/keyspaces/tellers/backlog?list=parked")).Contains(Secret, StringComparison.Ordinal))
             await Task.Delay(20, limit.Token);
 
-        await Assert.ThrowsAsync<OperationFailedException>(() => TellerOf(node).SubmitAsync($"break {Secret}", timeout: Limit));
+        _ = TellerOf(node).SubmitAsync($"break {Secret}", timeout: Limit);      // its replica never answers
+        while (!(await TextAsync(node, "healthz/ready")).Contains("out of service", StringComparison.Ordinal))
+            await Task.Delay(20, limit.Token);
 
-        Assert.Contains("out of service", await TextAsync(node, "healthz/ready"), StringComparison.Ordinal);
         Assert.Contains("actors_replica_role", await TextAsync(node, "metrics"), StringComparison.Ordinal);
         foreach (var path in (string[])["healthz/live", "healthz/ready", "healthz/serving", "healthz/can-stop", "metrics"])
             Assert.DoesNotContain(Secret, await TextAsync(node, path), StringComparison.Ordinal);
@@ -41,7 +42,8 @@ public sealed class TelemetryPrivacyTests
         Assert.Contains(checks, check => $"{check.Description}".Contains("Teller has thrown InvariantViolation", StringComparison.Ordinal));
         Assert.All(checks, check => Assert.DoesNotContain(
             Secret, $"{check.Description} {check.Exception} {string.Concat(check.Data)}", StringComparison.Ordinal));
-        Assert.Contains(node.Lines, line => line.Contains($"out of service: break {Secret}", StringComparison.Ordinal));
+        while (!node.Lines.Any(line => line.Contains($"out of service: break {Secret}", StringComparison.Ordinal)))
+            await Task.Delay(20, limit.Token);
     }
 
     [Fact]

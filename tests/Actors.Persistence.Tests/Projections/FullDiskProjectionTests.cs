@@ -1,10 +1,8 @@
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
-using Actors.Replication;
 using Actors.Typed;
 using Akka.Coordination;
-using Akka.Hosting;
 using Akka.Persistence.Query;
 
 namespace Actors.Persistence.Tests;

@@ -1,4 +1,3 @@
-using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -64,6 +63,11 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(
             "'ann': effect 'order-1' has failed, attempts 6, 1 behind it, error: IOException: the card is declined, payload '\"bad\"'",
             item.Text);
+
+        Do("ann", "send bob look");
+        Cluster.Wait(0.5);
+        var shown = Cluster.Await(new TypedGroup<string, string>(GroupOf("ann")).Inspect().ListWaitingAsync());
+        Assert.Equal(BacklogList.Effects, Assert.Single(shown.Items).List);
 
         Assert.Equal(1, Cluster.Await(Admin.RunBacklogAsync("diaries", BacklogList.Effects)));
         Cluster.Wait(1);

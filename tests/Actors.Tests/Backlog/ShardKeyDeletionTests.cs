@@ -11,6 +11,8 @@ public sealed class ShardKeyDeletionTests : EffectStory
 {
     private const string Erika = "erika@example.test";
 
+    private TypedKeyspace<string, string> Keyspace => new(Cluster["n1"].Node.Replication.Keyspace("diaries"));
+
     [Fact]
     public void A_deleted_key_still_sends_and_pays_and_then_neither_the_state_nor_a_backup_has_it()
     {
@@ -35,6 +37,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
         var stored = Cluster.Members.SelectMany(member => member.Machine.Disk.Scan(Table.State, [], null));
         Assert.DoesNotContain(stored, row => Has(row.Key) || Has(row.Value));
         Assert.True(Delete().IsComplete);
+        Assert.Equal(["ann", "bob"], Cluster.Await(Keyspace.ListShardKeysAsync()).Keys.Order());
         Assert.Equal("kept", Do("ann", "note kept", token: "order-17"));
 
         static bool Has(byte[] bytes) => bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(Erika)) >= 0;
@@ -78,6 +81,5 @@ public sealed class ShardKeyDeletionTests : EffectStory
             Assert.Throws<OperationFailedException>(Delete).Message);
     }
 
-    private ShardKeyDeletion Delete() =>
-        Cluster.Await(new TypedKeyspace<string, string>(Cluster["n1"].Node.Replication.Keyspace("diaries")).DeleteAsync(Erika));
+    private ShardKeyDeletion Delete() => Cluster.Await(Keyspace.DeleteAsync(Erika));
 }

@@ -100,12 +100,13 @@ internal sealed class InspectionReader(MachineCall call, IBacklogRows backlog)
         _items.Int64(new Cells(call, kind, name).Count);
     }
 
-    // A shard key may have a row for each of a million senders. So the kinds without marks are passed by a seek.
+    // A shard key may have a row for each of a million senders. So the kinds that never wait are passed by a seek.
     private IEnumerable<(byte[] Key, byte[] Value)> BacklogRows(byte[] position) =>
         from kind in Enum.GetValues<RowKind>()
         let range = RowKeys.All(kind)
         let start = Later(position, range.From)
-        where backlog.MayHaveMark(range.From) && start.AsSpan().SequenceCompareTo(range.To) < 0
+        where kind is not RowKind.Channel && backlog.MayHaveMark(range.From)
+        where start.AsSpan().SequenceCompareTo(range.To) < 0
         from row in call.State.Scan(start, range.To)
         select (row.Key, row.Value);
 
@@ -114,7 +115,7 @@ internal sealed class InspectionReader(MachineCall call, IBacklogRows backlog)
         if (backlog.MarkOf(key, value) is not { } mark)
             return;
         var hasCommand = RowKeys.KindOf(key) is RowKind.Message or RowKind.Timer;
-        _items.Byte((byte)mark.List);
+        _items.Byte((byte)(InnerLists.PartsOf(BacklogList.Effects).Contains(mark.List) ? BacklogList.Effects : mark.List));
         _items.Int64(mark.Time);
         _items.Text(backlog.Describe(key, value, call.State));
         _items.Block(hasCommand ? WaitingRow.Decode(value).Command.Span : []);

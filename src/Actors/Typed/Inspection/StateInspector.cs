@@ -31,7 +31,7 @@ public sealed class StateInspector(IReplicatedGroup group)
         return AskAsync(QueryOf(InspectedList.Items, from, limit) with { Kind = kind, Name = name }, ReadItem, cancellation);
     }
 
-    /// <summary>A page of all that waits in the backlog: the messages by their targets, then the timers by their names.</summary>
+    /// <summary>A page of the backlog: the messages by their targets, the timers by their names, and then the first effect.</summary>
     /// <inheritdoc cref="ListCollectionsAsync"/>
     public Task<StatePage<WaitingItem>> ListWaitingAsync(
         string? from = null, int limit = Paging.DefaultLimit, CancellationToken cancellation = default) =>

@@ -50,9 +50,7 @@ internal readonly record struct Letter(UInt128 Channel, long Number, long Follow
             throw new NotNowException("an earlier message of the same sender is missing");
         if (received.Last == 0 && context.Backlog?.ChannelFloor is { } floor && Math.Max(Number, Stamp) <= floor)
             throw new NotNowException("the message may belong to a closed channel") { ChannelFloor = floor };
-        if (received.FirstRefusal > 0 && received.FirstRefusal <= Settled)
-            received = received.WithoutRefusals(Settled, context.State);
-        (received with { Last = Number }).SaveTo(context.State);
+        (received.WithoutRefusals(Settled, context.State) with { Last = Number }).SaveTo(context.State);
         return true;
     }
 
@@ -61,7 +59,7 @@ internal readonly record struct Letter(UInt128 Channel, long Number, long Follow
         TryTake(context);
         var state = context.State;
         state.Put(RowKeys.Refusal(Channel, Number), Encoding.UTF8.GetBytes(reason));
-        if (state.LibraryLevel >= GroupLevel.ClosingChannels && Received.In(state, Channel) is { FirstRefusal: 0 } received)
+        if (Received.In(state, Channel) is { FirstRefusal: 0 } received)
             (received with { FirstRefusal = Number }).SaveTo(state);
     }
 

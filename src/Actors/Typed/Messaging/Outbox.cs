@@ -22,6 +22,9 @@ internal readonly record struct Channel(UInt128 Id, long Sent, long Settled)
     /// <summary>The messages up to this number are from before the deletion of their shard key, so they do not return.</summary>
     public long Erased { get; init; }
 
+    /// <summary>True when the channel has never had a parked return. That spares its closing a scan.</summary>
+    public bool IsPlain { get; init; }
+
     public bool IsIdle => Settled >= Sent;
 
     public static BacklogMark? MarkOf(ReadOnlySpan<byte> value) =>
@@ -35,20 +38,23 @@ internal readonly record struct Channel(UInt128 Id, long Sent, long Settled)
     {
         var r = new ByteReader(value);
         var channel = new Channel(r.UInt128(), r.Int64(), r.Int64());
-        return r.Remaining == 0 ? channel : channel with { ClosesAt = r.Int64(), Stamp = r.Int64(), Erased = r.Int64() };
+        return r.Remaining == 0
+            ? channel
+            : channel with { ClosesAt = r.Int64(), Stamp = r.Int64(), Erased = r.Int64(), IsPlain = r.Bool() };
     }
 
     public byte[] Encode()
     {
-        var w = new ByteWriter(56);
+        var w = new ByteWriter(64);
         w.UInt128(Id);
         w.Int64(Sent);
         w.Int64(Settled);
-        if (ClosesAt == 0 && Stamp == 0 && Erased == 0)
+        if (ClosesAt == 0 && Stamp == 0 && Erased == 0 && !IsPlain)
             return w.ToArray();
         w.Int64(ClosesAt);
         w.Int64(Stamp);
         w.Int64(Erased);
+        w.Bool(IsPlain);
         return w.ToArray();
     }
 }
@@ -68,7 +74,8 @@ internal static class Outbox
     public static void Add(string target, string? shardKey, byte[] command, ApplyContext context)
     {
         var key = RowKeys.Channel(target, shardKey);
-        var channel = Channel.In(context.State, key) ?? new Channel(NewId(key, context), 0, 0);
+        var channel = Channel.In(context.State, key)
+            ?? new Channel(NewId(key, context), 0, 0) { IsPlain = context.State.LibraryLevel >= GroupLevel.ClosingChannels };
         var number = Math.Max(channel.Sent + 1, context.WallTime * NumbersPerMillisecond);
         var row = new WaitingRow(BacklogList.Messages, number / NumbersPerMillisecond, command)
         {
@@ -101,13 +108,14 @@ internal static class Outbox
     }
 
     /// <summary>Removes the first message of its channel. False when its shard key was deleted after it was sent.</summary>
-    public static bool Settle(byte[] message, WaitingRow row, ApplyContext context)
+    public static bool Settle(byte[] message, WaitingRow row, ApplyContext context, bool isParked = false)
     {
         var key = RowKeys.ChannelOf(message);
         var channel = Channel.Decode(context.State.Get(key)!);
         if (row.Previous > channel.Settled)
             throw new NotNowException("an earlier message to the same target waits");
-        Save(key, channel with { Settled = Math.Max(channel.Settled, RowKeys.NumberOf(message)) }, context);
+        var settled = Math.Max(channel.Settled, RowKeys.NumberOf(message));
+        Save(key, channel with { Settled = settled, IsPlain = channel.IsPlain && !isParked }, context);
         context.State.Delete(message);
         return RowKeys.NumberOf(message) > channel.Erased;
     }
@@ -126,7 +134,7 @@ internal static class Outbox
     {
         if (Channel.In(state, key) is not { ClosesAt: > 0 } channel || ChannelEnd.Of(channel) != end)
             return;
-        var hasParkedReturn = state.Scan(RowKeys.Message(key, 0), RowKeys.Message(key, long.MaxValue)).Any();
+        var hasParkedReturn = !channel.IsPlain && state.Scan(RowKeys.Message(key, 0), RowKeys.Message(key, long.MaxValue)).Any();
         if (hasParkedReturn)
             state.Put(key, (channel with { ClosesAt = 0 }).Encode());
         else

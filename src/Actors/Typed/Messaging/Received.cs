@@ -5,13 +5,15 @@ namespace Actors.Typed.Messaging;
 
 /// <summary>The target's side of a channel.</summary>
 /// <param name="Last">The number of the last message that it has taken; 0 for an unknown channel.</param>
-/// <param name="FirstRefusal">The number of the oldest stored refusal; 0 for none. It spares most messages a scan.</param>
+/// <param name="FirstRefusal">No stored refusal has a lower number; 0 for none. It spares most messages and channels a scan.</param>
 internal readonly record struct Received(UInt128 Channel, long Last, long FirstRefusal)
 {
     public static Received In(IStateReader state, UInt128 channel)
     {
-        var r = new ByteReader(state.Get(RowKeys.Received(channel)) ?? []);
-        return new(channel, r.Remaining > 0 ? r.Int64() : 0, r.Remaining > 0 ? r.Int64() : 0);
+        if (state.Get(RowKeys.Received(channel)) is not { } value)
+            return new(channel, 0, 0);
+        var r = new ByteReader(value);
+        return new(channel, r.Int64(), r.Remaining > 0 ? r.Int64() : 1);       // an earlier level may have stored any refusal
     }
 
     /// <summary>Forgets what the sender has settled. The floor then holds each late copy back.</summary>
@@ -27,6 +29,8 @@ internal readonly record struct Received(UInt128 Channel, long Last, long FirstR
 
     public Received WithoutRefusals(long upTo, IStateSpace state)
     {
+        if (FirstRefusal == 0 || FirstRefusal > upTo || state.LibraryLevel < GroupLevel.ClosingChannels)
+            return this;
         var keys = state.Scan(RowKeys.Refusal(Channel, 0), RowKeys.Refusal(Channel, long.MaxValue)).Select(row => row.Key).ToList();
         keys.FindAll(key => RowKeys.NumberOf(key) <= upTo).ForEach(state.Delete);
         return this with { FirstRefusal = keys.Select(RowKeys.NumberOf).FirstOrDefault(number => number > upTo) };
@@ -34,7 +38,7 @@ internal readonly record struct Received(UInt128 Channel, long Last, long FirstR
 
     public void SaveTo(IStateSpace state) => state.Put(
         RowKeys.Received(Channel),
-        FirstRefusal == 0 ? BitConverter.GetBytes(Last) : [.. BitConverter.GetBytes(Last), .. BitConverter.GetBytes(FirstRefusal)]);
+        [.. BitConverter.GetBytes(Last), .. state.LibraryLevel >= GroupLevel.ClosingChannels ? BitConverter.GetBytes(FirstRefusal) : []]);
 }
 
 /// <summary>A sender's word that it has committed the settlement of all messages of a channel so far.</summary>

@@ -119,7 +119,7 @@ internal sealed class TypedRows(
         var row = WaitingRow.In(context.State, step.Key)!;
         if (step.Kind is StepKind.Return or StepKind.Recall)
         {
-            Outbox.Settle(step.Key, row, context);        // later messages do not wait for a parked return
+            Outbox.Settle(step.Key, row, context, isParked: true);      // later messages do not wait for a parked return
             row = row with { Refusal = ReasonOf(step) };
         }
 

@@ -7,8 +7,11 @@ namespace Actors.Persistence.Tests;
 public sealed class DiskReserveTests
 {
     [Fact]
-    public void A_full_journal_takes_only_deletions_its_layout_and_the_roster() => Assert.Equal(
-        [JournalRequest.DeleteEvents, JournalRequest.DeleteSnapshots, JournalRequest.Found, JournalRequest.Motion],
+    public void A_full_journal_takes_only_deletions_its_layout_the_roster_and_subscriptions() => Assert.Equal(
+        [
+            JournalRequest.DeleteEvents, JournalRequest.DeleteSnapshots, JournalRequest.Found, JournalRequest.Motion,
+            JournalRequest.Subscribe, JournalRequest.ExpireKeptEvents,
+        ],
         Enum.GetValues<JournalRequest>().Where(request => !new JournalMachine().AddsData([(byte)request])));
 
     [Fact]

@@ -172,9 +172,9 @@ public abstract class ApplyContext
     /// <summary>Remembers the reply to a command that another group has applied under an idempotency token.</summary>
     internal virtual void KeepToken(KeptToken token) => throw new NotSupportedException();
 
-    /// <summary>Forgets the idempotency tokens that begin with a prefix. It is not undone, so nothing may fail after it.</summary>
-    /// <param name="isMoving">True when another shard may have copies of the tokens.</param>
-    internal virtual void ForgetTokens(byte[] prefix, bool isMoving = false) => throw new NotSupportedException();
+    /// <summary>Forgets the idempotency tokens in a range. It is not undone, so nothing may fail after it.</summary>
+    /// <returns>Where to continue when it has read as many as the limit; otherwise null.</returns>
+    internal virtual byte[]? ForgetTokens(byte[] from, byte[]? to, int limit) => throw new NotSupportedException();
 }
 
 /// <summary>The state machine does not hold the data of the command or query now.</summary>

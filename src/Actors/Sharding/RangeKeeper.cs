@@ -14,6 +14,7 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
     private const int TokensPerPage = 2_000;    // those of other ranges included
 
     private static readonly byte[] Key = [StateSpace.OwnerSpace];
+    private static readonly byte[] TokenCursorKey = [StateSpace.OwnerSpace, 1];
 
     private RangeOwner? _owner;         // the stored record
     private ChangeNotes? _notes;        // only while the group gives a range away
@@ -92,14 +93,41 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
         // The copy that the group takes stays, unless the copy has only begun, and earlier ones must go.
         var copy = owner.Move is { IsIncoming: true } move && (move.Copy != step.Copy || move.Next > 0) ? move.Range : null;
         var (from, left) = ((byte[]?)step.Content.ToArray(), KeysPerEntry);
-        foreach (var kept in new[] { owner.Own, copy }.OfType<PlaceRange>().OrderBy(range => range.From, BytesComparer.Instance))
+        var ranges = new[] { owner.Own, copy }.OfType<PlaceRange>().OrderBy(range => range.From, BytesComparer.Instance).ToList();
+        foreach (var kept in ranges)
         {
             if (Remove(ref from, kept.From, context, ref left))
                 return from;
             from = from is null || kept.To is null ? null : BytesComparer.Instance.Compare(from, kept.To) < 0 ? kept.To : from;
         }
 
-        return Remove(ref from, null, context, ref left) ? from : null;
+        if (Remove(ref from, null, context, ref left))
+            return from;
+        var hasShardKeys = context.State.LibraryLevel >= GroupLevel.ShardKeyDeletions && context.Backlog is { Rows.MayHaveEffects: true };
+        return hasShardKeys && !ForgetTokensOutside(ranges, context) ? step.Content.ToArray() : null;
+    }
+
+    /// <summary>A token names its shard key, and the deletion of that key reaches only its present shard. True when none is left.</summary>
+    private static bool ForgetTokensOutside(List<PlaceRange> ranges, ApplyContext context)
+    {
+        var space = SpaceOf(context.State);
+        var from = space.GetFull(TokenCursorKey) ?? [];
+        foreach (var kept in ranges.Append(null))
+        {
+            var isBefore = kept is null || BytesComparer.Instance.Compare(from, kept.From) < 0;
+            if (isBefore && context.ForgetTokens(from, kept?.From, KeysPerEntry) is { } next)
+            {
+                space.Set(TokenCursorKey, next);
+                return false;
+            }
+
+            if (kept?.To is null)
+                break;
+            from = BytesComparer.Instance.Compare(from, kept.To) < 0 ? kept.To : from;
+        }
+
+        space.Set(TokenCursorKey, null);
+        return true;
     }
 
     /// <summary>Removes keys between two places. True when it has removed as many as an entry may.</summary>
@@ -120,6 +148,8 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
         if (owner == _owner)
             return;
         SpaceOf(context.State).Set(Key, owner.Encode());
+        if (context.State.LibraryLevel >= GroupLevel.ShardKeyDeletions)
+            SpaceOf(context.State).Set(TokenCursorKey, null);
         _owner = owner;
         if (owner.Move is not { IsIncoming: false })
             (_notes, _ahead) = (null, new ReadAhead(0));

@@ -40,6 +40,9 @@ internal sealed partial class ShardMachine : IHasBacklog
         public void OnRefused(BacklogStep step, string reason, ApplyContext context) =>
             rows.OnRefused(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
 
+        public bool TryPostpone(BacklogStep step, string reason, ApplyContext context) =>
+            step.Kind is StepKind.Complete && rows.TryPostpone(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
+
         public string Describe(byte[] key, byte[] value, IStateReader state) =>
             (hasKeys ? "" : $"{KeyValueText.Describe(order.ShardKeyIn(SpaceOf(key)))}: ")
             + rows.Describe(Inner(key), value, ReaderOf(key, state));

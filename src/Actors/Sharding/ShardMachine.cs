@@ -231,7 +231,9 @@ internal sealed partial class ShardMachine(
 
         internal override Replication.Backlog.BacklogIndex? Backlog => outer.Backlog;
 
-        internal override void ForgetTokens(byte[] prefix, bool isMoving = false) => outer.ForgetTokens([.. space, .. prefix], IsMoving);
+        internal override byte[]? ForgetTokens(byte[] from, byte[]? to, int limit) => IsMoving
+            ? throw new Replication.Backlog.NotNowException("another shard is copying the shard key: try again when that has ended")
+            : outer.ForgetTokens([.. space, .. from], to is null ? PlaceRange.Under(space).To : [.. space, .. to], limit)?[space.Length..];
 
         public override void Publish(byte[] key, byte[] payload) => outer.Publish([.. space, .. key], payload);
     }

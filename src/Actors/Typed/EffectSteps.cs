@@ -45,7 +45,7 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
                 break;
             case (StepKind.Run, not null) when isForOne:
                 outbox.ActorAttempts = 0;
-                Begin(head with { IsOfHandler = false });
+                Begin(head with { IsOfHandler = head.IsOfHandler && head.List is not BacklogList.Effects });     // no handler may be left
                 break;
             case (StepKind.Run, { Claim: 0, List: not BacklogList.Effects }):
                 Begin(head);
@@ -61,12 +61,12 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
         return null;
     }
 
-    /// <summary>The effect has happened, so it must not be repeated. Its refused result waits for an operator, as a timer does.</summary>
-    public void ParkResult(BacklogStep step, string reason)
+    /// <summary>The effect has happened, so it must not be repeated. A result that was not applied waits as a timer.</summary>
+    public void KeepResult(BacklogStep step, BacklogList list, string reason)
     {
         var note = outbox.FirstNote;
         var name = $"result of effect {IdOf(outbox.FirstValue, note):x32}";
-        var result = new WaitingRow(BacklogList.Parked, outbox.Now, EffectStep.Decode(step.Content).Detail) { Trouble = reason };
+        var result = new WaitingRow(list, outbox.Now, EffectStep.Decode(step.Content).Detail) { Trouble = reason };
         call.Context.State.Put(RowKeys.Timer(name), result.Encode());
         outbox.Drop(1);
     }

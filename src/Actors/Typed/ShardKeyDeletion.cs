@@ -5,7 +5,7 @@ using Actors.Wire;
 
 namespace Actors.Typed;
 
-/// <summary>What is left of a deleted shard key. All of it goes by itself, unless it waits for an operator.</summary>
+/// <summary>What is left of a deleted shard key. It goes by itself, unless it waits for an operator or a lost sender.</summary>
 /// <param name="Messages">Its messages that wait. They are still delivered.</param>
 /// <param name="Effects">Its effects that wait. They are still carried out.</param>
 /// <param name="Channels">Its senders and targets that have not closed their channel. That takes a second after the last message.</param>
@@ -15,9 +15,10 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
     public bool IsComplete => Messages + Effects + Channels == 0;
 
     /// <exception cref="OperationFailedException">There is no reply.</exception>
-    internal static async Task<ShardKeyDeletion> RequestAsync(IReplicatedGroup shardKey)
+    internal static async Task<ShardKeyDeletion> RequestAsync(IReplicatedGroup shardKey, bool forgetsSenders)
     {
-        var reply = await shardKey.SubmitAsync(new[] { (byte)TypedRequest.DeleteShardKey }).ConfigureAwait(false);
+        byte[] request = [(byte)TypedRequest.DeleteShardKey, forgetsSenders ? (byte)1 : (byte)0];
+        var reply = await shardKey.SubmitAsync(request).ConfigureAwait(false);
         if (reply.Outcome is not Outcome.Ok)
         {
             var verdict = reply.NotApplied ? "was not deleted" : "may have been deleted";
@@ -30,13 +31,15 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
     }
 
     /// <summary>Deletes the shard key of the command, and returns the encoded result.</summary>
-    internal static byte[] Apply(MachineCall call)
+    internal static byte[] Apply(MachineCall call, bool forgetsSenders)
     {
         var (context, state) = (call.Context, call.Context.State);
         state.DeleteRange([(byte)CellKind.Dictionary], [(byte)CellKind.Effects]);
         var timers = RowKeys.All(RowKind.Timer);
         state.DeleteRange(timers.From, timers.To);
         Outbox.Erase(context);
+        if (forgetsSenders)
+            Received.ForgetAll(context);
         var effects = new EffectOutbox(call);
         effects.Erase();
 
@@ -44,7 +47,7 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
         left.Int64(CountOf(RowKind.Message));
         left.Int64(effects.Count);
         left.Int64(CountOf(RowKind.Channel) + CountOf(RowKind.Received));
-        context.ForgetTokens([]);
+        context.ForgetTokens([], null, int.MaxValue);
         return left.ToArray();
 
         long CountOf(RowKind kind) => RowKeys.Scan(state, kind).LongCount();

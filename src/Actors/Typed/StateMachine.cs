@@ -118,8 +118,9 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
         [(byte)TypedRequest.Project, .. var bytes] when Call.State.LibraryLevel >= GroupLevel.Projections
             => ProjectedState.Answer(Call, bytes.ToArray(), ApplyProjected),
-        [(byte)TypedRequest.DeleteShardKey] when Call.State is { LibraryLevel: >= GroupLevel.ShardKeyDeletions, IsOfShardKey: true }
-            => ShardKeyDeletion.Apply(Call),
+        [(byte)TypedRequest.DeleteShardKey, var senders]
+            when Call.State is { LibraryLevel: >= GroupLevel.ShardKeyDeletions, IsOfShardKey: true }
+            => ShardKeyDeletion.Apply(Call, forgetsSenders: senders != 0),
         _ => throw Unknown(),
     };
 

@@ -18,5 +18,15 @@ public class TypedKeyspace<TCommand, TReply>(IKeyspace keyspace, IValueCodec? co
     /// <remarks>Its waiting messages and effects are still carried out, but their returns and results are dropped.</remarks>
     /// <exception cref="Replication.Operations.OperationFailedException">There is no reply. The call may be repeated.</exception>
     public Task<ShardKeyDeletion> DeleteAsync(string key, CancellationToken cancellation = default) =>
-        Cancellable.RunAsync(() => ShardKeyDeletion.RequestAsync(keyspace.Of(key)), cancellation);
+        DeleteAsync(key, forgetSenders: false, cancellation);
+
+    /// <inheritdoc cref="DeleteAsync(string, CancellationToken)"/>
+    /// <param name="key">The shard key.</param>
+    /// <param name="forgetSenders">
+    /// True also ends the channels to this key, for senders that can no longer close them. A message that its sender has not settled
+    /// yet may then be applied again.
+    /// </param>
+    /// <param name="cancellation">Ends the waiting.</param>
+    public Task<ShardKeyDeletion> DeleteAsync(string key, bool forgetSenders, CancellationToken cancellation = default) =>
+        Cancellable.RunAsync(() => ShardKeyDeletion.RequestAsync(keyspace.Of(key), forgetSenders), cancellation);
 }

@@ -163,14 +163,20 @@ public sealed class EffectHandlerTests : EffectStory
     }
 
     [Fact]
-    public void A_result_above_the_level_waits_for_the_upgrade_without_a_second_call()
+    public void A_result_above_the_level_waits_for_the_upgrade_without_a_second_call_and_takes_no_room()
     {
+        Handler = new() { MaxConcurrency = 1 };
         BeginWithHandlers();
-        Do("near", "call order 0 note new");
+        Do("ann", "call order 0 note new");
+        Do("ann", "emit next");
         Cluster.Wait(60);
+        Assert.Matches("timer 'result of effect .*does not know the command", Assert.Single(Items("diaries", BacklogList.Timers)));
 
-        Assert.Contains("its result waits: the state machine does not know the command", Items("near", BacklogList.Effects)[0]);
-        Assert.Single(Calls);
+        foreach (var member in Cluster.Members)
+            member.Settings = member.Settings.WithMachine(() => new Diary(level: 2));
+        RestartAll();
+
+        Assert.Equal(("new", "0 note new, next"), (Notes("ann", after: 5), Called));
     }
 
     [Theory]
@@ -270,7 +276,7 @@ public sealed class EffectHandlerTests : EffectStory
     {
         Handler = null;
         BeginWithHandlers();
-        Do("near", "emit stuck");
+        Do("near", "emit 9");
         Cluster.Await(GroupOf("near").SubmitAsync(EffectOutbox.ClaimCommand(new EffectAttempt(1, 0))));
         Handler = new();
         RestartAll();
@@ -279,9 +285,9 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Empty(Calls);
 
         var item = Assert.Single(Cluster.Await(Admin.ListBacklogAsync("near", BacklogList.Effects)));
-        Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects, item.Id));
+        Assert.Equal(1, Cluster.Await(Admin.RunBacklogAsync("near", BacklogList.Effects, item.Id)));
         Cluster.Wait(1);
 
-        Assert.Equal("stuck", Called);
+        Assert.Equal("9", Called);
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Storage;
@@ -34,13 +35,45 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Assert.Equal("sent", Notes("far", after: 30));
         Assert.Equal("done, 5 note result, 0 note result", Called);
         Assert.Empty(RowsWith(Erika));
-        var stored = Cluster.Members.SelectMany(member => member.Machine.Disk.Scan(Table.State, [], null));
-        Assert.DoesNotContain(stored, row => Has(row.Key) || Has(row.Value));
+        Assert.False(IsStored(Erika));
         Assert.True(Delete().IsComplete);
         Assert.Equal(["ann", "bob"], Cluster.Await(Keyspace.ListShardKeysAsync()).Keys.Order());
         Assert.Equal("kept", Do("ann", "note kept", token: "order-17"));
+    }
 
-        static bool Has(byte[] bytes) => bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(Erika)) >= 0;
+    [Fact]
+    public void The_shard_that_had_a_key_before_a_split_keeps_none_of_its_tokens()
+    {
+        Begin(Diaries());
+        string[] keys = [.. Enumerable.Range(10, 16).Select(i => $"customer-{i}")];
+        Assert.All(keys, key => Do(key, "count", token: "order"));
+        var many = keys.SelectMany(key => Enumerable.Range(0, 400).Select(i => Keyspace.Of(key).SubmitAsync("look", $"t{i}")));
+        foreach (var batch in many.Chunk(200))
+            Cluster.Await(Task.WhenAll(batch));
+        foreach (var shard in (string[])["diaries.s1", "diaries.s2"])
+            Cluster.Await(Admin.SplitAsync(new GroupId(shard)));
+        Cluster.Wait(5);
+        Assert.All(keys, key => Assert.Equal("1", Do(key, "count", token: "order")));
+
+        Assert.All(keys, key => Cluster.Await(Keyspace.DeleteAsync(key)));
+        Cluster.Wait(10);
+
+        Assert.False(IsStored("customer-"));
+    }
+
+    [Fact]
+    public void A_key_that_was_restored_without_its_sender_goes_only_when_it_forgets_its_senders()
+    {
+        Begin(Diaries());
+        Do("near", $"send {Erika} note a");
+        Cluster.Wait(0.2);
+        Cluster.Await(BackUp());
+        Begin(Diaries());
+        Cluster.Await(Restore(OnlyDiaries));
+        Cluster.Wait(10);
+
+        Assert.Equal(new ShardKeyDeletion(0, 0, Channels: 1), Delete());
+        Assert.True(Cluster.Await(Keyspace.DeleteAsync(Erika, forgetSenders: true)).IsComplete);
     }
 
     [Fact]
@@ -80,6 +113,9 @@ public sealed class ShardKeyDeletionTests : EffectStory
             "the shard key was not deleted: all nodes must have been up with this version",
             Assert.Throws<OperationFailedException>(Delete).Message);
     }
+
+    private bool IsStored(string text) => Cluster.Members.SelectMany(member => member.Machine.Disk.Scan(Table.State, [], null))
+        .SelectMany(row => (byte[][])[row.Key, row.Value]).Any(bytes => bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
 
     private ShardKeyDeletion Delete() => Cluster.Await(Keyspace.DeleteAsync(Erika));
 }

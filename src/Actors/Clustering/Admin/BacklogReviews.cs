@@ -48,6 +48,8 @@ internal sealed class BacklogReviews(ILocalGroups node, LocalRoot? local, string
             var review = new BacklogReview(part, step, id ?? "", []) { Target = target };
             await foreach (var page in PagesAsync(group, review, cancellation).ConfigureAwait(false))
                 (changed, refusal) = (changed + page.Changed, page.Refusal.Length > 0 ? page.Refusal : refusal);
+            if (id is not null && changed > 0)
+                break;      // an effect that runs again comes up in the next part of its list
         }
 
         return refusal.Length == 0 ? changed : throw GroupOperator.Refused($"{changed} items are done, and others stay, such as {refusal}");

@@ -17,7 +17,7 @@ internal sealed record BacklogReview(BacklogList List, StepKind? Step, string Id
 
     public static string IdOf(byte[] key) => Convert.ToHexStringLower(XxHash3.Hash(key));
 
-    public static BacklogReview Decode(ReadOnlyMemory<byte> bytes, int level = GroupLevel.Newest)
+    public static BacklogReview Decode(ReadOnlyMemory<byte> bytes, int level)
     {
         var r = new ByteReader(bytes);
         var (list, code) = ((BacklogList)r.Byte(), r.Byte());

@@ -58,7 +58,7 @@ internal sealed class BacklogScheduler(
         var now = environment.Clock.Elapsed;
         if (_courier is null)
         {
-            _courier = new Courier(settings.Id, backlog, applier.State, environment.FindDestination, now);
+            _courier = new Courier(settings.Id, backlog, applier.State, environment.FindDestination);
             backlog.Added = _courier.Add;
         }
 
@@ -72,7 +72,9 @@ internal sealed class BacklogScheduler(
             _courier.TakeMessages(now);
         while (_courier.TryTakeBatch(out var group, out var batch))
             SubmitSteps(_courier, group, batch);
-        if (now >= _measuresAt || !backlog.HasItems)
+        if (!backlog.HasItems)
+            meter.Backlog = null;
+        else if (now >= _measuresAt)
             Measure(_courier, now);
         if (!backlog.IsEmpty)
             WakeAt(_courier.HasMessages ? now : _courier.RetryAt ?? (now + LongestSleep), now);

@@ -19,7 +19,7 @@ internal sealed class Courier
     private static readonly TimeSpan UnknownTargetLimit = TimeSpan.FromMinutes(1);
 
     private readonly GroupId _group;
-    private readonly TimeSpan _startedAt;
+    private readonly Dictionary<string, TimeSpan> _unknownSince = [];
     private readonly BacklogIndex _index;
     private readonly IStateReader _state;
     private readonly Func<Envelope, Destination> _find;
@@ -34,9 +34,9 @@ internal sealed class Courier
     private TimeSpan _retriedAt;
     private TimeSpan? _sweepsAt = TimeSpan.Zero;        // null while a step of the sweep is on its way
 
-    public Courier(GroupId group, BacklogIndex index, IStateReader state, Func<Envelope, Destination> find, TimeSpan now = default)
+    public Courier(GroupId group, BacklogIndex index, IStateReader state, Func<Envelope, Destination> find)
     {
-        (_group, _startedAt) = (group, now);
+        _group = group;
         (_index, _state, _find, _own) = (index, state, find, LaneOf(group));
         (_messages, _timers) = (new(index, BacklogList.Messages), new(index, BacklogList.Timers));
         (_calls, _failing, _channels) = (new(index, InnerLists.Calls), new(index, InnerLists.Failing), new(index, InnerLists.Channels));
@@ -174,7 +174,11 @@ internal sealed class Courier
             if (!IsServed(row, now) || _index.Rows.EnvelopeOf(row, _state) is not { } envelope)
                 continue;
             var destination = _find(envelope);
-            var isUnknown = destination.Trouble is not null && now - _startedAt > UnknownTargetLimit;
+            if (destination.Trouble is null)
+                _unknownSince.Remove(envelope.Target);
+            else
+                _unknownSince.TryAdd(envelope.Target, now);
+            var isUnknown = now - _unknownSince.GetValueOrDefault(envelope.Target, now) > UnknownTargetLimit;
             if (destination.IsLasting || isUnknown)
                 _own.Add(new BacklogStep(StepKind.Close, row, envelope.Content), row);
             else if (destination.Trouble is null && LaneOf(destination.Group) is not { IsFull: true, IsDown: true } and var lane)

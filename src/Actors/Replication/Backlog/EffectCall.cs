@@ -31,12 +31,14 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, abort.Token);
         var work = WorkAsync(abort, either.Token, stop);
-        while (!await EndsWithinAsync(work, TimeSpan.FromTicks(Math.Max(0, ClaimLeft.Ticks / 4))).ConfigureAwait(false))
+        try
         {
-            if (await HoldAsync(StepKind.Renew, Encoding.UTF8.GetBytes(_whyResultWaits), stop).ConfigureAwait(false))
-                continue;
-            Abort(abort);
-            break;
+            await RenewAsync(work, stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!work.IsCompleted)
+                Abort(abort);
         }
 
         await work.ConfigureAwait(false);
@@ -50,6 +52,16 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
         var cause = failure.GetBaseException();
         var line = $"{cause.GetType().Name}: {cause.Message}".Take(LongestError).Select(c => char.IsControl(c) ? ' ' : c);
         return Encoding.UTF8.GetBytes([.. line]);
+    }
+
+    /// <summary>Ends with the work, or when the claim is lost.</summary>
+    private async Task RenewAsync(Task work, CancellationToken stop)
+    {
+        while (!await EndsWithinAsync(work, TimeSpan.FromTicks(Math.Max(0, ClaimLeft.Ticks / 4))).ConfigureAwait(false))
+        {
+            if (!await HoldAsync(StepKind.Renew, Encoding.UTF8.GetBytes(_whyResultWaits), stop).ConfigureAwait(false))
+                return;
+        }
     }
 
     private async Task WorkAsync(CancellationTokenSource abort, CancellationToken cancellation, CancellationToken stop)
@@ -122,6 +134,8 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
                 return result.Outcome is Outcome.Ok && ClaimLeft > TimeSpan.Zero;
             }
 
+            if (kind is StepKind.Claim && SpaceRule.IsRefusal(result.Outcome, result.Reason))
+                return false;       // a full shard must not hold the room of the others
             var pause = TimeSpan.FromTicks(Math.Clamp(ClaimLeft.Ticks / 20, FirstPause.Ticks / 10, LongestPause.Ticks));
             await parts.Time.PauseAsync(pause, CancellationToken.None).ConfigureAwait(false);
         }

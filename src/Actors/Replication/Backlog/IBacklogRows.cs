@@ -40,6 +40,9 @@ internal interface IBacklogRows
     {
     }
 
+    /// <summary>Called when <see cref="Take"/> must wait, after its changes were undone. True when a row waits in its place now.</summary>
+    bool TryPostpone(BacklogStep step, string reason, ApplyContext context) => false;
+
     /// <summary>See <see cref="BacklogItem.Text"/>.</summary>
     string Describe(byte[] key, byte[] value, IStateReader state);
 

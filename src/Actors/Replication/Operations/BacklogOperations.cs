@@ -131,6 +131,8 @@ internal sealed class BacklogOperations(
             result = new StepResult(isBlamedMessage ? StepResult.Blamed : failure.Outcome, failure.Error);
             if (e is NotNowException { ChannelFloor: { } floor })
                 result = new StepResult(StepResult.Stale, floor.ToString(CultureInfo.InvariantCulture));
+            else if (e is NotNowException && rows.TryPostpone(step, result.Reason, context))
+                result = new StepResult(Outcome.Ok);
             if (result.Outcome is Outcome.Failed)
                 rows.OnRefused(step, result.Reason, context);
         }

@@ -639,7 +639,7 @@ internal sealed class Applier
 
         internal override void KeepToken(KeptToken token) => applier._tokens.Keep(token, applier.Timestamp, applier.Position.Index);
 
-        internal override void ForgetTokens(byte[] prefix, bool isMoving = false) => applier._tokens.Forget(prefix, isMoving);
+        internal override byte[]? ForgetTokens(byte[] from, byte[]? to, int limit) => applier._tokens.Forget(from, to, limit);
 
         public override void Publish(byte[] key, byte[] payload) => applier._published.Add(new GroupEvent(Index, key, payload));
     }

@@ -26,6 +26,9 @@ internal sealed class Tokens(StateSpace space)
     /// <summary>The log time at which the oldest token was used. Only valid when there is a token.</summary>
     public long OldestFrom => BinaryPrimitives.ReadInt64BigEndian(space.ScanFull([StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]).First().Key.AsSpan(1));
 
+    /// <summary>True when a record ends with the key of its age, so that the deletion of a shard key finds both rows.</summary>
+    private bool NamesAges => space is { LibraryLevel: >= GroupLevel.ShardKeyDeletions, Backlog.Rows.MayHaveEffects: true };
+
     /// <summary>The reply to the command that was applied under <paramref name="token"/>. The outcome is TokenReused if that was another command, and the result is null if the token is new.</summary>
     public Applied? Find(ReadOnlySpan<byte> token, ReadOnlySpan<byte> command)
     {
@@ -43,6 +46,8 @@ internal sealed class Tokens(StateSpace space)
         var writer = new ByteWriter();
         writer.UInt128(XxHash128.HashToUInt128(command));
         reply.Write(writer);
+        if (NamesAges)
+            writer.Raw(AgeKey(timestamp, index));
         space.Set(Key(token), writer.ToArray());
         space.Set(AgeKey(timestamp, index), token.ToArray());
         Count++;
@@ -55,10 +60,12 @@ internal sealed class Tokens(StateSpace space)
         var token = kept.Token.ToArray();
         if (space.GetFull(Key(token)) is not null)
             return;
-        space.Set(Key(token), kept.Record.ToArray());
-        space.Set([.. AgeKey(Math.Max(0, timestamp - kept.Age), index), .. token], token);      // one entry may bring many tokens
+        var age = AgeKey(Math.Max(0, timestamp - kept.Age), index);
+        var record = NamesAges ? [.. kept.Record.Span[..ReplyLength(kept.Record)], .. age] : kept.Record.ToArray();
+        space.Set(Key(token), record);
+        space.Set([.. age, .. token], token);      // one entry may bring many tokens
         Count++;
-        Bytes += BytesOf(token.Length, kept.Record.Length);
+        Bytes += BytesOf(token.Length, record.Length);
     }
 
     /// <summary>The tokens after the one with the key <paramref name="after"/>, in the order of their use. With an empty key, all tokens.</summary>
@@ -80,14 +87,19 @@ internal sealed class Tokens(StateSpace space)
     }
 
     /// <inheritdoc cref="ApplyContext.ForgetTokens"/>
-    public void Forget(byte[] prefix, bool isMoving)
+    public byte[]? Forget(byte[] from, byte[]? to, int limit)
     {
-        var first = Key(prefix);
-        var count = space.ScanFull(first, [StateSpace.TokenSpace + 1]).TakeWhile(row => row.Key.AsSpan().StartsWith(first)).Count();
-        if (count > 0 && isMoving)
-            throw new Backlog.NotNowException("the shard key is being handed to another shard: try again when that has ended");
-        var ages = space.ScanFull([StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]);
-        ages.Where(age => age.Value.AsSpan().StartsWith(prefix)).Take(count).ToList().ForEach(Remove);
+        var rows = space.ScanFull(Key(from), to is null ? [StateSpace.TokenSpace + 1] : Key(to)).Take(limit).ToList();
+        foreach (var (key, record) in rows)
+        {
+            byte[] token = key[1..], age = record[ReplyLength(record)..];
+            if (age.Length == 0)
+                continue;       // it is of an earlier level, and only a scan of all tokens would find its age
+            var isStoredHere = space.GetFull(age).AsSpan().SequenceEqual(token);
+            Remove(new(isStoredHere ? age : [.. age, .. token], token));
+        }
+
+        return rows.Count == limit ? [.. rows[^1].Key.AsSpan(1), 0] : null;
     }
 
     /// <summary>Replaces the replies of some tokens by <see cref="IQuotesData.WithoutData"/>.</summary>
@@ -104,6 +116,7 @@ internal sealed class Tokens(StateSpace space)
             var writer = new ByteWriter(record.Length);
             writer.UInt128(reader.UInt128());
             machine.WithoutData(Applied.Read(ref reader)).Write(writer);
+            writer.Raw(reader.Raw(reader.Remaining));
             if (writer.Written.SequenceEqual(record))
                 continue;
             space.Set(key, writer.ToArray());
@@ -145,6 +158,14 @@ internal sealed class Tokens(StateSpace space)
         Bytes -= BytesOf(token.Length, space.GetFull(Key(token))!.Length);
         space.Set(age.Key, null);
         space.Set(Key(token), null);
+    }
+
+    private static int ReplyLength(ReadOnlyMemory<byte> record)
+    {
+        var reader = new ByteReader(record);
+        reader.UInt128();
+        Applied.Read(ref reader);
+        return record.Length - reader.Remaining;
     }
 
     // A token takes two keys: one letter and the token, with the record as value, and 17 bytes and the token again.

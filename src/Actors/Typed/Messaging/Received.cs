@@ -27,6 +27,16 @@ internal readonly record struct Received(UInt128 Channel, long Last, long FirstR
             context.State.Delete(RowKeys.Received(end.Channel));
     }
 
+    /// <summary>Forgets all channels without the word of their senders.</summary>
+    public static void ForgetAll(ApplyContext context)
+    {
+        foreach (var (key, value) in RowKeys.Scan(context.State, RowKind.Received).ToList())
+        {
+            var last = BitConverter.ToInt64(value);
+            Forget(new ChannelEnd(BitConverter.ToUInt128(key.AsSpan(^16)), last, last), context);
+        }
+    }
+
     public Received WithoutRefusals(long upTo, IStateSpace state)
     {
         if (FirstRefusal == 0 || FirstRefusal > upTo || state.LibraryLevel < GroupLevel.ClosingChannels)

@@ -112,7 +112,7 @@ internal sealed class TypedRows(
 
         if (step.Kind is StepKind.Complete)
         {
-            EffectSteps.ParkResult(step, reason);
+            EffectSteps.KeepResult(step, BacklogList.Parked, reason);
             return;
         }
 
@@ -124,6 +124,13 @@ internal sealed class TypedRows(
         }
 
         Move(step.Key, row, BacklogList.Parked, context, reason);
+    }
+
+    public bool TryPostpone(BacklogStep step, string reason, ApplyContext context)
+    {
+        if (step.Kind is StepKind.Complete)
+            EffectSteps.KeepResult(step, BacklogList.Timers, reason);
+        return step.Kind is StepKind.Complete;
     }
 
     public string Describe(byte[] key, byte[] value, IStateReader state)

@@ -14,6 +14,9 @@ internal sealed class ControlHistory(TestKit.Simulation simulation, TimeSpan ahe
 
     public long Last => _changes.Count == 0 ? 0 : _changes[^1].Change.Revision;
 
+    /// <summary>The latest change for which a confirmation has missed no edge.</summary>
+    public long ConfirmedByAll { get; set; }
+
     /// <summary>The day of the latest command.</summary>
     public DateOnly Day { get; private set; }
 

@@ -6,6 +6,7 @@ using Actors.TestKit;
 namespace Actors.Edge.Simulation;
 
 /// <summary>Runs a delivery network under all faults at once, while viewers read and an operator invalidates, changes settings and withdraws keys.</summary>
+/// <remarks>In a quarter of the runs, the network has seeds, and nodes join and leave.</remarks>
 public sealed class NetworkSwarm
 {
     private const string Remote = "e1";
@@ -26,6 +27,7 @@ public sealed class NetworkSwarm
     private readonly SwarmSite _site;
     private readonly SwarmViewers _viewers;
     private readonly bool _isRemote;        // one edge gets all news late, and is cut off for a while
+    private SwarmChurn? _churn;
     private bool _isCalm;
     private int _keys;
 
@@ -35,6 +37,9 @@ public sealed class NetworkSwarm
         _settings = SimEdges.In(["eu", .. Enumerable.Range(0, 1 + _random.Next(3)).Select(_ => _random.Chance(0.5) ? "eu" : "us")]) with
         {
             Lease = TimeSpan.FromSeconds(2),
+            IsOpen = simulation.RandomFor("seeds").Chance(0.25),
+            DnsTime = TimeSpan.FromSeconds(1),
+            DrainTime = TimeSpan.FromSeconds(1),
             StageTime = TimeSpan.FromSeconds(1),
             PeerTimeout = TimeSpan.FromSeconds(1 + _random.Next(3)),
         };
@@ -42,7 +47,8 @@ public sealed class NetworkSwarm
         _site = new SwarmSite(simulation, _history);
         _viewers = new SwarmViewers(simulation, _history, _site);
         _isRemote = _random.Chance(0.25);
-        Array.ForEach([SwarmViewers.Bounded, SwarmViewers.CutOff, SwarmViewers.Refused, SwarmViewers.Spent], simulation.Sometimes);
+        Array.ForEach(
+            [SwarmViewers.Bounded, SwarmViewers.CutOff, SwarmViewers.Refused, SwarmViewers.Spent, SwarmChurn.Retired], simulation.Sometimes);
     }
 
     /// <summary>The swarm <c>edges</c>.</summary>
@@ -68,19 +74,22 @@ public sealed class NetworkSwarm
             Started = host => host.Process.Begin(() => host.Edge is null ? OperateAsync(host) : ViewAsync(host)),
             Deaf = _isRemote ? Remote : null,
         };
-        edges.Start(members: _random.Chance(0.75) ? 1 : 3, _history.Watched);
+        var members = _random.Chance(_settings.IsOpen ? 0.5 : 0.75) ? 1 : 3;
+        edges.Start(members, _history.Watched);
+        _churn = _settings.IsOpen ? new SwarmChurn(_simulation, edges, _simulation.RandomFor("churn")) : null;
+        _churn?.Plan(_settings.Edges.Count, members, Duration);
         plan ??= options.Change(DrawPlan(_simulation.RandomFor("plan")));
         SimulationFailedException? failure = null;
         try
         {
             _simulation.RunUntil(() => _history.Last > 0, Duration);
             _simulation.Execute(plan);
-            foreach (var member in _simulation.Nodes.Where(node => _isRemote && edges[node.Id.Value].Edge is null))
+            foreach (var member in _simulation.Nodes.Where(node => _isRemote && node.Id.Value[0] == 'c'))
                 _simulation.Network.SetFaults(member.Id, new(Remote), new LinkFaults { MaxDelay = 0.7 * _settings.PeerTimeout, MinDelay = 0.6 * _settings.PeerTimeout });
             _simulation.RunFor(Duration);
             _simulation.Heal();
             _isCalm = true;
-            End([.. _settings.Edges.Select(edge => edges[edge.Name])]);
+            End(edges);
             if (_site.Pool.IsUsed)
                 CheckPool(edges[_settings.Edges[0].Name]);
         }
@@ -97,18 +106,22 @@ public sealed class NetworkSwarm
         : new FaultMix { Nodes = [.. _simulation.Nodes.Select(node => node.Id)], Duration = Duration, Kinds = Kinds }.Draw(random);
 
     /// <summary>Without faults, all edges catch up. Then a crowd for a new object causes one request to the origin, or one for each region without a shield.</summary>
-    private void End(List<SimHost> hosts)
+    private void End(SimEdges edges)
     {
         _simulation.RunFor(_settings.PeerTimeout);      // questions from the time of the faults end
-        Await("Every Request Ends", () => hosts.Sum(_viewers.OpenAt) == 0);
+        Await("Joins And Decommissions End", () => _churn is null || (!_churn.IsBusy && _churn.Remaining() is not null));
+        var hosts = _churn?.Remaining() ?? [.. _settings.Edges.Select(edge => edges[edge.Name])];
+        Await("Every Request Ends", () => edges.Hosts.Sum(_viewers.OpenAt) == 0);
         Await("Every Edge Catches Up", () => hosts.TrueForAll(host =>
             host.Edge!.Follower is { HasLease: true, HasControl: true, Sites.Trials.Count: 0 } follower && follower.Confirmed.Revision == _history.Last
-            && host.Node.Edges.All.All(edge => edge.IsLive && edge.ClockAhead.Duration() < TimeSpan.FromSeconds(1))));
+            && host.Node.Edges.All.Count == hosts.Count
+            && host.Node.Edges.All.All(edge => edge.TakesWork && edge.ClockAhead.Duration() < TimeSpan.FromSeconds(1))));
         var (last, answers) = (_history.Last, _viewers.Answers);
         foreach (var host in hosts.Concat(hosts))
             host.Process.Begin(() => _viewers.GetAsync(host, "/cold"));
         Await("Every Request Ends", () => _viewers.Answers == answers + (2 * hosts.Count));
-        if (_site.IsReliable && _history.Last == last && _site.ColdFetches > (_site.HasShield ? 1 : _settings.Edges.DistinctBy(edge => edge.Region).Count()))
+        var regions = hosts.DistinctBy(host => host.Node.Settings.Region).Count();
+        if (_site.IsReliable && _history.Last == last && _site.ColdFetches > (_site.HasShield ? 1 : regions))
             _simulation.Fail("One Fetch", $"the origin got {_site.ColdFetches} requests for one object");
     }
 
@@ -142,7 +155,9 @@ public sealed class NetworkSwarm
         {
             try
             {
-                await ChangeAsync(host.Node, host.Node.Control);
+                var change = await ChangeAsync(host.Node, host.Node.Control with { Network = host.Node.Settings });
+                if (_churn is not null)
+                    host.Process.Begin(() => _random.Chance(0.3) ? _churn.ChangeAsync(host) : ConfirmAsync(host.Node, change));
             }
             catch (OperationFailedException e)
             {
@@ -151,6 +166,12 @@ public sealed class NetworkSwarm
 
             await Task.Delay(TimeSpan.FromMilliseconds(1 + _random.Next(1_200)), host.Process.Time);
         }
+    }
+
+    private async Task ConfirmAsync(NetworkNode node, Change change)
+    {
+        if ((await node.ConfirmAsync(change)).Missing.Count == 0)
+            _history.ConfirmedByAll = Math.Max(_history.ConfirmedByAll, change.Revision);
     }
 
     private async Task<Change> ChangeAsync(NetworkNode node, ControlClient control) => _history.Last == 0 ? await control.CreateAsync(_site.Settings, "site") : await (_random.Next(16) switch

@@ -26,13 +26,18 @@ internal delegate Task<HttpResponseMessage> SimOrigin(SimProcess from, HttpReque
 internal sealed record SimHost(SimProcess Process, NetworkNode Node, EdgeNode? Edge, ClusterNode Cluster);
 
 /// <summary>A delivery network in a simulation: the shipped control group, and the shipped edges with their caches in memory.</summary>
-/// <remarks>Changes reach the edges as single packets, which is less than reliable broadcast promises.</remarks>
+/// <remarks>
+/// In a fixed list, changes reach the edges as single packets, which is less than reliable broadcast promises.
+/// In an open network, each node has the shipped root, and knows only its own addresses.
+/// </remarks>
 internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings settings, SimOrigin origin) : IDisposable
 {
     private static readonly GroupId Group = new("edges");
 
     private readonly Dictionary<string, SimHost> _hosts = [];
     private readonly List<ServiceProvider> _services = [];
+
+    private GroupSettings _group = null!;
 
     public SimOrigin Origin => origin;
 
@@ -50,17 +55,21 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
 
     public SimHost this[string name] => _hosts[name];
 
+    public IEnumerable<SimHost> Hosts => _hosts.Values;
+
     /// <summary>Changes the settings of single nodes.</summary>
     public Func<NetworkSettings, NetworkSettings> SettingsAt { get; init; } = same => same;
 
     /// <summary>Settings with the edges e1, e2 and so on, in these regions.</summary>
     public static NetworkSettings In(params IEnumerable<string> regions) =>
-        new("simulation", "", "", [.. regions.Select((region, i) => new EdgeAddress($"e{i + 1}", region, new($"e{i + 1}", 80), new($"e{i + 1}", 81)))]);
+        new("simulation", "", "", [.. regions.Select((region, i) => AddressOf($"e{i + 1}", region))]);
+
+    public static EdgeAddress AddressOf(string name, string region) => new(name, region, new(name, 80), new(name, 81));
 
     /// <summary>Adds the edges, and the members c1, c2 and so on of the control group.</summary>
     public void Start(int members, Func<IStateMachine> machine)
     {
-        var group = new GroupSettings
+        _group = new GroupSettings
         {
             Id = Group,
             InitialMembers = [.. Enumerable.Range(1, members).Select(i => new NodeId($"c{i}"))],
@@ -74,42 +83,87 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
         simulation.Network.ReplicaName = _ => ReplicationNode.Name;
         foreach (var node in DeadNodes)
             simulation.AddNode(node.Value, _ => { });
-        foreach (var member in group.InitialMembers)
-            simulation.AddNode(member.Value, context => StartControl(context, group));
+        foreach (var member in _group.InitialMembers)
+            AddControl(member.Value);
         foreach (var edge in settings.Edges)
-        {
-            var disk = new Disk(this, edge.Name);
-            simulation.AddNode(edge.Name, context => StartEdge(context, group, edge, disk));
-        }
+            AddEdge(edge);
+    }
+
+    /// <summary>Adds a node that is no edge. Its process starts at a time of the simulation.</summary>
+    public void AddControl(string name, TimeSpan at = default) => Add(name, at, StartControl);
+
+    /// <summary>Adds an edge. Its process starts at a time of the simulation.</summary>
+    public void AddEdge(EdgeAddress edge, TimeSpan at = default)
+    {
+        var disk = new Disk(this, edge.Name);
+        Add(edge.Name, at, context => StartEdge(context, edge, disk));
     }
 
     public void Dispose() => _services.ForEach(services => services.Dispose());
 
-    private void StartControl(SimNodeContext context, GroupSettings group)
+    private void Add(string name, TimeSpan at, Action<SimNodeContext> start) => simulation.AddNode(name, context =>
     {
-        var host = HostOf(context, "", SimGroup.Run(simulation, context, group.InitialMembers, [group], GroupLevel.Newest));
-        Run(host, () => host.Node.Repeat(() => PublishAsync(host)));
+        if (at > simulation.Now)
+            context.After(at - simulation.Now, () => start(context));
+        else
+            start(context);
+    });
+
+    private void StartControl(SimNodeContext context)
+    {
+        var host = HostOf(context, null, settings.IsOpen
+            ? Join(context, null)
+            : SimGroup.Run(simulation, context, _group.InitialMembers, [_group], GroupLevel.Newest));
+        Run(host, () =>
+        {
+            if (!settings.IsOpen)
+                host.Node.Repeat(() => PublishAsync(host));
+        });
     }
 
-    private void StartEdge(SimNodeContext context, GroupSettings group, EdgeAddress address, Disk disk)
+    private void StartEdge(SimNodeContext context, EdgeAddress address, Disk disk)
     {
-        var host = HostOf(context, address.Region, DeadNodes.Count == 0
-            ? new ClusterNode(SimParts.Of(context, group.InitialMembers), [group])
-            : SimGroup.Run(simulation, context, [.. group.InitialMembers, context.Id, .. DeadNodes], [group], GroupLevel.Newest));
+        var host = HostOf(context, address, settings.IsOpen ? Join(context, address)
+            : DeadNodes.Count == 0 ? new ClusterNode(SimParts.Of(context, _group.InitialMembers), [_group])
+            : SimGroup.Run(simulation, context, [.. _group.InitialMembers, context.Id, .. DeadNodes], [_group], GroupLevel.Newest));
         var cache = new HttpCacheOptions { TimeProvider = host.Node.Time, Begin = host.Process.Begin };
         cache.Cancel = fetch => host.Process.Post(_ => fetch.Cancel(), null);
         _services.Add(new ServiceCollection().AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance).AddSingleton(typeof(ILogger<>), typeof(NullLogger<>))
             .AddSingleton<IHttpContextFactory, DefaultHttpContextFactory>().AddHttpCache(cache).BuildServiceProvider());
         cache.OriginTimeout = Timeout.InfiniteTimeSpan;     // it would run in real time
         var edge = new EdgeNode(host.Node, disk, _services[^1], context.Random);
-        Run(host with { Edge = edge }, edge.Start);
+        Run(host with { Edge = edge }, () => edge.Start(drain: () => true));
     }
 
-    private SimHost HostOf(SimNodeContext context, string region, ClusterNode node)
+    /// <summary>Starts a node with seeds.</summary>
+    private ClusterNode Join(SimNodeContext context, EdgeAddress? edge)
+    {
+        var network = new SimAddresses(context, context.Id, []);
+        IReadOnlyList<string> seeds = [.. _group.InitialMembers.Select(member => member.Value), settings.Edges[0].Name];
+        var parts = SimParts.Of(context, []) with
+        {
+            Peers = network,
+            Disk = SimParts.DiskOf(simulation, context),
+            Cluster = new ClusterSettings
+            {
+                Network = network,
+                InitialNodes = _group.InitialMembers,
+                Seeds = _ => Task.FromResult((seeds, true)),
+                Zone = edge?.Region ?? "",
+                IsEdge = edge is not null,
+                EdgeAddresses = Roster.TextOf(edge),
+            },
+        };
+        return new ClusterNode(SimSettings.WithPatientRoot(parts), [_group]);
+    }
+
+    private SimHost HostOf(SimNodeContext context, EdgeAddress? edge, ClusterNode node)
     {
         var process = new SimProcess(context);
+        var own = settings.IsOpen ? settings with { Edges = edge is null ? [] : [edge], HasAllEdges = false } : settings;
         return new SimHost(process, new NetworkNode(
-            SettingsAt(settings with { Node = context.Id.Value, Region = region }),
+            SettingsAt(own with { Node = context.Id.Value, Region = edge?.Region ?? "" }),
+            node,
             node.Connect(Group),
             new SimLinks(process, this),
             new NetworkTime(context.Clock, process.Time),
@@ -121,7 +175,7 @@ internal sealed class SimEdges(TestKit.Simulation simulation, NetworkSettings se
         _hosts[host.Node.Settings.Node] = host;
         host.Process.Post(_ =>
         {
-            host.Node.Start(isControl: host.Edge is null);
+            host.Node.Start();
             start();
             Started?.Invoke(host);
         }, null);

@@ -40,9 +40,11 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
         return response;
     }
 
-    public Task<EdgeReport?> ReportAsync(EdgeAddress edge, long revision, TimeSpan timeout) => AskAsync(edge, "report", () => edges[edge.Name].Edge!.ReportAsync(revision), timeout);
+    public Task<EdgeReport?> ReportAsync(EdgeAddress edge, long revision, TimeSpan timeout) =>
+        AskAsync<EdgeReport>(edge, "report", () => edges[edge.Name].Edge!.ReportAsync(revision)!, timeout);
 
-    public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) => AskAsync(edge, "news", () => edges[edge.Name].Edge!.Follower.NewsForAsync(after), timeout);
+    public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) =>
+        AskAsync(edge, "news", () => edges[edge.Name].Edge!.Follower.NewsForAsync(after, process.Context.Id.Value), timeout);
 
     public Task<HttpResponseMessage> SendAsync(EdgeAddress edge, Func<string, HttpRequestMessage> request, CancellationToken cancellation)
     {
@@ -54,7 +56,7 @@ internal sealed class SimLinks(SimProcess process, SimEdges edges) : IEdgeLinks
 
     public Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation) => edges.Origin(process, request, portion, cancellation);
 
-    private async Task<T?> AskAsync<T>(EdgeAddress edge, string what, Func<Task<T>> answer, TimeSpan timeout) where T : class
+    private async Task<T?> AskAsync<T>(EdgeAddress edge, string what, Func<Task<T?>> answer, TimeSpan timeout) where T : class
     {
         using var limit = new CancellationTokenSource(timeout, process.Time);
         var call = await Task.WhenAny([process.CallAsync(edge.Name, what, answer, limit.Token)]);

@@ -29,8 +29,10 @@ internal sealed class SwarmViewers(TestKit.Simulation simulation, ControlHistory
     public async Task GetAsync(SimHost host, string path)
     {
         var (edge, follower, world) = (host.Node.Settings.Node, host.Edge!.Follower, simulation.World);
-        var (confirmed, hadLease) = (CheckRevision(host), follower.HasLease);
-        var holding = history.Changes.Where(each => each.Change.Revision <= confirmed || (site.Asks && each.At + host.Node.Settings.Bound <= simulation.Now)).ToList();
+        var (confirmed, hadLease) = (follower.IsFollowing ? CheckRevision(host) : 0, follower.HasLease);
+        var done = Math.Max(confirmed, history.ConfirmedByAll);
+        var holding = history.Changes
+            .Where(each => each.Change.Revision <= done || (site.Asks && each.At + host.Node.Settings.Bound <= simulation.Now)).ToList();
         var key = holding.LastOrDefault(each => each.Change.Key is not null).Change?.Key;
         if (await SendAsync(host, path, key) is not { } response)
             return;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Actors.Clustering;
 using Actors.Edge.Control;
 using Actors.Edge.Peers;
 using Actors.Edge.Settings;
@@ -9,50 +10,63 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Edge;
 
 /// <summary>The parts that each node of a delivery network has, whether it is an edge or not.</summary>
-internal sealed class NetworkNode(NetworkSettings settings, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log)
+internal sealed class NetworkNode
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    public NetworkSettings Settings => settings;
-    public IEdgeLinks Links => links;
-    public NetworkTime Time => time;
-    public ILogger Log => log;
-    public Jobs Jobs => field ??= new Jobs(time, Report) { KeepsContext = true };
-    public ControlClient Control { get; } = new(group, settings);
-    public EdgeWatch Edges { get; } = new(settings, links, time);
+    private readonly ClusterNode _cluster;
+    private readonly IReplicatedGroup _group;
 
-    /// <param name="isControl">The node is a member of the control group.</param>
-    public void Start(bool isControl)
+    /// <param name="group">The control group.</param>
+    public NetworkNode(NetworkSettings settings, ClusterNode cluster, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log)
     {
-        // The few nodes that judge roll-outs or are no edges always have fresh reports of all edges.
-        if (isControl || settings.Self is null || Edges.All.Count <= ProbeRounds.Size)
-        {
-            foreach (var edge in Edges.All)
-                Repeat(() => Edges.ProbeAsync(edge));
-        }
-        else
-        {
-            Repeat(BeginRoundAsync);
-        }
+        (Settings, _cluster, _group, Links, Time, Log) = (settings, cluster, group, links, time, log);
+        Jobs = new Jobs(time, Report) { KeepsContext = true };
+        Roster = new Roster(settings, cluster.Root, time);
+        Edges = new EdgeWatch(settings, Roster, links, time);
+    }
 
-        if (isControl)
-            Repeat(new RollOuts(Control, Edges, settings, time).LookAsync);
+    /// <summary>As in the configuration. <see cref="Roster"/> has the present edges.</summary>
+    public NetworkSettings Settings { get; }
+
+    public IEdgeLinks Links { get; }
+    public NetworkTime Time { get; }
+    public ILogger Log { get; }
+    public Jobs Jobs { get; }
+    public Roster Roster { get; }
+    public EdgeWatch Edges { get; }
+    public ControlClient Control => new(_group, Roster.Network);
+
+    /// <summary>The node is a member of the control group now.</summary>
+    public bool IsControl =>
+        (_cluster.Root?.Local.HoldersOf(_group.Id) ?? _cluster.SettingsOf(_group.Id)?.InitialMembers ?? []).Contains(_cluster.Id);
+
+    public void Start()
+    {
+        Repeat(BeginRoundAsync);
+        RepeatAsControl(new RollOuts(Control, Roster, Edges, Settings, Time).LookAsync);
     }
 
     /// <summary>One edge of each region, for staged settings.</summary>
-    public IReadOnlyList<string> FirstEdges() => [.. Edges.All.GroupBy(edge => edge.Address.Region).Select(region => (region.LastOrDefault(edge => edge.IsLive) ?? region.Last()).Name)];
+    public IReadOnlyList<string> FirstEdges() => [.. Edges.All.Where(edge => !edge.Address.IsLeaving).GroupBy(edge => edge.Address.Region)
+        .Select(region => (region.LastOrDefault(edge => edge.TakesWork) ?? region.Last()).Name)];
 
     /// <summary>Waits until each edge has a committed change, or is found to be silent.</summary>
-    public Task<Confirmation> ConfirmAsync(Change change) => Confirmation.CollectAsync(change, () => InvalidatedAsync(change), Edges, settings, time);
+    public Task<Confirmation> ConfirmAsync(Change change) => Confirmation.CollectAsync(change, () => InvalidatedAsync(change), this);
 
     /// <summary>Does some work again and again, with a pause in between, until the node stops.</summary>
     public void Repeat(Func<Task> work, int pauses = 1, [CallerArgumentExpression(nameof(work))] string name = "") =>
         Jobs.Repeat(name, pauses * Interval, _ => work());
 
+    /// <summary>As <see cref="Repeat"/>, while the node is a member of the control group.</summary>
+    public void RepeatAsControl(Func<Task> work, [CallerArgumentExpression(nameof(work))] string name = "") =>
+        Repeat(() => IsControl ? work() : Task.CompletedTask, name: name);
+
     /// <summary>Waits for no answer, so that silent edges do not delay the next round.</summary>
     private Task BeginRoundAsync()
     {
-        foreach (var edge in Edges.Rounds.Next())
+        // The few nodes that judge roll-outs or are no edges always have fresh reports of all edges.
+        foreach (var edge in Edges.Rounds.Next(Edges.All, asksAll: IsControl || Settings.Self is null))
             Jobs.Start(nameof(Edges.ProbeInTurnAsync), _ => Edges.ProbeInTurnAsync(edge));
         return Task.CompletedTask;
     }

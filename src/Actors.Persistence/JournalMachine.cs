@@ -55,7 +55,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents);
 
     /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
-    public bool IsData(byte[] key) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
+    public bool IsData(byte[] key, IStateReader state) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
 
     public PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context) => new Subscriptions(context).Purge(cursor);
 

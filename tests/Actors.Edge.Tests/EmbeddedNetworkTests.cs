@@ -35,8 +35,8 @@ public sealed class EmbeddedNetworkTests : IDisposable
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = "site.test" } };
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var url = new Uri($"http://127.0.0.1:{viewers}/");
-        while ((await client.GetAsync(url, limit.Token)).StatusCode is HttpStatusCode.MisdirectedRequest)
-            await Task.Delay(100, limit.Token);     // the distribution does not exist yet
+        while ((int)(await client.GetAsync(url, limit.Token)).StatusCode is 503 or 421)
+            await Task.Delay(100, limit.Token);     // the edge has no settings yet, or not the distribution
         Assert.Equal("call 1", await client.GetStringAsync(url));
 
         await app.StopAsync();

@@ -34,7 +34,7 @@ internal sealed class TestNetwork : IDisposable
     {
         _edges = new SimEdges(Simulation, layout ?? Settings, AnswerAsync) { SettingsAt = settingsAt ?? (same => same) };
         _edges.Start(members, () => new ControlMachine());
-        Wait(3);
+        Wait(layout is { IsOpen: true } ? 6 : 3);
         Change(control => control.CreateAsync(SettingsDocument.Parse($"hosts = [{Host}], origin = \"http://first\"\n{settings}")));
     }
 
@@ -62,6 +62,10 @@ internal sealed class TestNetwork : IDisposable
     public SimHost this[string node] => _edges[node];
 
     public EdgeStatus StatusOf(string edge) => NetworkStatus.Of(_edges["c1"].Node).Edges.Single(each => each.Name == edge);
+
+    public void AddEdge(string name, string region) => _edges.AddEdge(SimEdges.AddressOf(name, region));
+
+    public void AddControl(string name) => _edges.AddControl(name);
 
     public SimNode Node(string name) => Simulation.Node(new(name));
 

@@ -5,7 +5,11 @@ namespace Actors.Edge.Control;
 
 /// <param name="HoldsFrom">From then on the change holds at the edge anyway. Null when that is unknown.</param>
 /// <param name="Answers">The edge has answered with an earlier revision.</param>
-internal sealed record MissingEdge(string Name, DateTimeOffset? HoldsFrom, bool Answers = false);
+internal sealed record MissingEdge(string Name, DateTimeOffset? HoldsFrom, bool Answers = false)
+{
+    /// <summary>Stands for the edges that may have joined, when the root of the cluster does not answer.</summary>
+    public static MissingEdge Unknown { get; } = new("*", null);
+}
 
 /// <summary>The edges that have confirmed a change, and the others.</summary>
 /// <param name="Milliseconds">From the answer of the control group to the last confirmation.</param>
@@ -15,19 +19,35 @@ internal sealed record Confirmation(IReadOnlyList<string> Confirmed, IReadOnlyLi
     /// <summary>Asks each edge, and waits until it has the change or its time is up.</summary>
     /// <param name="change">Committed already.</param>
     /// <param name="invalidated">The distribution of an invalidation, as it was at the commit or later.</param>
-    public static async Task<Confirmation> CollectAsync(Change change, Func<Task<DistributionRecord?>> invalidated, EdgeWatch edges, NetworkSettings network, TimeProvider time)
+    public static async Task<Confirmation> CollectAsync(Change change, Func<Task<DistributionRecord?>> invalidated, NetworkNode node)
     {
+        var (edges, network, time) = (node.Edges, node.Settings, node.Time);
         var (began, now) = (time.GetTimestamp(), time.GetUtcNow());
-        var answers = await Task.WhenAll(edges.All.Select(async edge =>
-            (Edge: edge, Report: await edges.AskAsync(edge, change.Revision), Took: time.GetElapsedTime(began))));
+
+        // The known edges are asked while the root says whether there are more.
+        var known = edges.All;
+        var first = known.Select(AskAsync).ToList();
+        var knowsAll = await node.Roster.CatchUpAsync();
+        var answers = await Task.WhenAll([.. first, .. edges.All.Except(known).Select(AskAsync)]);
         var confirmed = answers.Where(answer => answer.Report?.Revision >= change.Revision && answer.Report.History <= change.Revision).ToList();
-        var distribution = confirmed.Count < answers.Length ? await invalidated() : null;
+
+        // An edge that has left the roster meanwhile has dropped its settings before.
+        var missing = answers.Except(confirmed).IntersectBy(edges.All.Select(edge => edge.Name), answer => answer.Edge.Name).ToList();
+        var distribution = missing.Count > 0 ? await invalidated() : null;
         var id = change.Distribution?.Id ?? "";
         return new Confirmation(
             [.. confirmed.Select(answer => answer.Edge.Name)],
-            [.. answers.Except(confirmed).Select(answer => new MissingEdge(answer.Edge.Name, Asks(answer.Edge.Report, distribution) ? now + BoundOf(answer.Edge.Report, network) : null, answer.Report is not null))],
+            [
+                .. missing.Select(answer => new MissingEdge(answer.Edge.Name, HoldsFrom(answer.Edge.Report), answer.Report is not null)),
+                .. knowsAll ? [] : new[] { MissingEdge.Unknown },
+            ],
             confirmed.Select(answer => Math.Round(answer.Took.TotalMilliseconds, 1)).DefaultIfEmpty().Max(),
             confirmed.Where(answer => answer.Report!.Refusals.ContainsKey(id)).ToDictionary(answer => answer.Edge.Name, answer => answer.Report!.Refusals[id]));
+
+        async Task<(WatchedEdge Edge, EdgeReport? Report, TimeSpan Took)> AskAsync(WatchedEdge edge) =>
+            (edge, await edges.AskAsync(edge, change.Revision), time.GetElapsedTime(began));
+
+        DateTimeOffset? HoldsFrom(EdgeReport? last) => Asks(last, distribution) ? now + BoundOf(last, network) : null;
     }
 
     /// <summary>The edge's own <c>edge-lease</c> counts, which may differ from this node's.</summary>

@@ -75,17 +75,12 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     public Task<SealedKey> AddAccountAsync(string name, SealedKey proposed) =>
         SubmitAsync<SealedKey>(new(ControlOperation.AddAccount, name) { AccountKey = proposed });
 
-    public async Task<bool> StoresCertificatesAsync()
-    {
-        try
-        {
-            return await QueryAsync<int>(new(ControlOperation.Level)) >= CertificateLedger.Level;
-        }
-        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
-        {
-            return false;       // an older member does not know the query
-        }
-    }
+    public Task<bool> StoresCertificatesAsync() => HasLevelAsync(CertificateLedger.Level);
+
+    /// <summary>Ends the wait of a group that has lost its settings. Returns the revision with which the edges drop all sites.</summary>
+    public async Task<long> BeginEmptyAsync() => await HasLevelAsync(LostState.Level)
+        ? await SubmitAsync<long>(new(ControlOperation.BeginEmpty))
+        : throw GroupOperator.Refused("the control group can begin empty when all its members have run this version together");
 
     public Task<Change> FindAsync(string name) => QueryAsync<Change>(new(ControlOperation.Find, name));
 
@@ -107,6 +102,18 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
         }
 
         return news;
+    }
+
+    private async Task<bool> HasLevelAsync(byte level)
+    {
+        try
+        {
+            return await QueryAsync<int>(new(ControlOperation.Level)) >= level;
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+        {
+            return false;       // an older member does not know the query
+        }
     }
 
     /// <summary>These may stay, so that they hold up no other change and can be corrected one by one.</summary>

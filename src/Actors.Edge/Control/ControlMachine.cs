@@ -14,11 +14,15 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
     /// <summary>A refusal begins so when its subject does not exist.</summary>
     public static readonly StoredRefusal Missing = new("there is no ", TextPosition.Start);
 
-    public byte HighestLevel => CertificateLedger.Level;
+    public byte HighestLevel => LostState.Level;
 
     public string RestoreWarning =>
         "the paths of all distributions are as public as they were at the backup: check them. "
         + "Edges refuse each signing key until 'actors distribution key confirm KEY'";
+
+    public string EmptyWarning => $"Then {LostState.Advice}.";
+
+    public bool IsData(byte[] key, IStateReader state) => state.Level < LostState.Level || state.IsOperatorsWork(key);
 
     public bool AddsData(ReadOnlySpan<byte> command) => false;
 
@@ -26,8 +30,12 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
     {
         var request = Read(command);
         var hasCertificates = context.State.Level >= CertificateLedger.Level;
+        var waitsAfterLoss = context.State.Level >= LostState.Level;
+        if (waitsAfterLoss && request.Operation is not ControlOperation.BeginEmpty)
+            context.State.RequireNotLost();
         reply.Write(request.Operation switch
         {
+            ControlOperation.BeginEmpty when waitsAfterLoss => Json.Write(context.State.BeginEmpty()),
             ControlOperation.Draw => Json.Write(BudgetLedger.Grant(context, request.Name, request.Draw!)),
             ControlOperation.SetCertificate when hasCertificates => Json.Write(CertificateLedger.Set(context, request.Certificate!)),
             ControlOperation.AddAccount when hasCertificates =>
@@ -39,6 +47,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
     public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)
     {
         var request = Read(query);
+        if (request.Operation is not ControlOperation.Level)
+            state.RequireNotLost();
         reply.Write(request.Operation switch
         {
             ControlOperation.News => Json.Write(state.NewsAfter(request.Revision, request.IsWhole)),
@@ -52,7 +62,13 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
 
     public void OnAcceptedLoss(ApplyContext context) => context.BeginHistory();
 
-    public void OnRestored(ApplyContext context) => context.BeginHistory();
+    public void OnRestored(ApplyContext context)
+    {
+        var wasSavedWhileLost = context.State.IsLost();
+        context.BeginHistory();
+        if (context.State.Level >= LostState.Level && context.State.IsLost() && !wasSavedWhileLost)
+            context.State.BeginEmpty();     // the backup is of a network without settings
+    }
 
     public void OnClusterRestored(ApplyContext context) => context.State.SuspendKeys();
 
@@ -101,7 +117,7 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
         ControlOperation.Delete => new(old.Id, null),
 
         // A refusal is replicated state, and an older member knows only the numbers of these.
-        ControlOperation.SetCertificate or ControlOperation.AddAccount or ControlOperation.Level =>
+        ControlOperation.SetCertificate or ControlOperation.AddAccount or ControlOperation.Level or ControlOperation.BeginEmpty =>
             throw new CommandRejectedException($"{request.Operation:D} is not a command of the control group"),
         _ => throw new CommandRejectedException($"{request.Operation} is not a command of the control group"),
     };

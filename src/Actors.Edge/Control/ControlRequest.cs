@@ -20,6 +20,9 @@ internal enum ControlOperation
     SetCertificate = 10,
     AddAccount = 11,
 
+    // From level 3 on.
+    BeginEmpty = 12,
+
     // Queries.
     News = 20,
     Find = 21,

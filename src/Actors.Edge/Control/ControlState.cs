@@ -11,8 +11,9 @@ internal sealed record Revisions(long History, long Floor, long Last);
 /// <summary>The records of the control group: the latest change of each subject in the order of revisions, and indexes to find them.</summary>
 internal static class ControlState
 {
+    public const string Subjects = "subject/";
+
     private const string Changes = "change/";
-    private const string Subjects = "subject/";
     private const string RevisionsKey = "revisions";
     private const int PageBytes = 48_000;
 
@@ -27,6 +28,8 @@ internal static class ControlState
     public static void Remove(this IStateSpace state, string key) => state.Delete(Encoding.UTF8.GetBytes(key));
 
     public static Change? Latest(this IStateReader state, string subject) => state.Read<Change>(KeyOf(state.Read<long>(Subjects + subject)));
+
+    public static Revisions RevisionsOf(IStateReader state) => state.Read<Revisions>(RevisionsKey) ?? new Revisions(0, 0, 0);
 
     /// <summary>Revisions are milliseconds of log time, so that a new or restored group repeats none.</summary>
     public static long NextRevision(this ApplyContext context) => Math.Max(RevisionsOf(context.State).Last + 1, context.Timestamp.ToUnixTimeMilliseconds());
@@ -89,8 +92,6 @@ internal static class ControlState
         where revision > after
         orderby revision
         select state.Get(Encoding.UTF8.GetBytes(KeyOf(revision)))!;
-
-    private static Revisions RevisionsOf(IStateReader state) => state.Read<Revisions>(RevisionsKey) ?? new Revisions(0, 0, 0);
 
     private static string KeyOf(long revision) => $"{Changes}{revision:D19}";
 

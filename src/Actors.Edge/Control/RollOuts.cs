@@ -5,7 +5,7 @@ namespace Actors.Edge.Control;
 
 /// <summary>Watches staged settings at their first edges. Then gives them to all edges, or withdraws them.</summary>
 /// <remarks>Each member of the control group does this. The first decision counts.</remarks>
-internal sealed class RollOuts(ControlClient control, EdgeWatch edges, NetworkSettings network, TimeProvider time)
+internal sealed class RollOuts(ControlClient control, Roster roster, EdgeWatch edges, NetworkSettings network, TimeProvider time)
 {
     private const int FewErrors = 3;
     private const double Rise = 0.05;
@@ -20,6 +20,12 @@ internal sealed class RollOuts(ControlClient control, EdgeWatch edges, NetworkSe
             var change = await control.FindAsync(id);
             if (change.Distribution!.Staged is null)
                 continue;
+            if (await HaveLeftAsync(change.Distribution.FirstEdges))
+            {
+                await control.EndStageAsync(change, $"{string.Join(", ", change.Distribution.FirstEdges)} left while they tried them");
+                continue;
+            }
+
             var reports = edges.Live.Select(edge => edge.Report!).Where(report => report.Revision >= change.Revision).ToLookup(report => change.Distribution.FirstEdges.Contains(report.Name));
             if (!reports[true].Any())
                 continue;
@@ -30,6 +36,14 @@ internal sealed class RollOuts(ControlClient control, EdgeWatch edges, NetworkSe
         }
 
         _servedSince = servedSince;
+    }
+
+    /// <summary>This node may only not have heard of new edges yet, so it asks the root.</summary>
+    private async Task<bool> HaveLeftAsync(IReadOnlyList<string> first)
+    {
+        return AreAbsent() && await roster.CatchUpAsync() && AreAbsent();
+
+        bool AreAbsent() => !edges.All.Any(edge => first.Contains(edge.Name));
     }
 
     private static string? Objection(string id, EdgeReport[] first, EdgeReport[] others)

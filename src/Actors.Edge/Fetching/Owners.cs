@@ -39,7 +39,7 @@ internal sealed class Owners(NetworkNode node, Origins origins)
         foreach (var edge in node.Edges.All)
         {
             var isSelf = edge.Name == node.Settings.Node;
-            if (edge.Address.Region != region || !(isSelf || edge.IsLive))
+            if (edge.Address.Region != region || !(isSelf ? !edge.Address.IsLeaving : edge.TakesWork))
                 continue;
             live.Add((RankOf(edge, key), edge));
             ownRank = isSelf ? live[^1].Rank : ownRank;
@@ -58,7 +58,7 @@ internal sealed class Owners(NetworkNode node, Origins origins)
         if (origins.LatencyOf(servers) is not (> LeastGainMs and var direct))
             return null;
         var ways = from edge in node.Edges.Live
-                   where edge.Address.Region != node.Settings.Region
+                   where edge.TakesWork && edge.Address.Region != node.Settings.Region
                    let both = edge.RoundTrip.TotalMilliseconds + Fastest(edge.Report!.OriginLatencies)
                    where both <= Math.Min(0.8 * direct, direct - LeastGainMs)
                    orderby both

@@ -83,7 +83,8 @@ internal sealed class Portion(string origin, NetworkNode node)
             _usual = (_usual * Math.Exp((_drawnAt - asked) / Horizon)) + received;
             _drawnAt = asked;
             var returned = bytes == 0 ? TakeSurplus() : 0;
-            var draw = new Draw(_left, bytes, Math.Max(LeastWanted, (long)_usual), node.Settings.Edges.Count, _day, received, returned);
+            var edges = Math.Max(1, node.Edges.All.Count);
+            var draw = new Draw(_left, bytes, Math.Max(LeastWanted, (long)_usual), edges, _day, received, returned);
             Add(await DrawOrRefuseAsync(draw), draw, asked);
         }
         finally

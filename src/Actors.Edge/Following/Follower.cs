@@ -5,6 +5,7 @@ using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Storage;
+using Actors.Replication;
 using Actors.Replication.Operations;
 
 namespace Actors.Edge.Following;
@@ -23,6 +24,7 @@ internal sealed class Follower
     private (long Revision, DateTimeOffset At) _confirmed;
     private volatile TaskCompletionSource _changed = new();
     private volatile Sites _sites;
+    private volatile Standing _standing;
     private long _fence;
     private long _leaseEnd;
 
@@ -32,7 +34,19 @@ internal sealed class Follower
         _sites = new Sites(disk.Read(), null, node.Settings, disk);
         _fence = _confirmed.Revision = _sites.State.Revision;
         _leaseEnd = node.Time.GetTimestamp();
+        _standing = _fence > 0 ? Standing.Following : Standing.Joining;
     }
+
+    private enum Standing
+    {
+        /// <summary>The edge takes no changes before it is counted: see <see cref="Peers.Roster"/>.</summary>
+        Joining,
+        Following,
+        Retired,
+    }
+
+    /// <summary>The edge has settings, even if they are empty.</summary>
+    public bool IsFollowing => _standing is Standing.Following;
 
     /// <summary>The settings in use. A request reads them once.</summary>
     public Sites Sites => _sites;
@@ -53,6 +67,9 @@ internal sealed class Follower
     /// <summary>The control group has answered the last question.</summary>
     public bool HasControl { get; private set; }
 
+    /// <summary>Why the control group has refused the last question; usually null.</summary>
+    public string? ControlRefusal { get; private set; }
+
     public bool HasLease => _node.Time.GetTimestamp() < Volatile.Read(ref _leaseEnd);
 
     /// <summary>
@@ -63,20 +80,34 @@ internal sealed class Follower
 
     private NetworkSettings Settings => _node.Settings;
 
+    private bool IsCountedNewcomer => _standing is Standing.Joining && _node.Roster.CountsSelf;
+
     private long LeaseTicks => (long)(Settings.Lease.TotalSeconds * _node.Time.TimestampFrequency);
 
     public async Task AskControlAsync()
     {
         try
         {
+            if (!IsFollowing && !IsCountedNewcomer)
+                return;
             await RenewAsync(async after => await _node.Control.NewsAsync(after, Settings.PeerTimeout));
-            HasControl = true;
+            (HasControl, ControlRefusal) = (true, null);
             if (_sites.State.HasBlanks())
                 await FillBlanksAsync(await _node.Control.NewsAsync(0, Settings.PeerTimeout));
         }
-        catch (OperationFailedException)
+        catch (OperationFailedException e)
         {
-            HasControl = false;
+            (HasControl, ControlRefusal) = (false, e.Outcome is Outcome.Failed ? e.Message : null);
+        }
+    }
+
+    /// <summary>Gets each change at its commit, in a network that has no broadcast group.</summary>
+    public async Task WatchControlAsync()
+    {
+        await foreach (var change in _node.Control.Group.WatchWithPositionsAsync(default, null, _node.Jobs.Stopping))
+        {
+            if (!change.IsPosition)
+                await ApplyAsync(Json.Read<News>(change.Payload.Span));
         }
     }
 
@@ -89,8 +120,12 @@ internal sealed class Follower
             : Task.CompletedTask;
 
     /// <summary>Answers <see cref="AskNeighbourAsync"/>. Only a question that is passed on to the control group can renew the asker's lease.</summary>
-    public async Task<News> NewsForAsync(long after)
+    /// <param name="asker">Null for an edge of an earlier version.</param>
+    /// <returns>Null for an edge that this one does not count.</returns>
+    public async Task<News?> NewsForAsync(long after, string? asker)
     {
+        if (asker is not null && !_node.Roster.Network.Edges.Any(edge => edge.Name == asker))
+            return null;
         try
         {
             if (HasControl)
@@ -117,7 +152,30 @@ internal sealed class Follower
         return true;
     }
 
-    public Task ApplyAsync(News news) => InTurnAsync(async () =>
+    /// <param name="mayBeFirst">The news are new enough for an edge that joins.</param>
+    public Task ApplyAsync(News news, bool mayBeFirst = false) => InTurnAsync(async () =>
+    {
+        if (!IsFollowing && !(mayBeFirst && _standing is Standing.Joining))
+            return;
+        await TakeAsync(news);
+        _standing = Standing.Following;
+    });
+
+    /// <summary>Drops the settings, also from the disk, and takes no others until <see cref="Resume"/>.</summary>
+    public Task ForgetAsync() => InTurnAsync(() =>
+    {
+        (_standing, HasControl) = (Standing.Retired, false);
+        lock (_gate)
+            Volatile.Write(ref _leaseEnd, _node.Time.GetTimestamp());
+        return UseAsync(new Sites(EdgeState.Empty, _sites, Settings, _disk));
+    });
+
+    public void Resume() => _standing = Standing.Joining;
+
+    /// <summary>Reads renewed certificates, and tries again what the edge could not load or store.</summary>
+    public Task ReloadAsync() => InTurnAsync(() => UseAsync(new Sites(_sites.State, _sites, Settings, _disk)));
+
+    private async Task TakeAsync(News news)
     {
         var before = _sites.State;
         if (!before.Accepts(news))
@@ -130,10 +188,7 @@ internal sealed class Follower
         var purges = news.After == 0 ? [Site.Everything] : news.Changes.Where(change => change.Revision > before.Revision).SelectMany(next.PurgesOf).Distinct();
         _fetches.Purge([.. purges], staleFrom: null);
         await UseAsync(next);
-    });
-
-    /// <summary>Reads renewed certificates, and tries again what the edge could not load or store.</summary>
-    public Task ReloadAsync() => InTurnAsync(() => UseAsync(new Sites(_sites.State, _sites, Settings, _disk)));
+    }
 
     private Task FillBlanksAsync(News whole) =>
         InTurnAsync(() => UseAsync(new Sites(_sites.State.FilledFrom(whole), _sites, Settings, _disk)));
@@ -157,13 +212,16 @@ internal sealed class Follower
     /// <summary>The lease counts from the question, because the answer has every invalidation that was committed by then.</summary>
     private async Task RenewAsync(Func<long, Task<News?>> ask)
     {
+        var wasCounted = IsCountedNewcomer;
         var asked = _node.Time.GetTimestamp();
         if (await ask(_sites.State.Revision) is not { } news)
             return;
-        await ApplyAsync(news);
+
+        // In a fixed list, a neighbour answers only an edge that it counts.
+        await ApplyAsync(news, mayBeFirst: (wasCounted && news.IsLatest) || !Settings.IsOpen);
         lock (_gate)
         {
-            if (news.IsLatest && news.History == _sites.State.History && news.Through <= _sites.State.Revision)
+            if (IsFollowing && news.IsLatest && news.History == _sites.State.History && news.Through <= _sites.State.Revision)
                 Volatile.Write(ref _leaseEnd, Math.Max(_leaseEnd, asked + LeaseTicks));
         }
     }

@@ -57,6 +57,8 @@ internal sealed class EdgeListeners : IHostLifetime
 
     public EdgeNode Edge { get; }
 
+    public ViewerConnections Viewers { get; } = new();
+
     // The node's own host handles signals.
     Task IHostLifetime.WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -87,8 +89,13 @@ internal sealed class EdgeListeners : IHostLifetime
             {
                 var place = hosts.Count == 0 ? "there" : $"at {own} (from {setting})";
                 if (!own.CanListen(out var error))
-                    throw new ConfigurationException($"actors.edges.nodes.{self.Name}.{key} = {address}: cannot listen {place}: {error}");
-                server.Listen(own.EndPoint, configure);
+                    throw new ConfigurationException($"{self.Setting}.{key} = {address}: cannot listen {place}: {error}");
+                server.Listen(own.EndPoint, listen =>
+                {
+                    if (key != "peers")
+                        listen.Use(Viewers.TrackAsync);
+                    configure(listen);
+                });
             }
         }
     }
@@ -111,16 +118,17 @@ internal sealed class EdgeListeners : IHostLifetime
             await new OwnAnswer(403, "This port is for the nodes of the delivery network.").WriteAsync(context);
         else if (header != HttpLinks.Question)
             await Edge.ServePeerAsync(context);
-        else if (await AnswerAsync(request.Path.ToString()) is { } json)
+        else if (await AnswerAsync(request) is { } json)
             await Results.Bytes(json, "application/json").ExecuteAsync(context);
         else
             await new OwnAnswer(404, "This edge does not know the question.").WriteAsync(context);
     }
 
-    private async Task<byte[]?> AnswerAsync(string question) => question.Split('/') switch
+    private async Task<byte[]?> AnswerAsync(HttpRequest question) => question.Path.ToString().Split('/') switch
     {
         [_, "report", var text] when long.TryParse(text, out var revision) => Json.Write(await Edge.ReportAsync(revision)),
-        [_, "news", var text] when long.TryParse(text, out var after) => Json.Write(await Edge.Follower.NewsForAsync(after)),
+        [_, "news", var text] when long.TryParse(text, out var after) =>
+            await Edge.Follower.NewsForAsync(after, question.Query[HttpLinks.Asker]) is { } news ? Json.Write(news) : null,
         [_, "log"] => Json.Write(Edge.Follower.Sites.Log.Summaries),
         _ => null,
     };

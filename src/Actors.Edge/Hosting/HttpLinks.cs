@@ -17,6 +17,9 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     /// <summary>The value of <see cref="PeerRequest.Header"/> in a request that wants no object.</summary>
     public const string Question = "question";
 
+    /// <summary>The part of a query that names the asking edge.</summary>
+    public const string Asker = "edge";
+
     private const int MaxAnswerBytes = 64 << 20;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
@@ -42,7 +45,8 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
 
     public Task<EdgeReport?> ReportAsync(EdgeAddress edge, long revision, TimeSpan timeout) => AskAsync<EdgeReport>(edge, $"/report/{revision}", timeout);
 
-    public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) => AskAsync<News>(edge, $"/news/{after}", timeout);
+    public Task<News?> NewsAsync(EdgeAddress edge, long after, TimeSpan timeout) =>
+        AskAsync<News>(edge, $"/news/{after}?{Asker}={_replication.Settings.Node}", timeout);
 
     public Task<PathSummary[]?> LogAsync(EdgeAddress edge, TimeSpan timeout) => AskAsync<PathSummary[]>(edge, "/log", timeout);
 

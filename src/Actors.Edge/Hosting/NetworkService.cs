@@ -29,19 +29,18 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     private static readonly GroupId Group = new(Name);
 
     private readonly HttpLinks _links;
-    private readonly IBroadcastGroup _broadcast;
+    private readonly IBroadcastGroup? _broadcast;       // only for the nodes of a fixed list
     private readonly EdgeListeners? _listeners;
-    private readonly bool _isControl;
     private readonly ClusterNode _cluster;
     private readonly HttpMessageInvoker? _authority;
 
     public NetworkService(NetworkSettings settings, ActorSystem system, ILoggerFactory loggers)
     {
         var replication = ReplicationExtension.Of(system);
-        (_links, _broadcast) = (new HttpLinks(replication, settings.Local), replication.Broadcast.Group(Group));
+        _links = new HttpLinks(replication, settings.Local);
+        _broadcast = replication.Settings.Nodes.ContainsKey(replication.Settings.Node) ? replication.Broadcast.Group(Group) : null;
         (_cluster, _authority) = (replication.Node, settings.Acme?.Connect());
-        _isControl = replication.Settings.Groups.Single(group => group.Id == Group).InitialMembers.Contains(replication.Settings.Node);
-        Node = new NetworkNode(settings, replication.Replication.Group(Group), _links,
+        Node = new NetworkNode(settings, _cluster, replication.Replication.Group(Group), _links,
             new NetworkTime(SystemClock.Instance, TimeProvider.System), loggers.CreateLogger("Actors.Edge"));
         _listeners = settings.Self is null ? null : new EdgeListeners(Node, replication, loggers);
     }
@@ -58,25 +57,38 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         var options = ReplicationOptions.ReadUnchecked(config, StateMachines.Union(machines ?? StateMachines).ToDictionary());
         AddGroups(options, config);
         var (node, network) = (options.Validated(), NetworkSettings.Read(config, options));
-        return (node with { OwnBroadcastGroups = [Name], LoopMark = network.LoopMark }, network);
+        var joining = node.Joining with { EdgeAddresses = Roster.TextOf(network.Self) };
+        if (options.IsOpen && !options.Nodes.ContainsKey(options.Node))
+        {
+            var control = node.Groups.Single(group => group.Id == Group).InitialMembers;
+            joining = joining with { IsEdge = network.Self is not null && !control.Contains(node.Node) };
+        }
+
+        return (node with { OwnBroadcastGroups = [Name], LoopMark = network.LoopMark, Joining = joining }, network);
     }
 
-    /// <summary>Adds the two groups of the block <c>actors.edges</c>. The configuration may change their settings.</summary>
+    /// <summary>Adds the groups of the block <c>actors.edges</c>. The configuration may change their settings.</summary>
     public static void AddGroups(ReplicationOptions options, Config config)
     {
         var block = NetworkSettings.BlockOf(config);
-        var members = block.Words("control") is [_, ..] control ? control : throw block.Fault("control", "is missing: the nodes of the control group, such as [n1, n2, n3]");
-        if (members.FirstOrDefault(member => !options.Nodes.ContainsKey(member)) is { } unknown)
+        var members = block.Words("control");
+        if (members.Count == 0 && (!options.IsOpen || options.Nodes.Count > 0))
+            throw block.Fault("control", "is missing: the nodes of the control group, such as [n1, n2, n3]");
+        if (members.FirstOrDefault(member => !options.IsOpen && !options.Nodes.ContainsKey(member)) is { } unknown)
             throw block.Fault("control", $"names '{unknown}', which is not one of actors.nodes");
         options.AddGroupDefaults(Name, StateMachines[Name], group => group with
         {
-            InitialMembers = [.. members.Select(member => new NodeId(member))],
-            MinInView = Math.Min(2, members.Count),
+            InitialMembers = members.Count > 0 ? [.. members.Select(member => new NodeId(member))] : group.InitialMembers,
+            MinInView = members.Count > 0 ? Math.Min(2, members.Count) : group.MinInView,
             Commit = CommitRule.Majority,
             HeartbeatInterval = TimeSpan.FromMilliseconds(250),
             ElectionTimeout = TimeSpan.FromMilliseconds(1_500),
             KickAfter = TimeSpan.FromSeconds(10),
         });
+        if (options.Nodes.Count == 0 && config.HasPath($"actors.broadcast.{Name}"))
+            throw new ConfigurationException($"actors.broadcast.{Name} needs actors.nodes: remove it, because edges with seeds use no broadcast");
+        if (options.Nodes.Count == 0)
+            return;
         var way = new Dissemination(options.Edges.Count > FewEdges ? DisseminationKind.Plumtree : DisseminationKind.Direct, 0);
         options.AddBroadcastDefaults(Name, group => group with
         {
@@ -90,18 +102,19 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
         if (_listeners is not null)
         {
             await _listeners.Server.StartAsync(cancellationToken);
-            _listeners.Edge.Start();
-            Node.Repeat(ListenAsync);
+            _listeners.Edge.Start(_listeners.Viewers.Drain);
         }
 
-        Node.Start(_isControl);
+        Node.Start();
         if (_authority is not null)
             NetworkCertificates.Start(Node, _cluster, _authority);
-        if (!_isControl)
-            return;
         var missing = new Queue<string>(Node.Settings.Distributions.Keys);
-        Node.Repeat(PublishAsync);
-        Node.Repeat(() => CreateAsync(missing));
+        Node.RepeatAsControl(() => CreateAsync(missing));
+        if (_broadcast is null)
+            return;
+        Node.RepeatAsControl(PublishAsync);
+        if (_listeners is not null)
+            Node.Repeat(ListenAsync);
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -112,7 +125,8 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
 
     /// <summary>The requests at all edges that answer.</summary>
     public async Task<IReadOnlyList<PathSummary>> LogAsync() =>
-        PathSummary.Sum((await Task.WhenAll(Node.Settings.Edges.Select(edge => _links.LogAsync(edge, Node.Settings.PeerTimeout)))).SelectMany(log => log ?? []));
+        PathSummary.Sum((await Task.WhenAll(Node.Roster.Network.Edges.Select(edge => _links.LogAsync(edge, Node.Settings.PeerTimeout))))
+            .SelectMany(log => log ?? []));
 
     public async ValueTask DisposeAsync()
     {
@@ -126,12 +140,12 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     private async Task PublishAsync()
     {
         await foreach (var news in Node.Control.Group.WatchAsync(default, null, Node.Jobs.Stopping))
-            await _broadcast.BroadcastAsync(news.Payload);
+            await _broadcast!.BroadcastAsync(news.Payload);
     }
 
     private async Task ListenAsync()
     {
-        await foreach (var news in _broadcast.ListenAsync(null, Node.Jobs.Stopping).Where(message => !message.Payload.IsEmpty))
+        await foreach (var news in _broadcast!.ListenAsync(null, Node.Jobs.Stopping).Where(message => !message.Payload.IsEmpty))
             await _listeners!.Edge.Follower.ApplyAsync(Json.Read<News>(news.Payload.Span));
     }
 
@@ -140,9 +154,12 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
     {
         for (; missing.TryPeek(out var name); missing.Dequeue())
         {
+            // A group that waits for a restore refuses this query, so the round ends, and the name stays in the queue.
+            await Node.Control.StagedAsync();
             try
             {
-                await Node.Control.CreateAsync(Node.Settings.Distributions[name], name);
+                // The edges of a shield's region may not have joined yet.
+                await (Node.Control with { Network = Node.Settings }).CreateAsync(Node.Settings.Distributions[name], name);
             }
             catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
             {

@@ -27,7 +27,13 @@ internal sealed record EdgeReport(
     /// <summary>The edge's own <see cref="Settings.NetworkSettings.Bound"/>. Null from an older program.</summary>
     public TimeSpan? Bound { get; init; }
 
-    /// <summary>Some edges that have lately returned (true) or fallen silent (false). Empty from an edge that asks all others.</summary>
+    /// <summary>The edge has no settings, so it serves nothing.</summary>
+    public bool IsJoining { get; init; }
+
+    /// <inheritdoc cref="Following.Follower.ControlRefusal"/>
+    public string? ControlRefusal { get; init; }
+
+    /// <summary>Some edges that have lately returned (true) or fallen silent (false).</summary>
     public IReadOnlyDictionary<string, bool> Rumours { get; init; } = new Dictionary<string, bool>();
 
     /// <summary>Null from an older program.</summary>

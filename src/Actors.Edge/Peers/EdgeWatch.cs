@@ -7,8 +7,11 @@ internal sealed class WatchedEdge(EdgeAddress address, DateTimeOffset now)
 {
     private volatile CancellationTokenSource? _lost;
 
-    public EdgeAddress Address => address;
-    public string Name => address.Name;
+    public EdgeAddress Address { get; set; } = address;
+    public string Name => Address.Name;
+
+    /// <summary>Viewers and other edges may be sent to the edge.</summary>
+    public bool TakesWork => IsLive && !Address.IsLeaving && !Report!.IsJoining;
 
     /// <summary>The edge has answered the last question.</summary>
     public bool IsLive => _lost is not null;
@@ -35,13 +38,18 @@ internal sealed class WatchedEdge(EdgeAddress address, DateTimeOffset now)
 }
 
 /// <summary>Asks the edges for their reports, and so learns which are alive and how far away.</summary>
-internal sealed class EdgeWatch(NetworkSettings network, IEdgeLinks links, NetworkTime time)
+internal sealed class EdgeWatch(NetworkSettings network, Roster roster, IEdgeLinks links, NetworkTime time)
 {
-    public IReadOnlyList<WatchedEdge> All { get; } = [.. network.Edges.Select(edge => new WatchedEdge(edge, time.GetUtcNow()))];
+    private readonly Lock _gate = new();
+    private volatile Watched _watched = new([], []);
+
+    /// <summary>The edges of the roster.</summary>
+    public IReadOnlyList<WatchedEdge> All =>
+        _watched is var watched && watched.Addresses == roster.Network.Edges ? watched.Edges : Follow();
 
     public IEnumerable<WatchedEdge> Live => All.Where(edge => edge.IsLive);
 
-    public ProbeRounds Rounds => LazyInitializer.EnsureInitialized(ref field, () => new ProbeRounds(network, All));
+    public ProbeRounds Rounds { get; } = new(network);
 
     /// <summary>In milliseconds, to the nearest edges that answer, and to the nearest one of each region.</summary>
     public Dictionary<string, double> RoundTrips()
@@ -64,10 +72,44 @@ internal sealed class EdgeWatch(NetworkSettings network, IEdgeLinks links, Netwo
         }
     }
 
-    public async Task ProbeAsync(WatchedEdge edge)
+    /// <summary>Asks for a report, which the edge holds back until it has a revision.</summary>
+    public async Task<EdgeReport?> AskAsync(WatchedEdge edge, long revision)
+    {
+        var report = From(edge, await links.ReportAsync(edge.Address, revision, 2 * network.PeerTimeout));
+        if (report is not null && edge.IsLive)
+            edge.Heard(report, time.GetUtcNow());
+        return report;
+    }
+
+    /// <summary>Another edge may have got the address of one that is gone.</summary>
+    private static EdgeReport? From(WatchedEdge edge, EdgeReport? report) => report?.Name == edge.Name ? report : null;
+
+    private List<WatchedEdge> Follow()
+    {
+        List<WatchedEdge> edges = [];
+        Dictionary<string, WatchedEdge> before;
+        lock (_gate)
+        {
+            (var addresses, before) = (roster.Network.Edges, _watched.Edges.ToDictionary(edge => edge.Name));
+            foreach (var address in addresses)
+            {
+                edges.Add(before.Remove(address.Name, out var known) ? known : new WatchedEdge(address, time.GetUtcNow()));
+                edges[^1].Address = address;
+            }
+
+            _watched = new Watched(addresses, edges);
+        }
+
+        // Nobody asks these any more, so a fetch would not notice when one is turned off.
+        foreach (var gone in before.Values)
+            gone.FellSilent();
+        return edges;
+    }
+
+    private async Task ProbeAsync(WatchedEdge edge)
     {
         var began = time.GetTimestamp();
-        if (await links.ReportAsync(edge.Address, 0, network.PeerTimeout) is not { } report)
+        if (From(edge, await links.ReportAsync(edge.Address, 0, network.PeerTimeout)) is not { } report)
         {
             edge.FellSilent();
             return;
@@ -81,12 +123,5 @@ internal sealed class EdgeWatch(NetworkSettings network, IEdgeLinks links, Netwo
         time.Follow([.. Live.Select(other => other.ClockAhead)]);
     }
 
-    /// <summary>Asks for a report, which the edge holds back until it has a revision.</summary>
-    public async Task<EdgeReport?> AskAsync(WatchedEdge edge, long revision)
-    {
-        var report = await links.ReportAsync(edge.Address, revision, 2 * network.PeerTimeout);
-        if (report is not null && edge.IsLive)
-            edge.Heard(report, time.GetUtcNow());
-        return report;
-    }
+    private sealed record Watched(IReadOnlyList<EdgeAddress> Addresses, List<WatchedEdge> Edges);
 }

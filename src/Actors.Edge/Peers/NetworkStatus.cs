@@ -3,7 +3,10 @@ using Actors.Edge.Settings;
 
 namespace Actors.Edge.Peers;
 
-/// <param name="State">One of <c>serving</c>, <c>slow</c>, <c>behind</c>, <c>cut off</c> (from the control group) and <c>silent</c> (for the asked node).</param>
+/// <param name="State">
+/// One of <c>serving</c>, <c>slow</c>, <c>behind</c>, <c>cut off</c> (from the control group), <c>silent</c> (for the asked node),
+/// <c>joining</c> and <c>leaving</c>.
+/// </param>
 /// <param name="Near">The edges that are about as near to this edge as its nearest neighbour.</param>
 /// <param name="Warnings">One line each.</param>
 internal sealed record EdgeStatus(
@@ -19,12 +22,20 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
 {
     public const string Serving = "serving";
     public const string Silent = "silent";
+    public const string Joining = "joining";
+    public const string Leaving = "leaving";
+
+    /// <summary>How long a resolver may keep the address of an edge.</summary>
+    public const int RecordSeconds = 20;
 
     private const double NearMs = 20;
     private const double SlowMs = 100;
 
     /// <inheritdoc cref="ServedCertificates.MostUrgent"/>
     public IReadOnlyList<CertificateStatus> Certificates { get; init; } = [];
+
+    /// <summary>The file for <see cref="Settings.Locations"/> on the machine of the asked node; usually null.</summary>
+    public string? Locations { get; init; }
 
     public static NetworkStatus Of(NetworkNode node)
     {
@@ -41,12 +52,15 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             };
         })])
         {
+            Locations = node.Settings.LocationsFile,
             Certificates = reports.Select(report => report.Certificates).MaxBy(report => report?.Revision)?.Urgent ?? [],
         };
 
         string StateOf(WatchedEdge edge) =>
-            !edge.IsLive ? Silent
-            : !edge.Report!.HasLease ? "cut off"
+            edge.Address.IsLeaving ? Leaving
+            : !edge.IsLive ? Silent
+            : edge.Report!.IsJoining ? Joining
+            : !edge.Report.HasLease ? "cut off"
             : reports.Exists(other => other.Revision > edge.Report.Revision && other.ConfirmedAt + node.Settings.PeerTimeout < edge.HeardAt) ? "behind"
             : node.Edges.Live.Any(other => other.Address.Region == edge.Address.Region && other.RoundTrip.TotalMilliseconds + SlowMs < edge.RoundTrip.TotalMilliseconds) ? "slow"
             : Serving;
@@ -56,9 +70,11 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
             var revision = edge.Report?.Revision ?? 0;
             if (!edge.IsLive)
                 yield return $"has not answered {node.Settings.Node} since {edge.HeardAt:u}";
-            if (StateOf(edge) is not (Serving or "slow") && reports.Exists(other => other.Revision > revision))
+            if (edge.Report?.ControlRefusal is { } refusal && reports.Find(report => report.ControlRefusal == refusal)?.Name == edge.Name)
+                yield return $"gets no changes, because {refusal}";
+            if (StateOf(edge) is Silent or "cut off" or "behind" && reports.Exists(other => other.Revision > revision))
                 yield return $"has not confirmed the changes and invalidations after revision {revision}";
-            if (revision < lastWithdrawal)
+            if (revision < lastWithdrawal && edge.Report is not { IsJoining: true })
                 yield return "may still accept a withdrawn key for distributions with when-cut-off = serve";
             if (edge.IsLive && edge.ClockAhead - node.Time.Correction is var ahead && ahead.Duration() > NetworkTime.Tolerance)
                 yield return $"has a clock that is {ahead.Duration().TotalSeconds:F0} s {(ahead.Ticks > 0 ? "ahead" : "behind")}: set it, for example by NTP";

@@ -4,12 +4,12 @@ using Actors.Edge.Settings;
 
 namespace Actors.Edge.Peers;
 
-/// <summary>Chooses whom an edge of a large network asks in each round, so that its messages do not grow with the network.</summary>
+/// <summary>Chooses whom a node asks in each round, so that the messages of an edge do not grow with the network.</summary>
 /// <remarks>
 /// The edges take turns. A rumour that an edge has fallen silent or returned only brings its turn forward.
 /// So a node believes nothing but its own questions, and an edge with a broken link misleads nobody.
 /// </remarks>
-internal sealed class ProbeRounds(NetworkSettings network, IReadOnlyList<WatchedEdge> edges)
+internal sealed class ProbeRounds(NetworkSettings network)
 {
     /// <summary>The questions in one round. A network with no more edges needs no turns.</summary>
     public const int Size = 16;
@@ -21,19 +21,20 @@ internal sealed class ProbeRounds(NetworkSettings network, IReadOnlyList<Watched
     private const int RecentRounds = 2;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Turn> _turns = edges.ToDictionary(
-        edge => edge.Name, edge => new Turn(edge, XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{network.Node} {edge.Name}"))));
-
+    private Dictionary<string, Turn> _turns = [];
     private long _round;
 
-    /// <summary>Begins a round. The first one has all edges, because owners and shields are needed at once.</summary>
-    public List<WatchedEdge> Next()
+    /// <summary>Begins a round. A new edge has its turn at once, because it may be an owner or a shield.</summary>
+    /// <param name="asksAll">Each edge has a turn, unless its last one has not ended.</param>
+    public List<WatchedEdge> Next(IReadOnlyList<WatchedEdge> edges, bool asksAll)
     {
         lock (_gate)
         {
             _round++;
+            _turns = edges.ToDictionary(edge => edge.Name, edge => TurnOf(edge) ?? new Turn(edge, LotOf(edge)));
             var waiting = _turns.Values.Where(turn => !turn.IsOpen).OrderByDescending(Urgency).ThenBy(turn => turn.Lot).ToList();
-            var chosen = _round == 1 ? waiting : [.. waiting.Where(turn => turn.IsDoubted).Take(Size / 2).Union(waiting).Take(Size)];
+            var due = waiting.Where(turn => turn.IsDoubted).Take(Size / 2).Union(waiting).Take(Size);
+            var chosen = asksAll ? waiting : [.. waiting.Where(turn => turn.AskedIn == 0).Union(due)];
             foreach (var turn in chosen)
                 (turn.AskedIn, turn.IsOpen) = (_round, true);
             return chosen.ConvertAll(turn => turn.Edge);
@@ -45,7 +46,8 @@ internal sealed class ProbeRounds(NetworkSettings network, IReadOnlyList<Watched
     {
         lock (_gate)
         {
-            var turn = _turns[edge.Name];
+            if (TurnOf(edge) is not { } turn)
+                return;     // the edge has left
             if (turn.WasLive == !edge.IsLive)
                 turn.ChangedIn = _round;
             (turn.WasLive, turn.IsOpen, turn.IsDoubted) = (edge.IsLive, false, false);
@@ -69,12 +71,16 @@ internal sealed class ProbeRounds(NetworkSettings network, IReadOnlyList<Watched
         }
     }
 
-    /// <summary>The edge had no turn lately, so its report may be outdated. Never true on a node that asks all edges.</summary>
+    /// <summary>The edge had no turn lately, so its report may be outdated.</summary>
     public bool IsWaiting(WatchedEdge edge)
     {
         lock (_gate)
-            return _turns[edge.Name].AskedIn <= _round - RecentRounds;
+            return !(TurnOf(edge)?.AskedIn > _round - RecentRounds);
     }
+
+    private Turn? TurnOf(WatchedEdge edge) => _turns.TryGetValue(edge.Name, out var turn) && turn.Edge == edge ? turn : null;
+
+    private ulong LotOf(WatchedEdge edge) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{network.Node} {edge.Name}"));
 
     private long Urgency(Turn turn) =>
         (_round - turn.AskedIn) * (turn.Edge.IsLive && turn.Edge.Address.Region == network.Region ? RegionWeight : 1);

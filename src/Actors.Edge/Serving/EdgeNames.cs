@@ -1,28 +1,36 @@
+using System.Net;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
 using Actors.HttpCache.Forwarding;
+using Akka.Configuration;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Edge.Serving;
 
 /// <summary>The hosts and ports under which viewers reach a distribution in a network.</summary>
 internal sealed class EdgeNames(NetworkNode node)
 {
+    private readonly Locations? _locations =
+        node.Settings.LocationsFile is { } file ? new Locations(file, $"{NetworkSettings.Path}.locations") : null;
+
+    private IReadOnlyList<EdgeAddress> Edges => node.Roster.Network.Edges;
+
     /// <summary>The host is one that the settings name. Its port counts if an edge listens there, or if a balancer has sent it.</summary>
     public Viewer ViewerOf(HttpRequest request, Site site, bool isByProxy)
     {
         var asked = new HostString(request.Headers.Host.ToString());
         var name = asked.Host.TrimEnd('.').ToLowerInvariant() is var plain && site.Settings.HasHost(plain) ? plain : site.Host;
         return asked.Port is > 0 and <= ushort.MaxValue and int port
-            && (isByProxy || node.Settings.Edges.Any(edge => PortOf(edge, request) == port))
+            && (isByProxy || Edges.Any(edge => PortOf(edge, request) == port))
                 ? Viewer.Of(request, new HostString(name, port))
                 : Viewer.Of(request, new HostString(name));
     }
 
     /// <summary>A redirected request was signed for the distribution's own host name, with the port of any edge.</summary>
     public IEnumerable<string> SignedServers(HttpRequest request, Site site) => IsByEdgeName(request, site)
-        ? node.Settings.Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct()
+        ? Edges.Select(edge => PortOf(edge, request)).OfType<int>().Distinct()
             .Select(port => Server(request, site.Host, port))
         : [ViewerGate.ServerOf(request)];
 
@@ -31,16 +39,32 @@ internal sealed class EdgeNames(NetworkNode node)
     {
         var isEntry = request.Headers.Accept.ToString().Contains("text/html", StringComparison.Ordinal)
             || Behavior.IsManifest(request.Path.Value);
-        var address = request.HttpContext.Connection.RemoteIpAddress;
-        var region = node.Settings.Networks.RegionOf(address);
-        if (!isEntry || !HttpMethods.IsGet(request.Method) || region == node.Settings.Region || IsByEdgeName(request, site)
+        if (!isEntry || !HttpMethods.IsGet(request.Method) || IsByEdgeName(request, site)
             || (signature is not null && !(signature.IsInUrl && request.Host.Host == site.Host)))
             return null;
-        var near = node.Edges.Live.Where(edge => edge.Address.Region == region && PortOf(edge.Address, request) is not null);
+        var address = request.HttpContext.Connection.RemoteIpAddress;
+        var region = RegionOf(address);
+        if (region == node.Settings.Region)
+            return null;
+        var near = node.Edges.All.Where(edge => edge.TakesWork && edge.Address.Region == region && PortOf(edge.Address, request) is not null);
         return Owners.InOrder(near, $"{address}").FirstOrDefault() is { } best
             ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value)
                 + ViewerGate.RawTarget(request)
             : null;
+    }
+
+    public Task RenewLocationsAsync()
+    {
+        try
+        {
+            _locations?.Renew();
+        }
+        catch (ConfigurationException e)
+        {
+            node.Log.LogWarning("{Reason}; the edge keeps the earlier content", e.Message);
+        }
+
+        return Task.CompletedTask;
     }
 
     /// <summary>The request came by <c>ID.EDGE.DOMAIN</c>. This name also marks a request that was redirected.</summary>
@@ -51,4 +75,16 @@ internal sealed class EdgeNames(NetworkNode node)
 
     private static string Server(HttpRequest request, string host, int port) =>
         new UriBuilder(request.Scheme, host, port).Uri.GetLeftPart(UriPartial.Authority);
+
+    private string? RegionOf(IPAddress? viewer)
+    {
+        var edges =
+            from edge in node.Edges.All
+            where edge.TakesWork
+            from published in edge.Address.Published
+            let address = EdgeHosts.Publishable(published.Host)
+            where address is not null
+            select (edge.Address.Region, address);
+        return node.Settings.Networks.RegionOf(viewer) ?? (viewer is null ? null : _locations?.NearestRegion(viewer, edges, out _));
+    }
 }

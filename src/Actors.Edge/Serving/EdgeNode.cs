@@ -40,15 +40,28 @@ internal sealed class EdgeNode : IEdge
     public bool IsReady => Follower.HasLease || Follower.Sites.State.Revision > 0;
     public int? TlsPort => _node.Settings.Self!.Tls?.Port;
 
-    public void Start()
+    /// <param name="drain">See <see cref="Hosting.ViewerConnections.Drain"/>.</param>
+    public void Start(Func<bool> drain)
     {
+        _node.Repeat(new Retirement(_node, Follower, () => drain() && _server.Load == 0).StepAsync);
+        if (_node.Settings.IsOpen)
+            _node.Repeat(Follower.WatchControlAsync);
         _node.Repeat(Follower.AskControlAsync);
         _node.Repeat(Follower.AskNeighbourAsync);
         _node.Repeat(Follower.ReloadAsync, pauses: 5);
+        if (_node.Settings.LocationsFile is not null)
+            _node.Repeat(_names.RenewLocationsAsync, pauses: 5);
         _node.Repeat(_upstream.RenewPortionsAsync);
     }
 
-    public Task ServeViewerAsync(HttpContext context) => Follower.Sites.Ordered.AnswerChallenge(context) ?? _server.ServeAsync(context);
+    public Task ServeViewerAsync(HttpContext context)
+    {
+        if (!Follower.IsFollowing)
+            return new OwnAnswer(503, "This edge has no settings: it is joining or has left.", ("Retry-After", "1")).WriteAsync(context);
+        if (context.Request.Path.Value == SiteServer.HealthPath && _node.Roster.IsLeaving)
+            return new OwnAnswer(503, "This edge is leaving.").WriteAsync(context);
+        return Follower.Sites.Ordered.AnswerChallenge(context) ?? _server.ServeAsync(context);
+    }
 
     public Arrival? Arrive(HttpRequest request, bool isByProxy)
     {
@@ -98,6 +111,8 @@ internal sealed class EdgeNode : IEdge
             _node.Edges.RoundTrips(), _upstream.Origins.Latencies(), sites.Refusals, sites.Trials,
             sites.State.Changes.LastOrDefault(change => change.Key is { PublicKey: null })?.Revision ?? 0)
         {
+            IsJoining = !Follower.IsFollowing,
+            ControlRefusal = Follower.ControlRefusal,
             Bound = _node.Settings.Bound,
             Rumours = _node.Edges.Rounds.Rumours(),
             Misleading = sites.Misleading,

@@ -116,7 +116,7 @@ internal sealed record Behavior
             OriginTimeout = isSingle
                 ? Of("origin-timeout").PositiveTime("origin-timeout", TimeSpan.FromSeconds(60))
                 : Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
-            Shield = IsSet("shield") ? Of("shield").Word("shield", [.. network!.Edges.Select(edge => edge.Region).Distinct()]) : null,
+            Shield = IsSet("shield") ? network!.RegionIn(Of("shield"), "shield") : null,
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
             Methods = isSingle && Some("methods") is null ? null
                 : Among("methods", AllMethods, AllMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]

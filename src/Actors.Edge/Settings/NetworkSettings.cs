@@ -16,6 +16,14 @@ internal sealed record EdgeAddress(string Name, string Region, NodeAddress Viewe
 {
     public EdgeHosts Hosts { get; init; } = EdgeHosts.None;
 
+    /// <summary>The block of the configuration that has these addresses.</summary>
+    public string Setting { get; init; } = NetworkSettings.Path;
+
+    /// <summary>The decommission of the edge has begun.</summary>
+    public bool IsLeaving { get; init; }
+
+    public IEnumerable<NodeAddress> Listeners => new[] { Viewers, Peers, Tls }.OfType<NodeAddress>();
+
     /// <summary>Where DNS sends viewers.</summary>
     public IEnumerable<NodeAddress> Published =>
         new[] { Viewers, Tls }.OfType<NodeAddress>().SelectMany(address => EdgeHosts.At(Hosts.Publish, address));
@@ -28,6 +36,23 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
 
     /// <summary>By this share, the clocks of two nodes may differ in speed.</summary>
     public const double MaxClockDrift = 0.05;
+
+    private static readonly string[] AddressKeys = ["viewers", "peers", "tls", "listen", "peers-listen", "publish"];
+
+    /// <summary>The cluster has seeds, so edges come and go.</summary>
+    public bool IsOpen { get; init; }
+
+    /// <summary>False for the configuration of an open network, which need not name other edges.</summary>
+    public bool HasAllEdges { get; init; } = true;
+
+    /// <summary>The regions that a setting may name. Empty when any name is possible, because the edges are not known.</summary>
+    public string[] Regions => HasAllEdges ? [.. Edges.Select(edge => edge.Region).Distinct()] : [];
+
+    /// <summary>Name servers hear of a decommission within seconds, and resolvers then keep their answers for the records' time.</summary>
+    public TimeSpan DnsTime { get; init; } = TimeSpan.FromSeconds(Peers.NetworkStatus.RecordSeconds + 5);
+
+    /// <summary>How long an edge that leaves then waits for its viewers' connections.</summary>
+    public TimeSpan DrainTime { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The host names of distributions end with it.</summary>
     public string Domain { get; init; } = "edge.localhost";
@@ -51,6 +76,9 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
 
     public RegionTable Networks { get; init; } = new([]);
 
+    /// <summary>The full path of a file for <see cref="Locations"/>; usually null.</summary>
+    public string? LocationsFile { get; init; }
+
     /// <summary>Distributions that are created once, by the names that the configuration gives them.</summary>
     public IReadOnlyDictionary<string, JsonObject> Distributions { get; init; } = new Dictionary<string, JsonObject>();
 
@@ -73,18 +101,19 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         config, Path,
         [
             "control", "nodes", "domain", "edge-lease", "stage-time", "peer-timeout", "certificates", "networks", "distributions",
-            "example-origin", "acme", .. LocalSettings.Keys,
+            "example-origin", "acme", "drain-time", "locations", .. AddressKeys, .. LocalSettings.Keys,
         ]);
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
     public static NetworkSettings Read(Config config, ReplicationOptions node)
     {
         var block = BlockOf(config);
-        var nodes = block.Block("nodes");
-        if (nodes.Names.Count == 0)
-            throw block.Fault("nodes", "is missing: it names the edges, such as e1 { viewers = \"127.0.0.1:8090\", peers = \"127.0.0.1:8191\" }");
-        var defaults = new NetworkSettings(node.Cluster, node.Node, RegionOf(node, node.Node), [.. nodes.Names.Select(name => ReadEdge(nodes, name, node))]);
-        var nodeAddresses = node.Nodes.Values
+        var defaults = new NetworkSettings(node.Cluster, node.Node, RegionOf(node, node.Node), ReadEdges(block, node))
+        {
+            IsOpen = node.IsOpen,
+            HasAllEdges = !node.IsOpen,
+        };
+        var nodeAddresses = node.Nodes.Values.Append(node.Address).Distinct()
             .Select(text => NodeAddress.TryParse(text, out var address, out _) ? address : (NodeAddress?)null);
         var disk = block.Has("disk") && block.IsBlock("disk")
             ? block.Block("disk", "size").Bytes("size", defaults.DiskBytes)
@@ -93,6 +122,7 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         {
             Domain = block.Has("domain") ? Distribution.HostName(block, "domain", block.Text("domain", "")) : defaults.Domain,
             Lease = block.Time("edge-lease", defaults.Lease, least: TimeSpan.FromSeconds(2)),
+            DrainTime = block.Duration("drain-time", defaults.DrainTime),
             StageTime = block.Duration("stage-time", defaults.StageTime),
             PeerTimeout = block.Time("peer-timeout", defaults.PeerTimeout, least: TimeSpan.FromMilliseconds(100)),
             Local = block.Bytes("memory", long.MaxValue) >= 1 << 20
@@ -103,30 +133,53 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
                 : throw block.Fault("disk", "must be at least 16 MiB, or 0 for none"),
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
             Acme = AcmeSettings.Read(block),
-            Networks = ReadNetworks(block.Block("networks"), defaults.Edges),
+            Networks = ReadNetworks(block.Block("networks"), defaults.Regions),
+            LocationsFile = block.Has("locations") ? System.IO.Path.GetFullPath(block.Text("locations", "a file in MaxMind's format")) : null,
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),
-            Listeners = [.. defaults.Edges.SelectMany(edge => new[] { edge.Viewers, edge.Peers, edge.Tls }).Append(node.Http).Concat(nodeAddresses).OfType<NodeAddress>()],
+            Listeners = [.. defaults.Edges.SelectMany(edge => edge.Listeners), .. nodeAddresses.Prepend(node.Http).OfType<NodeAddress>()],
         };
         if (settings.Listeners.GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            throw block.Fault("nodes", $"uses {twice.Key}, which another listener has too: each listener needs its own address");
+            throw block.Fault(block.Has("viewers") ? "viewers" : "nodes", $"uses {twice.Key}, which another listener has too: each listener needs its own address");
         settings = settings with { Listeners = [.. settings.Listeners.Union(settings.Edges.SelectMany(edge => edge.Published))] };
         foreach (var (name, document) in settings.Distributions)
             Distribution.Read(document.ToJsonString(), settings, $"{Path}.distributions.{name}");
         return settings;
     }
 
-    private static string RegionOf(ReplicationOptions options, string node) => options.Zones.TryGetValue(node, out var zone) ? zone.Split('/')[0] : "default";
+    /// <param name="zone">See <see cref="Clustering.NodeCard.Zone"/>.</param>
+    public static string RegionOf(string zone) => zone.Length > 0 ? zone.Split('/')[0] : "default";
 
-    private static EdgeAddress ReadEdge(SettingsBlock nodes, string name, ReplicationOptions options)
+    public string RegionIn(SettingsBlock block, string key) => Regions is [_, ..] known ? block.Word(key, known) : block.Text(key, "");
+
+    private static string RegionOf(ReplicationOptions options, string node) =>
+        RegionOf(options.Zones.TryGetValue(node, out var zone) ? zone : "");
+
+    private static List<EdgeAddress> ReadEdges(SettingsBlock block, ReplicationOptions options)
     {
-        if (!options.Nodes.ContainsKey(name))
-            throw nodes.Fault(name, $"is not one of actors.nodes: {string.Join(", ", options.Nodes.Keys)}");
-        var block = nodes.Block(name, "viewers", "peers", "tls", "listen", "peers-listen", "publish");
+        var (nodes, ownKey) = (block.Block("nodes"), Array.Find(AddressKeys, block.Has));
+        if (ownKey is not null && !options.IsOpen)
+            throw block.Fault(ownKey, $"needs actors.seeds: with a fixed list, write it in {Path}.nodes.{options.Node}");
+        if (ownKey is not null && nodes.Names.Contains(options.Node))
+            throw block.Fault(ownKey, $"and {Path}.nodes.{options.Node} both give the addresses of this edge: write one of them");
+        if (nodes.Names.Count == 0 && !options.IsOpen)
+        {
+            throw block.Fault(
+                "nodes", "is missing: it names the edges, such as e1 { viewers = \"127.0.0.1:8090\", peers = \"127.0.0.1:8191\" }");
+        }
+
+        if (nodes.Names.FirstOrDefault(name => !options.IsOpen && !options.Nodes.ContainsKey(name)) is { } unknown)
+            throw nodes.Fault(unknown, $"is not one of actors.nodes: {string.Join(", ", options.Nodes.Keys)}");
+        var listed = nodes.Names.Select(name => ReadEdge(nodes.Block(name, AddressKeys), name, options));
+        return ownKey is null ? [.. listed] : [.. listed, ReadEdge(block, options.Node, options)];
+    }
+
+    private static EdgeAddress ReadEdge(SettingsBlock block, string name, ReplicationOptions options)
+    {
         var edge = new EdgeAddress(name, RegionOf(options, name), Address("viewers"), Address("peers"), block.Has("tls") ? Address("tls") : null);
         var mayLeaveLoopback = options.Insecure || options.TlsFolder.Length > 0;
         Listening.RequireAllowed($"{block.Path}.peers", edge.Peers.ToString(), edge.Peers.Host, mayLeaveLoopback);
-        return edge with { Hosts = EdgeHosts.Read(block, mayLeaveLoopback) };
+        return edge with { Hosts = EdgeHosts.Read(block, mayLeaveLoopback), Setting = block.Path };
 
         NodeAddress Address(string key)
         {
@@ -138,8 +191,10 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
         }
     }
 
-    private static RegionTable ReadNetworks(SettingsBlock block, IReadOnlyList<EdgeAddress> edges) => new([..
+    private static RegionTable ReadNetworks(SettingsBlock block, string[] regions) => new([..
         from region in block.Names
-        from text in edges.Any(edge => edge.Region == region) ? block.Words(region) : throw block.Fault(region, "is not a region with edges: see actors.regions")
+        from text in regions is [] || regions.Contains(region)
+            ? block.Words(region)
+            : throw block.Fault(region, "is not a region with edges: see actors.regions")
         select new RegionNetwork(IPNetwork.TryParse(text, out _) ? text : throw block.Fault(region, $"has '{text}', which is not a network: write such as \"192.0.2.0/24\""), region)]);
 }

@@ -164,8 +164,9 @@ internal static class UpCommand
     private static string PageOf(ClusterPlan plan) => plan.TlsFolder.Length == 0 ? plan.Nodes[0].Url : $"{plan.Nodes[0].Url} (asks for the token in {Path.Combine(plan.TlsFolder, NodeIdentity.TokenFile)})";
 
     /// <summary>The address of the first configured distribution with a host name, at the port of the first edge.</summary>
-    private static string? SiteOf(ClusterPlan plan) => plan.Network?.Distributions.Values
-        .SelectMany(settings => Distribution.Read(settings.ToJsonString(), plan.Network).Hosts).Select(host => $"http://{host}:{plan.Network.Edges[0].Viewers.Port}").FirstOrDefault();
+    private static string? SiteOf(ClusterPlan plan) => plan.Network is not { Edges: [var first, ..] } network ? null : network
+        .Distributions.Values.SelectMany(settings => Distribution.Read(settings.ToJsonString(), network).Hosts)
+        .Select(host => $"http://{host}:{first.Viewers.Port}").FirstOrDefault();
 
     private static string[] Hints(ClusterPlan plan, string of, string primary)
     {

@@ -30,11 +30,28 @@ internal static class DistributionCommand
             var changed = (await context.WriteAsync(HttpMethod.Post, path, Encoding.UTF8.GetBytes(string.Join('\n', context.Parsed.GetValue(targets)!)))).As<Changed>();
             if (changed.Edges is not { } edges)
                 return terminal.Print($"invalidation {changed.Revision} is committed");
-            terminal.Print($"{edges.Confirmed.Count} of {edges.Confirmed.Count + edges.Missing.Count} edges confirmed the invalidation in {edges.Milliseconds:F0} ms");
-            terminal.Print(edges.Missing.Select(edge => $"{edge.Name} {(edge.Answers ? "gets no changes or cannot write to its disk" : "is cut off or down")}: " + (edge.HoldsFrom is { } time
+            var named = edges.Missing.Where(edge => edge != MissingEdge.Unknown).ToList();
+            var counted = edges.Confirmed.Count + named.Count;
+            terminal.Print($"{edges.Confirmed.Count} of {counted} edges confirmed the invalidation in {edges.Milliseconds:F0} ms");
+            if (named.Count < edges.Missing.Count)
+                terminal.Print("there may be more edges, because the group actors.cluster does not name them: see 'actors status'");
+            terminal.Print(named.Select(edge => $"{edge.Name} {(edge.Answers ? "gets no changes or cannot write to its disk" : "is cut off or down")}: " + (edge.HoldsFrom is { } time
                 ? $"the invalidation certainly holds there from {time.AddSeconds(1):u} (when-cut-off = ask)"
                 : "it is unknown when the invalidation holds there (when-cut-off = serve)")));
             return edges.Missing.Count == 0 ? ExitCode.Ok : ExitCode.Unavailable;
+        }, hasGroup: false);
+    }
+
+    public static Command BeginEmpty(Terminal terminal)
+    {
+        var yes = new Option<bool>("--yes") { Description = "Confirms that all edges drop all their sites" };
+        const string Description = "Lets a control group that has lost its settings begin without a restore";
+        return ClientCommand.Create(terminal, "begin-empty", Description, [yes], async context =>
+        {
+            if (!context.Parsed.GetValue(yes))
+                throw new CommandException(ExitCode.Usage, "all edges would drop all their sites: restore a backup, or add --yes");
+            await ChangeAsync(context, HttpMethod.Post, "/v1/edges/begin-empty");
+            return terminal.Print("the network has begun empty; the distributions of its configuration are created again");
         }, hasGroup: false);
     }
 
@@ -42,8 +59,9 @@ internal static class DistributionCommand
     public static async Task<Changed> ChangeAsync(ClientContext context, HttpMethod method, string path, string body = "", string parameters = "")
     {
         var changed = (await context.WriteAsync(method, $"{path}?wait=edges{parameters}", Encoding.UTF8.GetBytes(body))).As<Changed>();
-        if (changed.Edges!.Missing.Count > 0)
-            await context.Terminal.Error.WriteLineAsync($"warning: not confirmed by {string.Join(", ", changed.Edges.Missing.Select(edge => edge.Name))}; an edge gets the change when it is back");
+        var missing = string.Join(", ", changed.Edges!.Missing.Select(edge => edge == MissingEdge.Unknown ? "any new edge" : edge.Name));
+        if (missing.Length > 0)
+            await context.Terminal.Error.WriteLineAsync($"warning: not confirmed by {missing}; an edge gets the change when it is back");
         return changed.Edges.Refusals.Count == 0 ? changed : throw new CommandException(
             ExitCode.Negative, $"{string.Join(", ", changed.Edges.Refusals.Keys)} cannot load the new settings of {changed.Distribution!.Id}: {changed.Edges.Refusals.Values.First()}");
     }

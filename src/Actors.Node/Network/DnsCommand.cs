@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Net.Sockets;
 using Actors.Edge.Peers;
+using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Node.Commands;
 using Actors.Node.Platform;
 using Actors.Node.Up;
+using Akka.Configuration;
 using ARSoft.Tools.Net.Dns;
 
 namespace Actors.Node.Network;
@@ -22,8 +24,13 @@ internal static class DnsCommand
             Description = "Once for each server that the domain is delegated to; a name inside the domain needs its addresses",
             HelpName = "NAME[=IP,IP]",
         };
+        var file = new Option<string>("--locations")
+        {
+            Description = "A file in MaxMind's format that places askers and edges [default: actors.edges.locations of the asked node]",
+            HelpName = "FILE",
+        };
         const string Description = "Answers DNS queries with the two best edges for the asker's region, until Ctrl-C";
-        return ClientCommand.Create(terminal, "dns", Description, [listen, names], async context =>
+        return ClientCommand.Create(terminal, "dns", Description, [listen, names, file], async context =>
         {
             if (!NodeAddress.TryParse(context.Parsed.GetValue(listen)!, out var address, out var error) || !address.CanListen(out error))
                 throw new CommandException(ExitCode.Usage, $"--listen {context.Parsed.GetValue(listen)}: {error}");
@@ -36,15 +43,25 @@ internal static class DnsCommand
             var servers = Array.ConvertAll(texts, text => NameServer.Parse(text, status.Domain));
             if (servers.Length == 0)
                 await terminal.Error.WriteLineAsync("warning: the zone has no NS records: name each of its servers with --name-server");
-            var zone = new EdgeZone(status, servers, Random.Shared);
+            var locations = context.Parsed.GetValue(file) is { } own ? new Locations(UserPath.File(own), file.Name)
+                : status.Locations is { } shared ? new Locations(shared, $"without {file.Name}, {NetworkSettings.Path}.locations")
+                : null;
+            var (zone, unplaced) = (new EdgeZone(status, servers, Random.Shared, locations), new HashSet<string>());
             using var server = Start(address, () => zone);
             var dig = $"dig {Shell.Here.Word($"@{address.EndPoint.Address}")} -p {address.Port} any.{status.Domain}";
             await terminal.Error.WriteLineAsync($"answering for {status.Domain} at {address}; try: {dig}");
             for (var isTold = false; !stop.First.IsCancellationRequested; await Task.Delay(Interval, stop.First).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing))
             {
+                foreach (var edge in zone.Unplaced.Where(unplaced.Add))
+                    await terminal.Error.WriteLineAsync($"warning: the locations lack the address of {edge}, so it is nearest to nobody");
                 try
                 {
-                    (zone, isTold) = (new EdgeZone(await StatusAsync(context), servers, Random.Shared), false);
+                    locations?.Renew();
+                    (zone, isTold) = (new EdgeZone(await StatusAsync(context), servers, Random.Shared, locations), false);
+                }
+                catch (ConfigurationException e)
+                {
+                    await terminal.Error.WriteLineAsync($"warning: {e.Message}; the earlier content stays");
                 }
                 catch (Exception e) when (e is CommandException or SocketException)
                 {

@@ -10,9 +10,10 @@ namespace Actors.Node.Network;
 
 /// <summary>The DNS zone of a delivery network. Each name in it has the addresses of the two best edges for the asker.</summary>
 /// <param name="random">Spreads the viewers over edges that are equally good.</param>
-internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> servers, Random random)
+/// <param name="locations">Finds the region of an asker that the network's <c>networks</c> lack.</param>
+internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> servers, Random random, Locations? locations = null)
 {
-    private const int Seconds = 20;
+    private const int Seconds = NetworkStatus.RecordSeconds;
     private const int ServerSeconds = 3600;
 
     private readonly DomainName _domain = DomainName.Parse(status.Domain);
@@ -31,6 +32,15 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         _domain, Seconds, servers is [var first, ..] ? first.Name : _domain, DomainName.Parse($"hostmaster.{status.Domain}"),
         1, 3600, 600, 86_400, Seconds);
 
+    /// <summary>The edges to which no asker is sent by its location, because the file lacks their addresses.</summary>
+    public IEnumerable<string> Unplaced =>
+        _edges.Where(each => locations is not null && !each.Addresses.Any(locations.Knows)).Select(each => each.Edge.Name);
+
+    /// <summary>When all edges are silent, the asked node is probably cut off, so all edges count.</summary>
+    private (EdgeStatus Edge, IPAddress[] Addresses)[] Usable => field ??= Prefer(
+        Prefer(_edges, edge => edge.State is not (NetworkStatus.Joining or NetworkStatus.Leaving)),
+        edge => edge.State != NetworkStatus.Silent);
+
     /// <param name="query">It has passed <see cref="QueryCheck"/>.</param>
     /// <param name="sender">Counts when the query names no client subnet (RFC 7871).</param>
     public DnsMessage Answer(DnsMessage query, IPAddress sender)
@@ -39,9 +49,11 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         answer.EDnsOptions?.UdpPayloadSize = QueryCheck.UdpBytes;
         var question = query.Questions[0];
         var subnet = query.EDnsOptions?.Options.OfType<ClientSubnetOption>().FirstOrDefault();
+        var (asker, locationScope) = (subnet is { SourceNetmask: > 0 } ? subnet.Address : sender, 0);
+        var places = Usable.SelectMany(each => each.Addresses, (each, address) => (each.Edge.Region, address));
         if (question is { RecordClass: RecordClass.INet, RecordType: not (RecordType.Axfr or RecordType.Ixfr) }
             && question.Name.IsEqualOrSubDomainOf(_domain))
-            Fill(answer, question, _networks.RegionOf(subnet is { SourceNetmask: > 0 } ? subnet.Address : sender));
+            Fill(answer, question, _networks.RegionOf(asker) ?? locations?.NearestRegion(asker, places, out locationScope));
         else
             answer.ReturnCode = ReturnCode.Refused;
         if (subnet is not null)
@@ -49,7 +61,7 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
             // Only the addresses of edges depend on the asker (RFC 7871, sections 7.2.1 and 7.4).
             var isTailored = subnet.SourceNetmask > 0 && answer.AnswerRecords is [AddressRecordBase, ..]
                 && !_servers.Contains(question.Name);
-            var scope = isTailored ? _networks.ScopeOf(new IPNetwork(subnet.Address, subnet.SourceNetmask)) : 0;
+            var scope = isTailored ? Math.Max(locationScope, _networks.ScopeOf(new IPNetwork(subnet.Address, subnet.SourceNetmask))) : 0;
             answer.EDnsOptions!.Options.Add(new ClientSubnetOption(subnet.SourceNetmask, (byte)scope, subnet.Address));
         }
 
@@ -58,6 +70,9 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
 
     private static IPAddress[] AddressesOf(EdgeStatus edge) => edge.Publish is [_, ..] ? [.. edge.Publish.Select(IPAddress.Parse)]
         : NodeAddress.TryParse(edge.Viewers, out var address) ? [address.EndPoint.Address] : [];
+
+    private static (EdgeStatus Edge, IPAddress[])[] Prefer((EdgeStatus Edge, IPAddress[])[] all, Func<EdgeStatus, bool> isBetter) =>
+        Array.FindAll(all, each => isBetter(each.Edge)) is [_, ..] some ? some : all;
 
     /// <summary>A set has no record twice (RFC 2181, section 5).</summary>
     private static IEnumerable<DnsRecordBase> Records(DomainName name, int seconds, IEnumerable<IPAddress> addresses) =>
@@ -88,12 +103,12 @@ internal sealed class EdgeZone(NetworkStatus status, IReadOnlyList<NameServer> s
         Records(name, Seconds, InOrder(name, region)).GroupBy(record => record.RecordType).SelectMany(set => set.Take(2));
 
     /// <summary>
-    /// The edges of the best region, and those of the next if it has only one. A name <c>ID.EDGE.DOMAIN</c> has that edge alone while it answers. When all edges
-    /// are silent, the asked node is probably cut off, so all edges count.
+    /// The edges of the best region, and those of the next if it has only one.
+    /// A name <c>ID.EDGE.DOMAIN</c> has that edge alone while it is usable.
     /// </summary>
     private IEnumerable<IPAddress> InOrder(DomainName name, string? region)
     {
-        var live = Array.FindAll(_edges, each => each.Edge.State != NetworkStatus.Silent) is [_, ..] some ? some : [.. _edges];
+        var live = Usable.ToArray();
         if (name.LabelCount == _domain.LabelCount + 2 && Array.Find(live, each => each.Edge.Name.Equals(name.Labels[1], StringComparison.OrdinalIgnoreCase)).Addresses is { } named)
             return named;
         random.Shuffle(live);

@@ -47,6 +47,8 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
     /// <summary>For commands that would count twice if they were repeated.</summary>
     private ControlClient Once => Control with { Token = KeysEndpoints.TokenOf(context.Request) };
 
+    private int ViewersPort => Node.Roster.Network.Edges is [var first, ..] ? first.Viewers.Port : 80;
+
     private string Id => (string)context.Request.RouteValues["id"]!;
 
     public static IEnumerable<ApiRoute> Routes =>
@@ -60,6 +62,8 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
         Read("/v1/distributions/{id}", "getDistribution", "Describes a distribution.", request => request.DescribeAsync()),
         Read("/v1/signing-keys", "listSigningKeys", "Lists the signing keys.", async request =>
             new KeyList([.. (await request.Control.NewsAsync(0)).Changes.Select(change => change.Key).OfType<SigningKey>()])),
+        Change("POST", "/v1/edges/begin-empty", "beginEmptyNetwork", "Drops all sites, after the control group has lost its settings.",
+            async request => new Change(await request.Control.BeginEmptyAsync())),
         Change("POST", "/v1/distributions", "createDistribution", "Creates a distribution.", request => request.CreateAsync())
             with { Body = ApiContent.AnyJson, Answers = [(201, ApiContent.AnyJson)] },
         Change("PUT", "/v1/distributions/{id}", "setDistribution", "Replaces the settings of a distribution.",
@@ -155,6 +159,6 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
     }
 
     private DistributionEntry? EntryOf(Change change) => change.Distribution is not { Current: { } current } record ? null : new(
-        record.Id, new UriBuilder("http", $"{record.Id}.{Node.Settings.Domain}", Node.Settings.Edges[0].Viewers.Port).Uri.Authority, change.Revision,
+        record.Id, new UriBuilder("http", $"{record.Id}.{Node.Settings.Domain}", ViewersPort).Uri.Authority, change.Revision,
         JsonNode.Parse(current.Json)!, JsonNode.Parse(record.Staged?.Json ?? "null"), record.FirstEdges, record.Stopped);
 }

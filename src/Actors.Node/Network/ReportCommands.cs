@@ -19,6 +19,7 @@ internal static class ReportCommands
             terminal.Print(status.Certificates.Select(certificate => certificate.ToString()));
             return terminal.Print(status.Edges.SelectMany(edge => edge.Warnings.Select(warning => $"{edge.Name} {warning}")));
         }, hasGroup: false),
+        DistributionCommand.BeginEmpty(terminal),
     };
 
     public static Command Budget(Terminal terminal) => ClientCommand.Create(terminal, "budget", "Prints what each origin with a budget has sent today (UTC), and may still send", [], async context =>

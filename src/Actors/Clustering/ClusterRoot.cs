@@ -25,6 +25,7 @@ internal sealed class ClusterRoot
             Zone = settings.Zone,
             Tags = settings.Tags,
             IsEdge = settings.IsEdge,
+            EdgeAddresses = settings.EdgeAddresses,
             Restores = parts.Backups.RestoreFrom is not null,
         };
         DiskWatch = new DiskWatch(parts.Clock);

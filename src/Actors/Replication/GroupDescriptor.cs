@@ -34,6 +34,9 @@ internal sealed record GroupDescriptor(GroupKind Kind, string Owner, MachineName
     /// <inheritdoc cref="IBackupAware.RestoreWarning"/>
     public string RestoreWarning { get; private init; } = "";
 
+    /// <inheritdoc cref="IBackupAware.EmptyWarning"/>
+    public string EmptyWarning { get; private init; } = "";
+
     /// <summary>True for the key-value map.</summary>
     public bool HasKeys => Machine.Name == MachineNames.KeyValue;
 
@@ -51,6 +54,7 @@ internal sealed record GroupDescriptor(GroupKind Kind, string Owner, MachineName
             HighestLevel = machine.HighestLevel,
             RunsOnce = machine is IMayRunOnce { RunsOnce: true },
             RestoreWarning = (machine as IBackupAware)?.RestoreWarning ?? "",
+            EmptyWarning = (machine as IBackupAware)?.EmptyWarning ?? "",
         };
     }
 

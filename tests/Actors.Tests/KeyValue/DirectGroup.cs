@@ -15,6 +15,8 @@ internal sealed class MemorySpace : IStateSpace
 
     public int LibraryLevel => GroupLevel.Newest;
 
+    public int Level { get; set; } = 1;
+
     public byte[]? Get(ReadOnlySpan<byte> key) => Pairs.GetValueOrDefault(key.ToArray());
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[]? to)

@@ -146,8 +146,9 @@ internal sealed class LossRecovery(ILocalGroups self, ClusterMetadata? metadata,
 
         if ((WhyNotGone(copy, record, answers) ?? WhyNoBeginning(copy, record)) is { } why)
             throw Refused($"group '{group}' has no usable replica, and cannot begin again: {why}");
-        var warning = $"Group '{group}' will begin again, empty, because no node has a copy. Lost for ever: all its data.";
-        return new LossPlan(group, self.Id, default, warning) { Kind = LossKind.Empty };
+        var warning = $"Group '{group}' will begin again, empty, because no node has a copy. Lost for ever: all its data. "
+            + self.DescriptorOf(group)?.EmptyWarning;
+        return new LossPlan(group, self.Id, default, warning.TrimEnd()) { Kind = LossKind.Empty };
 
         // A crash may have ended a rebuilding of the root after its first entry.
         bool HasEntries(ReplicaStatus replica) =>

@@ -114,6 +114,8 @@ internal sealed partial class Greeter
     public void RemoveKeyspace(string name) =>
         Change(() => _local.Card = _local.Card with { Keyspaces = [.. _local.Card.Keyspaces.Where(each => each.Name != name)] });
 
+    public void SetEdgeAddresses(string addresses) => Change(() => _local.Card = _local.Card with { EdgeAddresses = addresses });
+
     public void ForgetDeleted() => Change(_report.ForgetDeleted);
 
     /// <param name="isComplete">False when a name could not be looked up.</param>

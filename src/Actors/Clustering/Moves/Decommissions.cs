@@ -164,6 +164,8 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
     // The groups that the records name come first. All others are asked only once, at the end.
     private async Task<IReadOnlyList<string>> ObstaclesAsync(NodeRecord node)
     {
+        if (node is { IsDead: false, Card.EdgeAddresses.Length: > 0 })
+            return [$"{node.Name} serves its viewers until DNS has forgotten it and their connections have ended"];
         var retired = RetiredGroup.In(Copy);
         foreach (var groups in Copy.Groups.Values.GroupBy(group => group.Nodes.Contains(node.Name)).OrderByDescending(named => named.Key))
         {

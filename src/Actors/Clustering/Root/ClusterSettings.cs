@@ -37,6 +37,9 @@ internal sealed record ClusterSettings
 
     public bool IsEdge { get; init; }
 
+    /// <summary>See <see cref="NodeCard.EdgeAddresses"/>.</summary>
+    public string EdgeAddresses { get; init; } = "";
+
     /// <summary>Called before the store gets the id. Older programs must not open it then.</summary>
     public Action RootBegins { get; init; } = () => { };
 

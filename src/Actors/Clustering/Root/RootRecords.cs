@@ -39,6 +39,9 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
     /// <summary>An edge of the delivery network gets no copies from the root.</summary>
     public bool IsEdge { get; init; }
 
+    /// <summary>The addresses of an edge, which only the delivery network reads. Empty when the node serves no viewers.</summary>
+    public string EdgeAddresses { get; init; } = "";
+
     /// <summary>True with <c>actors.restore-from</c>.</summary>
     public bool Restores { get; init; }
 
@@ -55,10 +58,14 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
         IsEdge = r.Bool(),
         Keyspaces = r.List((ref each) => (each.Text(), each.Bool())),
         Restores = r.Remaining > 0 && r.Bool(),
+        EdgeAddresses = r.Remaining > 0 ? r.Text() : "",
     };
 
-    /// <summary>True for the same start of the same folder. Only the keyspaces change within a start.</summary>
+    /// <summary>True for the same start of the same folder.</summary>
     public bool IsSameRun(NodeCard other) => Incarnation == other.Incarnation && Start == other.Start;
+
+    /// <summary>Compares the parts that may change within a start.</summary>
+    public bool HasSameServices(NodeCard other) => Keyspaces.SequenceEqual(other.Keyspaces) && EdgeAddresses == other.EdgeAddresses;
 
     public NodeCard WithoutDetails() => new(Name, Incarnation, Start, Address);
 
@@ -76,8 +83,10 @@ internal sealed record NodeCard(NodeId Name, Incarnation Incarnation = default, 
             w.Text(keyspace.Name);
             w.Bool(keyspace.MayHold);
         });
-        if (Restores)
-            w.Bool(true);
+        if (Restores || EdgeAddresses.Length > 0)
+            w.Bool(Restores);
+        if (EdgeAddresses.Length > 0)
+            w.Text(EdgeAddresses);
     }
 }
 

@@ -78,7 +78,7 @@ internal static class RootRules
 
         if (known.Told != copy.Cluster.Census && node.Report.Told == copy.Cluster.Census)
             return known with { Card = card, Told = node.Report.Told, State = known.IsLeaving ? known.State : NodeState.Active };
-        return known.Card.IsSameRun(card) && known.Card.Keyspaces.SequenceEqual(card.Keyspaces) ? null : known with { Card = card };
+        return known.Card.IsSameRun(card) && known.Card.HasSameServices(card) ? null : known with { Card = card };
     }
 
     private static IEnumerable<RootRow> Settled(RootCopy copy, List<Reporter> present)

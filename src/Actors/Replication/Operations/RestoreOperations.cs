@@ -22,7 +22,7 @@ internal sealed class RestoreOperations(
     public Restore? UnderWay => _last is { IsUnderWay: true } ? _last : null;
 
     /// <summary>False for a group that is empty enough for a restore.</summary>
-    public bool HasData => space.Scan([], null).Any(row => (machine as IBackupAware)?.IsData(row.Key) ?? true);
+    public bool HasData => space.Scan([], null).Any(row => (machine as IBackupAware)?.IsData(row.Key, space) ?? true);
 
     /// <summary>The log must be cut up to this index; usually 0.</summary>
     /// <remarks>

@@ -63,7 +63,10 @@ internal interface IBackupAware
     bool SavesKeys => true;
 
     /// <summary>False for a row that leaves the group empty for a restore. The restore removes it.</summary>
-    bool IsData(byte[] key) => true;
+    bool IsData(byte[] key, IStateReader state) => true;
+
+    /// <summary>What an operator should know before the group begins again without its data; usually nothing.</summary>
+    string EmptyWarning => "";
 
     /// <summary>What an operator should know after a restore, in one line; usually nothing.</summary>
     string RestoreWarning => "";

@@ -192,19 +192,22 @@ internal sealed class CachingHandler(ResponseStore store, Fetches fetches, Parts
     /// <summary>Answers a request for a range of a large object. If the origin does not send parts, its own answer has to do.</summary>
     private async Task SendPartsAsync(HttpContext context, CacheKey key, StoredResponse whole, string reason, IFetcher origin)
     {
-        var isStored = Responder.Ranges(context.Request, whole, whole.Headers.ContentLength!.Value) is [var first, ..]
-            ? await parts.BeginAsync(context, key, whole, first, origin)
-            : null;
-        var now = options.Clock.Now;
-        if (isStored is null)
-            await PassAsync(context, key, reason, origin);
-        else
-            await Responder.SendAsync(
-                context,
-                whole,
-                isStored.Value ? new CacheStatus { Left = whole.Freshness.LeftAt(now) } : new CacheStatus(reason) { Key = Shown(key) },
-                now,
-                range => parts.SendAsync(context, key, whole, range, origin));
+        if (Responder.Ranges(context.Request, whole, whole.Headers.ContentLength!.Value) is [var first, ..])
+        {
+            using var part = await parts.BeginAsync(context, key, whole, first, origin);
+            if (part.Body is not null)
+            {
+                var now = options.Clock.Now;
+                var status = part.Fetch is null
+                    ? new CacheStatus { Left = whole.Freshness.LeftAt(now) }
+                    : new CacheStatus(reason) { Key = Shown(key) };
+                await Responder.SendAsync(context, whole, status, now,
+                    range => parts.SendAsync(context, key, whole, range, origin, range == first ? part : null));
+                return;
+            }
+        }
+
+        await PassAsync(context, key, reason, origin);
     }
 
     private Task PassAsync(HttpContext context, CacheKey key, string reason, IFetcher origin)

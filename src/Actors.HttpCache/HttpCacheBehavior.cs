@@ -34,6 +34,9 @@ public sealed class HttpCacheBehavior
     /// <summary>Null leaves it to <see cref="HttpCacheOptions.Compress"/>.</summary>
     internal bool? Compresses { get; set; }
 
+    /// <summary>Null leaves it to <see cref="HttpCacheOptions.CompressPersonal"/>.</summary>
+    internal bool? CompressesPersonal { get; set; }
+
     /// <summary>The key has headers that the origin does not name, so the origin cannot choose among the variants.</summary>
     internal bool AddsVariants { get; set; }
 

@@ -85,8 +85,7 @@ public static class HttpCacheExtensions
             services.GetRequiredService<Forwarder>(),
             address,
             options.OriginHost,
-            new HttpMessageInvoker(
-                new ConnectionLoginHandler(() => Origin.CreateHandler(options, name => kestrel.RequestHeaderEncodingSelector(name)))),
+            Origin.CreateClient(options, () => Origin.CreateHandler(options, name => kestrel.RequestHeaderEncodingSelector(name))),
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.HttpCache"));
         var cache = CacheFor(services, context => server.FetcherFor(context.Request, default).PassAsync(context), server.FetcherFor);
         return endpoints.Map(prefix.TrimEnd('/') + "/{**path}", context => server.HasSent(context.Request) ? Origin.RefuseLoopAsync(context) : cache(context));

@@ -1,3 +1,4 @@
+using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 
@@ -35,15 +36,27 @@ public sealed class HttpCacheOptions
 
     /// <summary>
     /// Compresses texts that the origin sends without a coding, once for each stored response: as br or gzip, whichever the client prefers.
-    /// Without it, the cache never changes content.
+    /// Texts of a cached origin that only pass are compressed too. Without it, the cache never changes content.
     /// </summary>
     public bool Compress { get; set; }
+
+    /// <summary>
+    /// Lets <see cref="Compress"/> act on all texts for a request with a cookie or a login, and not only on scripts, styles and fonts.
+    /// The length of a compressed page can betray a secret in it, if the page also repeats a part of the request (BREACH).
+    /// </summary>
+    public bool CompressPersonal { get; set; }
 
     /// <summary>Clients that wait for the same response to begin. Further ones get 503. The default is 10,000.</summary>
     public int MaxWaiting { get; set; } = 10_000;
 
-    /// <summary>Connections to one origin. Further requests wait for a free one. The default is 1,024.</summary>
+    /// <summary>Connections to one origin, without those of streams. Further requests wait for a free one. The default is 1,024.</summary>
     public int MaxOriginConnections { get; set; } = 1024;
+
+    /// <summary>
+    /// WebSockets, event streams and other long responses from one origin. Further WebSockets and event streams get 503.
+    /// The default is 20,000, which fits into the ports that Linux has for connections to one address.
+    /// </summary>
+    public int MaxOriginStreams { get; set; } = 20_000;
 
     /// <summary>An origin that sends nothing for this long has failed. The default is 60 s.</summary>
     public TimeSpan OriginTimeout { get; set; } = TimeSpan.FromSeconds(60);
@@ -95,6 +108,13 @@ public sealed class HttpCacheOptions
         return null;
     }
 
+    internal CompressionScope CompressionFor(HttpCacheBehavior? behavior)
+    {
+        if (!(behavior?.Compresses ?? Compress))
+            return CompressionScope.None;
+        return behavior?.CompressesPersonal ?? CompressPersonal ? CompressionScope.All : CompressionScope.WithoutSecrets;
+    }
+
     /// <summary>The freshness of a response within the times of its path. Its arrival changes from the wall clock to <see cref="Clock"/>.</summary>
     internal Freshness Adjust(CacheKey key, int status, Freshness freshness) => (BehaviorFor(key)?.Limit(status, freshness) ?? freshness).Shifted(Clock.Ahead);
 
@@ -120,6 +140,10 @@ public sealed class HttpCacheOptions
             throw new ArgumentException($"{nameof(MaxWaiting)} is {MaxWaiting}; it must be above 0.");
         if (MaxOriginConnections <= 0)
             throw new ArgumentException($"{nameof(MaxOriginConnections)} is {MaxOriginConnections}; it must be above 0.");
+        if (MaxOriginStreams <= 0)
+            throw new ArgumentException($"{nameof(MaxOriginStreams)} is {MaxOriginStreams}; it must be above 0.");
+        if (CompressPersonal && !Compress)
+            throw new ArgumentException($"{nameof(CompressPersonal)} needs {nameof(Compress)}; set both or neither.");
         if (OriginTimeout <= TimeSpan.Zero)
             throw new ArgumentException($"{nameof(OriginTimeout)} is {OriginTimeout}; it must be above 0.");
     }

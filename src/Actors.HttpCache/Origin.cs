@@ -21,6 +21,10 @@ internal sealed class Origin(Forwarder forwarder, Uri address, string host, Http
     private readonly string _mark = $"actors-{Guid.NewGuid():N}";
     private readonly WarningLimit _warnings = new(TimeSpan.FromSeconds(5), TimeProvider.System);
 
+    /// <summary>For the requests to one origin. Dispose each response, because it counts against the limits until then.</summary>
+    public static HttpMessageInvoker CreateClient(HttpCacheOptions options, Func<SocketsHttpHandler> createPool) =>
+        new(new OriginLimitHandler(options, new ConnectionLoginHandler(createPool)));
+
     /// <param name="encodingOf">How the server has read a header of a client's request; null for UTF-8.</param>
     public static SocketsHttpHandler CreateHandler(HttpCacheOptions options, Func<string, Encoding?> encodingOf)
     {
@@ -33,7 +37,6 @@ internal sealed class Origin(Forwarder forwarder, Uri address, string host, Http
             EnableMultipleHttp2Connections = true,
             ActivityHeadersPropagator = new ReverseProxyPropagator(DistributedContextPropagator.Current),
             ConnectTimeout = TimeSpan.FromSeconds(15),
-            MaxConnectionsPerServer = options.MaxOriginConnections,
             PlaintextStreamFilter = (connection, _) => new(EarlyAnswerStream.Around(connection)),
             PooledConnectionLifetime = TimeSpan.FromMinutes(1),     // only a new connection looks up the origin's name again
 

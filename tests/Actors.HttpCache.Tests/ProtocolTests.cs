@@ -86,6 +86,19 @@ public sealed class ProtocolTests
         Assert.Equal("0", response.TrailingHeaders.GetValues("grpc-status").Single());
     }
 
+    [Theory]
+    [InlineData("application/grpc-web", HttpStatusCode.OK)]
+    [InlineData("application/grpc-web+proto", HttpStatusCode.OK)]
+    [InlineData("application/grpc-web-text", HttpStatusCode.OK)]
+    [InlineData("application/grpc", HttpStatusCode.BadGateway)]
+    [InlineData("Application/gRPC+proto", HttpStatusCode.BadGateway)]
+    public async Task Only_grpc_itself_needs_an_origin_with_http2(string type, HttpStatusCode status)
+    {
+        await using var site = await Site.StartAsync(Site.Text("answer", "no-store"));
+        using var response = await site.Client.PostAsync("/service/method", new StringContent("call", null, type));
+        Assert.Equal(status, response.StatusCode);
+    }
+
     [Fact]
     public async Task An_upload_passes_through_unchanged()
     {

@@ -74,6 +74,34 @@ public sealed class RangeTests
         await Site.UntilAsync(() => site.IsIdle); // the fetch of the whole object ends without a client
     }
 
+    [Theory]
+    [InlineData("Accept-Language")]
+    [InlineData("Cookie")]
+    public async Task A_part_without_a_stated_lifetime_is_fetched_once_while_it_arrives(string header)
+    {
+        var end = new TaskCompletionSource();
+        await using var site = await Site.StartAsync(
+            async context =>
+            {
+                var (response, range) = (context.Response, context.Request.GetTypedHeaders().Range?.Ranges.Single());
+                _asked.Enqueue(context.Request.Headers.Range.ToString());
+                (response.Headers.ETag, response.ContentLength) = ("\"v1\"", range?.To + 1 - range?.From ?? _object.Length);
+                if (range is not null)
+                    (response.StatusCode, response.Headers.ContentRange) = (206, $"bytes {range.From}-{range.To}/{_object.Length}");
+                await response.Body.WriteAsync(_object.AsMemory((int)(range?.From ?? 0), 100));
+                await end.Task.WaitAsync(context.RequestAborted);
+            },
+            options => options.Behaviors.Add(new HttpCacheBehavior { DefaultTime = TimeSpan.FromHours(1) }));
+
+        await AssertRangeAsync(site, 10 * Megabyte, 100, "actors; fwd=uri-miss");
+        await AssertRangeAsync(site, 10 * Megabyte, 50, "actors; fwd=partial");
+        var other = await site.GetAsync("/", ("Range", $"bytes={20 * Megabyte}-{(20 * Megabyte) + 99}"), (header, "a=1"));
+
+        Assert.Equal(HttpStatusCode.PartialContent, other.Status);
+        Assert.Equal(["", "bytes=10485760-11534335", "bytes=20971520-22020095"], _asked);
+        end.SetResult();
+    }
+
     [Fact]
     public async Task Stored_parts_are_joined()
     {

@@ -5,7 +5,6 @@ using System.Text;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.HttpCache;
-using Actors.HttpCache.Forwarding;
 
 namespace Actors.Edge.Hosting;
 
@@ -15,11 +14,13 @@ namespace Actors.Edge.Hosting;
 internal sealed class OriginLinks(
     LocalSettings settings, Func<string, Encoding?> encodingOf, Action<SocketsHttpHandler, Portion?>? configure = null) : IDisposable
 {
-    private readonly ConcurrentDictionary<(string Host, Portion? Portion), HttpMessageInvoker> _clients = [];
+    private readonly ConcurrentDictionary<(string Host, int Port, Portion? Portion), HttpMessageInvoker> _clients = [];
 
-    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation) =>
-        _clients.GetOrAdd((request.RequestUri!.IdnHost, portion), static (key, links) => links.Create(key.Host, key.Portion), this)
-            .SendAsync(request, cancellation);
+    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, Portion? portion, CancellationToken cancellation)
+    {
+        var origin = (request.RequestUri!.IdnHost, request.RequestUri.Port, portion);
+        return _clients.GetOrAdd(origin, static (key, links) => links.Create(key.Host, key.Portion), this).SendAsync(request, cancellation);
+    }
 
     public void Dispose()
     {
@@ -27,7 +28,8 @@ internal sealed class OriginLinks(
             client.Dispose();
     }
 
-    private HttpMessageInvoker Create(string host, Portion? portion) => new(new ConnectionLoginHandler(() => CreatePool(host, portion)));
+    private HttpMessageInvoker Create(string host, Portion? portion) =>
+        Origin.CreateClient(settings.CreateCache(), () => CreatePool(host, portion));
 
     private SocketsHttpHandler CreatePool(string host, Portion? portion)
     {

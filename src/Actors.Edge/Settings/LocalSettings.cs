@@ -14,8 +14,8 @@ internal sealed record LocalSettings
 {
     public static readonly string[] Keys =
     [
-        "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "max-origin-connections", "max-waiting", "limits",
-        "trusted-proxies", "buckets", "origin-authority", "access-log",
+        "memory", "disk", "max-object", "max-variants", "stale-if-unreachable", "max-origin-connections", "max-origin-streams",
+        "max-waiting", "limits", "trusted-proxies", "buckets", "origin-authority", "access-log",
     ];
 
     private const long DefaultBody = 100 << 20;
@@ -100,6 +100,7 @@ internal sealed record LocalSettings
 
         cache.MaxVariants = Count("max-variants", cache.MaxVariants);
         cache.MaxOriginConnections = Count("max-origin-connections", cache.MaxOriginConnections);
+        cache.MaxOriginStreams = Count("max-origin-streams", cache.MaxOriginStreams);
         cache.MaxWaiting = Count("max-waiting", cache.MaxWaiting);
         cache.StaleIfUnreachable = block.Duration("stale-if-unreachable", cache.StaleIfUnreachable);
 

@@ -1,59 +1,61 @@
-using System.IO.Compression;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.ResponseCompression;
 
 namespace Actors.HttpCache.Fetching;
 
-/// <summary>Makes a br or gzip variant of a text that the origin sends without a coding.</summary>
+/// <summary>Chooses a br or gzip variant for a text that the origin sends without a coding, and changes the headers to its own.</summary>
+/// <remarks>Each method returns the variant's coding, or null if the body stays as it is.</remarks>
 internal static class Compression
 {
     /// <summary>A shorter response is hardly worth it.</summary>
     private const int MinLength = 1024;
 
-    /// <summary>In the <c>ETag</c> of a variant that was made here. Its bytes are not the origin's, so neither is its tag.</summary>
-    private const string Mark = "-edge-";
+    /// <summary>A browser adds these also to the requests that another site makes it send.</summary>
+    private static readonly string[] Credentials = ["Cookie", "Authorization"];
 
-    /// <summary>The best one first.</summary>
-    private static readonly string[] Codings = ["br", "gzip"];
-
-    private static readonly HashSet<string> Texts = [.. ResponseCompressionDefaults.MimeTypes, "image/svg+xml", "application/manifest+json"];
-
-    /// <summary>Changes the headers to those of the variant for a client.</summary>
-    /// <returns>The variant's coding; null if the body stays as it is.</returns>
-    public static string? Choose(IHeaderDictionary request, int status, IHeaderDictionary response)
+    /// <summary>A stored copy is for everybody, unless credentials are in its key.</summary>
+    public static string? ForStored(CompressionScope scope, IHeaderDictionary request, int status, IHeaderDictionary response)
     {
-        if (status != StatusCodes.Status200OK || response.ContentEncoding.Count > 0 || response.ContentLength < MinLength || !IsText(response.ContentType)
-            || HeaderList.Split(response.CacheControl).Contains("no-transform", StringComparer.OrdinalIgnoreCase)
-            || response.ContentMD5.Count > 0 || response["Content-Digest"].Count > 0 || response["Repr-Digest"].Count > 0)
-            return null;
-        if (!HeaderList.Split(response.Vary).Contains("Accept-Encoding", StringComparer.OrdinalIgnoreCase))
-            response.Append("Vary", "Accept-Encoding");
-        var coding = Codings.MaxBy(coding => Quality(request, coding))!;
-        if (Quality(request, coding) == 0)
-            return null;
-        response.ContentEncoding = coding;
-        response.ContentLength = null;
-        if (response.ETag.ToString() is [var first, ..] tag)
-            response.ETag = (first == '"' ? "W/" : "") + tag.Insert(EndOf(tag), Mark + coding);
+        var isPersonal = HeaderList.Split(response.Vary).Intersect(Credentials, StringComparer.OrdinalIgnoreCase).Any(request.ContainsKey);
+        return Allows(scope, isPersonal, status, response) ? Choose(["br", "gzip"], request, response) : null;
+    }
+
+    /// <summary>Prefers gzip, because each client has an encoder of its own, and gzip does better in little memory.</summary>
+    public static string? ForPassing(
+        CompressionScope scope, IHeaderDictionary request, bool isPersonal, int status, IHeaderDictionary response)
+    {
+        var coding = Allows(scope, isPersonal, status, response) ? Choose(["gzip", "br"], request, response) : null;
+        if (coding is not null)
+            response.Remove("Accept-Ranges");       // a later range would have the origin's bytes
         return coding;
     }
 
-    public static Stream Create(string coding, Stream target) =>
-        coding == "br" ? new BrotliStream(target, CompressionLevel.Optimal) : new GZipStream(target, CompressionLevel.Optimal);
+    private static bool Allows(CompressionScope scope, bool isPersonal, int status, IHeaderDictionary response)
+    {
+        if (scope is CompressionScope.None || status != StatusCodes.Status200OK)
+            return false;
+        if (response.ContentEncoding.Count > 0 || response.ContentLength < MinLength)
+            return false;
+        var hasDigest = response.ContentMD5.Count > 0 || response["Content-Digest"].Count > 0 || response["Repr-Digest"].Count > 0;
+        if (hasDigest || HeaderList.Split(response.CacheControl).Contains("no-transform", StringComparer.OrdinalIgnoreCase))
+            return false;
+        return isPersonal && scope is CompressionScope.WithoutSecrets
+            ? MediaTypes.IsAsset(response.ContentType)
+            : MediaTypes.IsCompressible(response.ContentType);
+    }
 
-    /// <summary>The tag that the origin gave to the response from which this one was made.</summary>
-    public static string OriginalTag(string tag) =>
-        IsMade(tag) ? tag[..tag.LastIndexOf(Mark, StringComparison.Ordinal)] + tag[EndOf(tag)..] : tag;
-
-    public static bool IsMade(string? tag) =>
-        tag is not null && Codings.Any(coding => tag.AsSpan(..EndOf(tag)).EndsWith(Mark + coding, StringComparison.Ordinal));
-
-    /// <summary>Many origins leave out the quotes.</summary>
-    private static int EndOf(string tag) => tag.EndsWith('"') ? tag.Length - 1 : tag.Length;
-
-    private static bool IsText(string? type) => type is not null && (type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) || Texts.Contains(type.Split(';')[0].Trim().ToLowerInvariant()));
-
-    private static double Quality(IHeaderDictionary request, string coding) =>
-        AcceptedCodings.Quality(request.AcceptEncoding.ToString(), coding);
+    /// <param name="codings">The first one wins among those that the client likes equally.</param>
+    private static string? Choose(string[] codings, IHeaderDictionary request, IHeaderDictionary response)
+    {
+        AcceptedCodings.AddToVary(response);
+        var accepted = request.AcceptEncoding.ToString();
+        var coding = codings.MaxBy(coding => AcceptedCodings.Quality(accepted, coding))!;
+        if (AcceptedCodings.Quality(accepted, coding) is not > 0)
+            return null;
+        response.ContentEncoding = coding;
+        response.ContentLength = null;
+        if (response.ETag.ToString() is { Length: > 0 } tag)
+            response.ETag = VariantTags.Of(tag, coding);
+        return coding;
+    }
 }

@@ -14,7 +14,11 @@ internal sealed class EndpointFetcher(CacheKey key, RequestDelegate endpoints, I
     public int Tier => 0;
     public bool PassesUser => true;
 
-    public Task PassAsync(HttpContext client) => endpoints(client);
+    public Task PassAsync(HttpContext client)
+    {
+        VariantTags.RestoreConditions(client.Request.Headers);
+        return endpoints(client);
+    }
 
     public Func<Task> Prepare(HttpContext client, HeaderDictionary headers, FetchResponse response)
     {

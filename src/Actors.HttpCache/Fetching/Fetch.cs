@@ -35,9 +35,16 @@ internal sealed class Fetch
     /// <inheritdoc cref="IFetcher.TrustedFrom"/>
     public long TrustedFrom { get; init; }
 
+    /// <summary>The key of a part names the version of its object, so a part never becomes stale.</summary>
+    public bool IsOfPart { get; init; }
+
     /// <summary>A client that comes now may share the fetch. Its response may become stale while it still arrives.</summary>
-    public bool MayJoinAt(DateTimeOffset now) =>
-        MayJoin && (!Answer.IsCompletedSuccessfully || Answer.Result.Freshness.LeftAt(now) > TimeSpan.Zero || now < Answer.Result.StandsInUntil);
+    public bool MayJoinAt(DateTimeOffset now)
+    {
+        if (IsOfPart || !Answer.IsCompletedSuccessfully)
+            return MayJoin;
+        return MayJoin && (Answer.Result.Freshness.LeftAt(now) > TimeSpan.Zero || now < Answer.Result.StandsInUntil);
+    }
 
     /// <summary>The URL was invalidated after the fetch began, so its response must not be stored.</summary>
     public bool IsOutdated { get; private set; }

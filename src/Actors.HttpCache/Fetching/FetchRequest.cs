@@ -24,7 +24,11 @@ internal sealed class FetchRequest
     }
 
     public required DateTimeOffset Began { get; init; }
-    public required bool Compresses { get; init; }
+    public required CompressionScope Compresses { get; init; }
+
+    /// <inheritdoc cref="IFetcher.CompressesPassing"/>
+    public required bool CompressesPassing { get; init; }
+
     public StoredResponse? Stored { get; }
     public StoredResponse[] Known { get; }
     public Part? Part { get; }
@@ -40,4 +44,15 @@ internal sealed class FetchRequest
     /// <summary>Something that is not in the key of the response may have told the origin who asks.</summary>
     public bool IsPersonalOutsideKey(IHeaderDictionary response) =>
         IsSignedIn || !HarmlessHeaders.AreAllOutsideKey(RequestHeaders, response);
+
+    /// <summary>Changes the headers of the response to those of its compressed variant.</summary>
+    /// <returns>The coding; null if the body stays as it is.</returns>
+    public string? ChooseCoding(int status, IHeaderDictionary response, bool isStorable)
+    {
+        if (Part is not null)
+            return null;
+        if (isStorable)
+            return Compression.ForStored(Compresses, RequestHeaders, status, response);
+        return CompressesPassing ? Compression.ForPassing(Compresses, RequestHeaders, IsPersonal, status, response) : null;
+    }
 }

@@ -6,12 +6,13 @@ namespace Actors.HttpCache.Fetching;
 
 /// <summary>The response of a request that the cache makes for itself. Its bytes go into a <see cref="Body"/>.</summary>
 /// <param name="begun">Called once, when status and headers are final. It returns the coding in which the body is to be stored; null for that of the origin.</param>
-internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Func<FetchResponse, string?> begun) : HttpResponseFeature
+internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Func<FetchResponse, string?> begun)
+    : HttpResponseFeature, IDisposable
 {
     private readonly Stack<(Func<object, Task> Callback, object State)> _starting = new();
     private readonly Stack<(Func<object, Task> Callback, object State)> _completed = new();
     private bool _hasStarted;
-    private Stream? _encoder;
+    private BodyEncoder? _encoder;
 
     public override bool HasStarted => _hasStarted;
 
@@ -43,7 +44,7 @@ internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Fu
             await next.Callback(next.State);
         _hasStarted = true;
         if (begun(this) is { } coding)
-            _encoder = Compression.Create(coding, new BodyStream(body.AppendAsync, () => Task.CompletedTask));
+            _encoder = new BodyEncoder(coding, body.IsKept, body.AppendAsync);
     }
 
     /// <summary>The application has written everything.</summary>
@@ -54,7 +55,7 @@ internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Fu
         if (Headers.ContentLength is { } length && length != Received && StatusCode != StatusCodes.Status304NotModified)
             throw new IOException($"The origin sent {Received} bytes and had announced {length}.");
         if (_encoder is not null)
-            await _encoder.DisposeAsync();
+            await _encoder.EndAsync(abort.Token);
     }
 
     public async Task RunCompletedAsync()
@@ -62,6 +63,8 @@ internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Fu
         while (_completed.TryPop(out var next))
             await next.Callback(next.State);
     }
+
+    public void Dispose() => _encoder?.Dispose();
 
     /// <summary>What the application writes to.</summary>
     public IHttpResponseBodyFeature CreateBody() => new StreamResponseBodyFeature(new BodyStream(WriteAsync, FlushAsync));
@@ -73,33 +76,18 @@ internal sealed class FetchResponse(Body body, CancellationTokenSource abort, Fu
         await (_encoder?.WriteAsync(bytes, cancellation) ?? body.AppendAsync(bytes, cancellation));
     }
 
+    /// <summary>Writes a piece from another server. Only that of a stored file with a length may wait in the encoder.</summary>
+    public async ValueTask PassOnAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        await WriteAsync(bytes, cancellation);
+        if (_encoder is not null && (!body.IsKept || Headers.ContentLength is null))
+            await _encoder.FlushAsync(cancellation);
+    }
+
     private async Task FlushAsync()
     {
         await StartAsync();
-        await (_encoder?.FlushAsync() ?? Task.CompletedTask);
-    }
-
-    private sealed class BodyStream(Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> write, Func<Task> flush) : Stream
-    {
-        public override bool CanRead => false;
-        public override bool CanSeek => false;
-        public override bool CanWrite => true;
-        public override long Length => throw new NotSupportedException();
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => write(buffer, cancellationToken);
-
-        public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-        public override Task FlushAsync(CancellationToken cancellationToken) => flush();
-
-        public override void Flush() => throw Synchronous();
-        public override void Write(byte[] buffer, int offset, int count) => throw Synchronous();
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        private static InvalidOperationException Synchronous() => new("Synchronous writes to a response are not allowed. Call WriteAsync or FlushAsync instead.");
+        if (_encoder is not null)
+            await _encoder.FlushAsync(abort.Token);
     }
 }

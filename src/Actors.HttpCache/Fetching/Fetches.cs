@@ -76,6 +76,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 AskedAt = options.TimeProvider.GetTimestamp(),
                 Tier = tier,
                 TrustedFrom = trustedFrom,
+                IsOfPart = part is not null,
             };
             fetch.Body.TryHold();
             running.Add(fetch);
@@ -140,16 +141,17 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
     private void Start(Fetch fetch, HttpContext client, StoredResponse? stored, Part? part, IFetcher origin)
     {
         var behavior = options.BehaviorFor(fetch.Key);
-        var compresses = behavior?.Compresses ?? options.Compress;
+        var compresses = options.CompressionFor(behavior);
 
         // A variant that was stored for other requests may be the answer to this one too, unless an edge or the coding made it a variant.
         StoredResponse[] known = stored is not null ? [stored]
-            : compresses || behavior is { AddsVariants: true } ? []
+            : compresses is not CompressionScope.None || behavior is { AddsVariants: true } ? []
             : [.. store.Variants(fetch.Key).Where(MayBeConfirmed)];
         var request = new FetchRequest(client.Request.Headers, stored, known, part)
         {
             Began = options.TimeProvider.GetUtcNow(),
             Compresses = compresses,
+            CompressesPassing = origin.CompressesPassing,
             IsSignedIn = origin.PassesUser && client.User.Identities.Any(identity => identity.IsAuthenticated),
         };
         var response = new FetchResponse(fetch.Body, fetch.Abort, begun => OnHeaders(fetch, request, begun));
@@ -191,6 +193,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
             finally
             {
                 Forget(fetch);
+                response.Dispose();
                 await response.RunCompletedAsync();
             }
         }
@@ -242,7 +245,7 @@ internal sealed class Fetches(ResponseStore store, HttpCacheOptions options)
                 store.Remove(fetch.Key); // what is stored is older
         }
 
-        var coding = request.Compresses && isStorable && part is null ? Compression.Choose(request.RequestHeaders, status, headers) : null;
+        var coding = request.ChooseCoding(status, headers, isStorable);
         var answer = new StoredResponse(status, headers, fetch.Body, VaryKey.Of(headers, request.RequestHeaders), freshness) { AskedAt = fetch.AskedAt };
         var isWanted = part is not null || request.Stored is not null || headers.ContentLength > options.MaxObjectBytes
             || !response.IsKeptElsewhere;

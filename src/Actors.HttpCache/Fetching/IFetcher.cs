@@ -17,6 +17,9 @@ internal interface IFetcher
     /// <summary>The origin gets the client's <see cref="HttpContext.User"/>.</summary>
     bool PassesUser => false;
 
+    /// <summary>Compression also covers responses that are not stored. An application has its own middleware for these.</summary>
+    bool CompressesPassing => false;
+
     /// <summary>Lets the origin answer the client itself.</summary>
     Task PassAsync(HttpContext client);
 

@@ -27,18 +27,16 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
     /// <summary>The headers of a large object, if they are stored. There is no body.</summary>
     public StoredResponse? Find(CacheKey key, IHeaderDictionary request) => store.Find(key.OfParts(), request);
 
-    /// <summary>Gets the part in which a range begins, so that <see cref="SendAsync"/> can send it at once.</summary>
-    /// <returns>Whether the part was stored already; null if it cannot be stored.</returns>
-    public async Task<bool?> BeginAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin)
-    {
-        using var part = await OpenAsync(context, key, whole, range.From / Size, origin);
-        return part.Fetch is { IsStored: false } ? null : part.Fetch is null;
-    }
+    /// <summary>Gets the part in which a range begins. <see cref="SendAsync"/> takes it, so that it is fetched once.</summary>
+    public Task<OpenPart> BeginAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin) =>
+        OpenAsync(context, key, whole, range.From / Size, origin);
 
+    /// <param name="first">The part in which the range begins, if the caller has it. It is disposed when it has been sent.</param>
     /// <exception cref="IOException">The rest of the range cannot be had.</exception>
-    public async Task SendAsync(HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin)
+    public async Task SendAsync(
+        HttpContext context, CacheKey key, StoredResponse whole, ByteRange range, IFetcher origin, OpenPart? first = null)
     {
-        Task<OpenPart>? next = null;
+        var next = first is null ? null : Task.FromResult(first);
         try
         {
             for (var position = range.From; position < range.End;)
@@ -99,8 +97,14 @@ internal sealed class Parts(ResponseStore store, Fetches fetches)
 
     /// <param name="Body">Null if the origin did not send the part.</param>
     /// <param name="Fetch">Under way for the client, if the part was not stored.</param>
-    private sealed record OpenPart(Body? Body, Fetch? Fetch) : IDisposable
+    internal sealed record OpenPart(Body? Body, Fetch? Fetch) : IDisposable
     {
-        public void Dispose() => Fetch?.Body.Release();
+        private int _isReleased;
+
+        public void Dispose()
+        {
+            if (Interlocked.Exchange(ref _isReleased, 1) == 0)
+                Fetch?.Body.Release();
+        }
     }
 }

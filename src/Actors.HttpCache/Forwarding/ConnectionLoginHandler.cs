@@ -15,7 +15,7 @@ internal sealed class ConnectionLoginHandler(Func<SocketsHttpHandler> createPool
 
     private static readonly string[] Schemes = ["NTLM", "Negotiate", "Nego2", "Kerberos"];
 
-    /// <summary>Closes each connection after its request, and still limits their number.</summary>
+    /// <summary>Closes each connection after its request.</summary>
     private readonly Lazy<HttpMessageInvoker> _singleUse = new(() =>
     {
         var pool = createPool();
@@ -27,10 +27,10 @@ internal sealed class ConnectionLoginHandler(Func<SocketsHttpHandler> createPool
     public static bool IsLogin(StringValues authorization) =>
         authorization.Count > 0 && authorization.ToString().Split(' ', '\t', ',').Any(BeginsWithScheme);
 
+    public static bool IsLogin(HttpRequestMessage request) => IsLogin(Lines(request.Headers, "Authorization"));
+
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-        IsLogin(Lines(request.Headers, "Authorization"))
-            ? LogInAsync(request, cancellationToken)
-            : base.SendAsync(request, cancellationToken);
+        IsLogin(request) ? LogInAsync(request, cancellationToken) : base.SendAsync(request, cancellationToken);
 
     protected override void Dispose(bool disposing)
     {

@@ -15,8 +15,11 @@ internal sealed class Forwarder(IHttpForwarder yarp, Recorder recorder, HttpCach
     /// <summary>An application that caches its endpoints records the fetches that come by here itself.</summary>
     public Task PassAsync(HttpContext client, ServerFetcher fetcher)
     {
-        var passage = new Passage(yarp, fetcher, options.OriginTimeout);
-        return client.Features.Get<FetchResponse>() is null ? recorder.OfOrigin(passage.RunAsync)(client) : passage.RunAsync(client);
+        // The fetch of such an application also does the compressing.
+        if (client.Features.Get<FetchResponse>() is not null)
+            return new Passage(yarp, fetcher, options.OriginTimeout, CompressionScope.None).RunAsync(client);
+        var compresses = options.CompressionFor(options.BehaviorFor(fetcher.Key));
+        return recorder.OfOrigin(new Passage(yarp, fetcher, options.OriginTimeout, compresses).RunAsync)(client);
     }
 
     /// <param name="trace">Of the request that has started the fetch.</param>
@@ -58,7 +61,7 @@ internal sealed class Forwarder(IHttpForwarder yarp, Recorder recorder, HttpCach
             {
                 statistics.Received(length);
                 silence.CancelAfter(options.OriginTimeout);
-                await answer.WriteAsync(buffer.AsMemory(0, length), silence.Token);
+                await answer.PassOnAsync(buffer.AsMemory(0, length), silence.Token);
             }
         }
         finally

@@ -8,12 +8,13 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Actors.HttpCache.Forwarding;
 
 /// <summary>One request that passes the cache. YARP streams both ways, also for WebSocket and gRPC.</summary>
-internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSpan timeout) : HttpTransformer
+internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSpan timeout, CompressionScope compresses) : HttpTransformer
 {
+    private BodyEncoder? _encoder;
+
     public async Task RunAsync(HttpContext context)
     {
-        using var sender = new HttpMessageInvoker(new Sender(fetcher));
-        var error = await yarp.SendAsync(context, fetcher.Server + "/", sender, ConfigFor(context.Request), this);
+        var error = await ForwardAsync(context);
         var (cause, response) = (context.Features.Get<IForwarderErrorFeature>()?.Exception, context.Response);
         if (error is ForwarderError.RequestBodyClient && !response.HasStarted && RefusalIn(cause) is { } refusal)
             response.StatusCode = refusal.StatusCode;
@@ -48,10 +49,52 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
         foreach (var name in HeaderList.Split(received.Connection))
             httpContext.Response.Headers.Remove(name);
 
+        VariantTags.RestoreConfirmed(httpContext.Request.Headers, httpContext.Response.StatusCode, httpContext.Response.Headers);
+        Compress(httpContext);
+
         // The body may begin much later. Clients that wait for a fetch learn at once whether the response is for them.
         if (received.ContentLength is null || httpContext.Features.Get<FetchResponse>() is not null)
             await httpContext.Response.Body.FlushAsync(cancellationToken);
         return isForClient;
+    }
+
+    private async Task<ForwarderError> ForwardAsync(HttpContext context)
+    {
+        using var sender = new HttpMessageInvoker(new Sender(fetcher));
+        var body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
+        try
+        {
+            var error = await yarp.SendAsync(context, fetcher.Server + "/", sender, ConfigFor(context.Request), this);
+            if (_encoder is not null && error is ForwarderError.None)
+                await _encoder.EndAsync(CancellationToken.None);
+            return error;
+        }
+        finally
+        {
+            _encoder?.Dispose();
+            context.Features.Set(body);
+        }
+    }
+
+    /// <summary>Each piece leaves as soon as it has come, because the origin may stream.</summary>
+    private void Compress(HttpContext context)
+    {
+        var (request, response) = (context.Request, context.Response);
+        if (compresses is CompressionScope.None || HttpMethods.IsHead(request.Method) || HttpMethods.IsConnect(request.Method))
+            return;
+        var isPersonal = !HttpMethods.IsGet(request.Method) || !HarmlessHeaders.AreAllOf(request.Headers);
+        if (Compression.ForPassing(compresses, request.Headers, isPersonal, response.StatusCode, response.Headers) is not { } coding)
+            return;
+        var client = response.Body;
+        var encoder = new BodyEncoder(coding, isStored: false, client.WriteAsync);
+        _encoder = encoder;
+        response.Body = new BodyStream(WriteAsync, client.FlushAsync);
+
+        async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+        {
+            await encoder.WriteAsync(bytes, cancellation);
+            await encoder.FlushAsync(cancellation);
+        }
     }
 
     /// <summary>Why the server has refused the client's body, for example as too large.</summary>
@@ -63,8 +106,7 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
         var usual = new ForwarderRequestConfig { ActivityTimeout = timeout };
 
         // Only HTTP/2 has what gRPC needs. Without TLS, there is nothing to negotiate it.
-        if (HttpMethods.IsPost(request.Method)
-            && request.ContentType.AsSpan().StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase))
+        if (HttpMethods.IsPost(request.Method) && MediaTypes.IsGrpc(request.ContentType))
             return usual with { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
 
         // The fetcher may choose another server, and all servers take a WebSocket over HTTP/1.1.
@@ -75,7 +117,9 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
 
     private sealed class Sender(ServerFetcher fetcher) : HttpMessageHandler
     {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        private HttpResponseMessage? _response;
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var outgoing = new OutgoingRequest(request.Method, new HeaderDictionary())
             {
@@ -85,7 +129,17 @@ internal sealed class Passage(IHttpForwarder yarp, ServerFetcher fetcher, TimeSp
             };
             foreach (var (name, lines) in request.Headers.NonValidated)
                 outgoing.Headers[name] = lines.ToArray();
-            return fetcher.SendAsync(outgoing, cancellationToken);
+            VariantTags.RestoreConditions(outgoing.Headers);
+            _response = await fetcher.SendAsync(outgoing, cancellationToken);
+            return _response;
+        }
+
+        /// <summary>YARP disposes only the stream of a response.</summary>
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                _response?.Dispose();
+            base.Dispose(disposing);
         }
     }
 }

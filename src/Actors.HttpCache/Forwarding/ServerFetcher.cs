@@ -12,6 +12,7 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     public CacheKey Key => key;
     public virtual long TrustedFrom => long.MinValue;
     public virtual int Tier => 0;
+    public bool CompressesPassing => true;
 
     /// <summary>The first choice, such as <c>http://127.0.0.1:9000</c>.</summary>
     public abstract string Server { get; }
@@ -19,7 +20,14 @@ internal abstract class ServerFetcher(Forwarder forwarder, CacheKey key) : IFetc
     public abstract Task<HttpResponseMessage> SendAsync(OutgoingRequest request, CancellationToken cancellation);
 
     /// <summary>May change the answer to a request that has failed, and returns its text.</summary>
-    public virtual string Explain(Exception? error, IHttpResponseFeature answer) => "The origin does not answer.";
+    public virtual string Explain(Exception? error, IHttpResponseFeature answer)
+    {
+        if (error is not TooManyStreamsException refusal)
+            return "The origin does not answer.";
+        answer.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        answer.Headers.RetryAfter = "1";
+        return refusal.Message;
+    }
 
     /// <summary>The request has failed, and the client is not the cause.</summary>
     public virtual void Report(string method, Exception? error)

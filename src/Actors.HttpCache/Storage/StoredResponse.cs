@@ -1,4 +1,3 @@
-using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -70,7 +69,7 @@ internal sealed record StoredResponse(int Status, HeaderDictionary Headers, Body
         // The stored age belongs to the stored date.
         headers.Remove("Age");
         headers.Remove(Freshness.OriginAgeHeader);
-        var isMade = Compression.IsMade(Header("ETag"));
+        var isMade = VariantTags.IsMade(Header("ETag"));
         foreach (var (name, value) in newer)
         {
             headers[name] = name.ToLowerInvariant() switch

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
 namespace Actors.HttpCache.Values;
@@ -16,6 +17,12 @@ internal static class AcceptedCodings
         return Plain[(IsWanted("br") ? 1 : 0) + (gzip > 0 ? 2 : 0) + (IsWanted("zstd") ? 4 : 0)];
 
         bool IsWanted(string coding) => Quality(list, coding) is > 0 and var quality && quality >= gzip;
+    }
+
+    public static void AddToVary(IHeaderDictionary response)
+    {
+        if (!HeaderList.Split(response.Vary).Contains("Accept-Encoding", StringComparer.OrdinalIgnoreCase))
+            response.Append("Vary", "Accept-Encoding");
     }
 
     /// <summary>0 if the client does not accept the coding. Hits ask this, so it makes no strings.</summary>

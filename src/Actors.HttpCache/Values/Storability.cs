@@ -49,7 +49,7 @@ internal static class Storability
             return false;
 
         // A stream of events has no end, and a later client must not get its past.
-        if (!freshness.IsExplicit && response.ContentType.ToString().StartsWith("text/event-stream", StringComparison.OrdinalIgnoreCase))
+        if (!freshness.IsExplicit && MediaTypes.IsEvents(response.ContentType))
             return false;
 
         // Without a lifetime, a response is worth its space only if the origin can confirm it.

@@ -1,4 +1,3 @@
-using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Storage;
 using Microsoft.AspNetCore.Http;
 
@@ -46,7 +45,7 @@ internal static class Validators
     /// <param name="stored">The one that fits the request. Only for this one does a date say enough.</param>
     public static void Ask(IHeaderDictionary request, StoredResponse? stored, IReadOnlyList<StoredResponse> known)
     {
-        var tags = known.SelectMany(response => response.Headers["ETag"]).Select(tag => Compression.OriginalTag(tag!)).Distinct().ToArray();
+        var tags = known.SelectMany(response => response.Headers["ETag"]).Select(tag => VariantTags.Original(tag!)).Distinct().ToArray();
         if (tags.Length > 0)
             request.IfNoneMatch = string.Join(", ", tags);
         if (stored?.Headers["Last-Modified"] is { Count: > 0 } modified)
@@ -58,5 +57,5 @@ internal static class Validators
         known is [var single] ? single : known.FirstOrDefault(response => Opaque(response.Headers["ETag"]) == Opaque(confirmation.ETag));
 
     /// <summary>Weak comparison ignores the mark of a weak tag.</summary>
-    private static string Opaque(string? tag) => tag is null ? "" : tag.StartsWith("W/", StringComparison.Ordinal) ? tag[2..] : tag;
+    public static string Opaque(string? tag) => tag is null ? "" : tag.StartsWith("W/", StringComparison.Ordinal) ? tag[2..] : tag;
 }

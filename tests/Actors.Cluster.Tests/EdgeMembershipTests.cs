@@ -46,17 +46,17 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
             foreach (var name in (string[])["e4", "e5", "e6"])
                 network.Start(name);
             await network.AwaitAsync("n2", "serving", "e1", "e2", "e3", "e4", "e5", "e6");
-            await Task.WhenAll(RetireAsync("e1"), RetireAsync("e2"), RetireAsync("e3"));
+            await RetireAsync("e1", "e2", "e3");
             await RetireAsync("n1");
             network.Start("e7", seed: "n2");
             await network.AwaitAsync("n2", "serving", "e4", "e5", "e6", "e7");
         }
 
-        async Task RetireAsync(string name)
+        async Task RetireAsync(params string[] names)
         {
-            await network["n2"].CommandAsync("nodes", "decommission", name).SucceedsAsync();
-            if (network[name].IsRunning)
-                network[name].Kill();
+            await network["n2"].CommandAsync(["nodes", "decommission", .. names]).SucceedsAsync();
+            foreach (var name in names)
+                network[name].Dispose();
         }
 
         async Task InvalidateAsync()

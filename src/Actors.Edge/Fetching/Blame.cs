@@ -13,6 +13,8 @@ internal static class Blame
 
     public static bool IsOnOrigin(Exception error, OutgoingRequest request, TimeSpan elapsed)
     {
+        if (error is TooManyStreamsException)
+            return false;
         var kind = (error as HttpRequestException)?.HttpRequestError;
         if (kind is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError
             || error.InnerException is TimeoutException || error.GetBaseException() is BudgetSpentException)

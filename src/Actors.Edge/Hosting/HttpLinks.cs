@@ -32,7 +32,6 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
     public HttpLinks(ReplicationExtension replication, LocalSettings settings)
     {
         var handler = Origin.CreateHandler(new HttpCacheOptions(), _ => Encoding.Latin1);
-        handler.MaxConnectionsPerServer = int.MaxValue;     // a question must not wait behind fetches
         // The handler takes a secured stream as it is. Its own TLS could not send a renewed certificate with the intermediate ones.
         if (replication.Settings.Tls?.ToConnectionTls() is { } tls)
             handler.ConnectCallback = (to, cancellation) => new(tls.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation));

@@ -16,7 +16,7 @@ internal sealed record Behavior
     [
         "origin", "second-origin", "fail-over-on", "origin-timeout", "origin-host", "methods", "cache", "min-time", "default-time",
         "max-time", "error-time", "manifest-time", "query", "headers", "cookies", "signed-by", "index-object", "error-pages", "fallback",
-        "response-headers", "origin-headers", "compress", "max-upload", "https-only", "obey-reloads", Presets.Key,
+        "response-headers", "origin-headers", "compress", "compress-personal", "max-upload", "https-only", "obey-reloads", Presets.Key,
     ];
 
     public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect"];
@@ -83,7 +83,7 @@ internal sealed record Behavior
     /// <inheritdoc cref="Distribution.Content"/>
     public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {Cookies?.ToString() ?? "*"} {SignedBy is null}"
         + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}") + (OriginHeaders.IsEmpty ? "" : $" {OriginHeaders}")
-        + (Cache.Compresses == true ? " compress" : "");
+        + (Cache.Compresses == true ? " compress" : "") + (Cache.CompressesPersonal == true ? " compress-personal" : "");
 
     private Dictionary<string, OriginNames> Names => field ??= Servers.ToDictionary(
         origin => origin, origin => new OriginNames(Servers.Where(other => !OriginAddress.IsBucket(other)).Prepend(origin), OriginHost));
@@ -102,6 +102,8 @@ internal sealed record Behavior
         var cache = CacheWith(OptionalTime("default-time", TimeSpan.FromDays(1)));
         if (cache.MaxTime < cache.MinTime)
             throw own.Fault("min-time", "is longer than max-time: lower it, or raise max-time");
+        if (own.Switch("compress-personal", false) && cache.Compresses != true)
+            throw own.Fault("compress-personal", "needs compress = on");
         var (origins, second) = (Servers("origin"), Servers("second-origin"));
         return new Behavior
         {
@@ -144,6 +146,7 @@ internal sealed record Behavior
             AgesFromArrival = !isSingle || Of("manifest-time").IsSet("manifest-time"),
             Query = !isSingle && query?.Only is { } parts ? query with { Only = [.. parts, "_HLS_msn", "_HLS_part", "_HLS_skip"] } : query,
             Compresses = Switch("compress", false),
+            CompressesPersonal = Switch("compress-personal", false),
             AddsVariants = !isSingle || IsSet("headers") || cookies is not (null or { Only: [] }),
         };
 

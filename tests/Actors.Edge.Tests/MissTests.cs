@@ -61,7 +61,8 @@ public sealed class MissTests
     public void A_failure_that_a_viewer_can_cause_does_not_count_against_the_origin(string header, HttpRequestError error, string next)
     {
         using var network = new TestNetwork("second-origin = \"http://second\", cache = off, methods = all");
-        network.Origin = (_, _) => throw new HttpRequestException(error);
+        network.Origin = (asked, response) =>
+            response.StatusCode = asked.Origin == "first" ? throw new HttpRequestException(error) : response.StatusCode;
         for (var i = 0; i < 6; i++)
             network.Send("e1", "POST", "/a", header);
         network.Origin = (_, _) => { };

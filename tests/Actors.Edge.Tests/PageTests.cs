@@ -105,7 +105,7 @@ public sealed class PageTests
     [InlineData("/?a")]
     public void One_invalidation_renews_all_deep_links_at_all_edges(string target)
     {
-        using var network = new TestNetwork("preset = single-page");
+        using var network = new TestNetwork("preset = single-page, default-time = 1 d");
         network.Origin = (asked, response) =>
             response.StatusCode = asked.Target == "/index.html" ? response.StatusCode : HttpStatusCode.NotFound;
         network.Warm("/orders/7");

@@ -38,6 +38,16 @@ public sealed class PresetTests
     }
 
     [Fact]
+    public void All_edges_see_the_deploy_of_a_single_page_application_within_seconds()
+    {
+        using var network = new TestNetwork("preset = single-page, shield = us");
+        Assert.Equal(["old"], network.GetAtOnce(TestNetwork.Edges, "/").Distinct());
+        network.Content = "new";
+        network.Wait(2);
+        Assert.Equal(["new"], network.GetAtOnce(TestNetwork.Edges, "/").Distinct());
+    }
+
+    [Fact]
     public void An_application_beside_videos_keeps_no_manifest()
     {
         using var network = new TestNetwork("preset = video, behaviors = [{ path = \"/api/*\", preset = application }]");

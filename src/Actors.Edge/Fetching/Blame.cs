@@ -11,6 +11,15 @@ internal static class Blame
     private const int SmallUpload = 64 << 10;
     private static readonly TimeSpan QuickUpload = TimeSpan.FromSeconds(1);
 
+    /// <summary>No connection to the origin came about.</summary>
+    public static bool IsUnreached(Exception error) => error is OperationCanceledException { InnerException: TimeoutException }
+        || (error as HttpRequestException)?.HttpRequestError
+            is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
+
+    /// <summary>The origin has got no byte of the request.</summary>
+    /// <remarks>After <c>Expect</c>, the handler repeats a request whose connection closes. The error is then of a later attempt.</remarks>
+    public static bool IsUnsent(Exception error, OutgoingRequest request) => IsUnreached(error) && request.Headers.Expect.Count == 0;
+
     public static bool IsOnOrigin(Exception error, OutgoingRequest request, TimeSpan elapsed)
     {
         var kind = (error as HttpRequestException)?.HttpRequestError;

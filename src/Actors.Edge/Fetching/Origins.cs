@@ -51,35 +51,48 @@ internal sealed class Origins(
         return least;
     }
 
-    /// <summary>A request that changes something, or that has a body, is sent only once.</summary>
+    /// <summary>A request that changes something, or that has a body, goes to another origin only if none of it was sent.</summary>
     public async Task<HttpResponseMessage> SendAsync(OutgoingRequest request, Visit visit, CancellationToken cancellation)
     {
         var behavior = visit.Route.Behavior;
         var mayRepeat = Invalidation.IsSafe(request.Method.Method) && (request.Content is null || request.Content.Headers.ContentLength == 0);
-        List<string> left = [.. mayRepeat ? behavior.Servers : behavior.Origins];
+        List<string> left = [.. mayRepeat ? behavior.Servers : ServersForChanges(behavior)];
+        var sticky = visit.Viewer.StickyOrigin is { } position ? behavior.Servers.ElementAtOrDefault(position) : null;
+        var staysSticky = false;        // one error or late answer must not end the viewer's session
         var hasTimedOut = false;
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            var origin = behavior.Servers is [var only] ? only : Best(left, behavior);
+            var origin = behavior.Servers is [var only] ? only : Best(left, behavior, mayRepeat, sticky);
             left.Remove(origin);
+            staysSticky |= origin == sticky;
             var isLast = !mayRepeat || left.Count == 0;
             try
             {
                 var response = await AskAsync(origin, request, visit, cancellation);
                 if (isLast || !behavior.FailOverOn.Contains((int)response.StatusCode))
+                {
+                    if (behavior.IsSticky && !staysSticky)
+                        visit.NewStickyOrigin = behavior.Servers.ToList().IndexOf(origin);
                     return OriginAnswer.Adapt(response, request.Method, origin, visit);
+                }
+
                 response.Dispose();
             }
-            catch (Exception e) when (!isLast && e is HttpRequestException or IOException or OperationCanceledException)
+            catch (Exception e) when (left.Count > 0 && MayAskNext(e))
             {
-                hasTimedOut |= e is OriginTimeoutException;     // the next origin may answer
+                hasTimedOut |= e is OriginTimeoutException;
+                if (origin == sticky && Blame.IsUnreached(e))
+                    staysSticky = false;
             }
             catch (Exception e) when (hasTimedOut && e.GetBaseException() is not BudgetSpentException)
             {
                 throw new OriginTimeoutException();
             }
         }
+
+        bool MayAskNext(Exception error) =>
+            mayRepeat ? error is HttpRequestException or IOException or OperationCanceledException : Blame.IsUnsent(error, request);
     }
 
     /// <summary>Logs one line in five seconds, however many requests fail.</summary>
@@ -89,13 +102,24 @@ internal sealed class Origins(
             log.LogWarning("{Subject} failed: {Reason}", subject, reason);
     }
 
-    /// <summary>An origin that has failed often comes last, even after the second origins.</summary>
-    private string Best(List<string> left, Behavior behavior)
+    /// <summary>A bucket as second origin would answer 405, which hides that the first one is down.</summary>
+    private static IEnumerable<string> ServersForChanges(Behavior behavior) =>
+        behavior.Origins.Union(behavior.SecondOrigins.Where(origin => !OriginAddress.IsBucket(origin)));
+
+    /// <summary>An origin that has failed often comes last, even after the second origins. A change tries all first origins first.</summary>
+    /// <param name="sticky">Goes before the others of its rank.</param>
+    private string Best(List<string> left, Behavior behavior, bool mayRepeat, string? sticky)
     {
         lock (_gate)
         {
-            var best = left.GroupBy(origin => (_chooser.IsOut(origin, Now), !behavior.Origins.Contains(origin))).MinBy(rank => rank.Key)!;
-            return _chooser.Choose([.. best], Now);
+            var best = left.GroupBy(RankOf).MinBy(rank => rank.Key)!;
+            return _chooser.Choose(sticky is not null && best.Contains(sticky) ? [sticky] : [.. best], Now);
+        }
+
+        (bool, bool) RankOf(string origin)
+        {
+            var (isOut, isSecond) = (_chooser.IsOut(origin, Now), !behavior.Origins.Contains(origin));
+            return mayRepeat ? (isOut, isSecond) : (isSecond, isOut);
         }
     }
 
@@ -161,6 +185,8 @@ internal sealed class Origins(
         var message = request.To(server + visit.Target);
         message.Headers.TryAddWithoutValidation("CDN-Loop", loopMark);
         visit.Viewer.Introduce(message, visit.Route.Behavior.OriginHost);
+        foreach (var (header, method) in visit.MethodOverrides)
+            message.Headers.TryAddWithoutValidation(header, method);
         visit.Route.Behavior.OriginHeaders.Apply(message);
         return message;
     }

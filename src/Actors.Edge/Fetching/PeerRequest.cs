@@ -47,9 +47,12 @@ internal sealed record PeerRequest(Role Role, string Distribution, long Edition,
 
     public override string ToString() => $"{Role} {Distribution} {Edition} {Fence}"
         + (Viewer is null ? "" : $" {Viewer.Scheme} {Viewer.Host} {Viewer.Address?.ToString() ?? "-"}")
-        + (WantsMark ? $" {LegacyAnswers.Mark}" : "");
+        + (WantsMark ? $" {LegacyAnswers.Mark}" : "") + (Viewer?.StickyOrigin is { } position ? $" {position}" : "");
 
     private static Viewer? ViewerOf(string[] words) => words is [("http" or "https") and var scheme, var host, var text, ..]
         ? new Viewer(scheme, host, IPAddress.TryParse(text, out var address) ? address : null)
+        {
+            StickyOrigin = words is [_, _, _, _, var last, ..] && int.TryParse(last, out var position) ? position : null,
+        }
         : null;
 }

@@ -59,6 +59,7 @@ internal sealed class Upstream
             {
                 fetch.IsKeptElsewhere = hop.Role is Role.Owner && !visit.IsForRange && _random.Next(KeepOneIn) > 0;
                 fetch.EndsWith(hop.Edge.Lost);
+                visit.NewStickyOrigin = visit.Route.Behavior.StickyCookie?.TakeFrom(copy);
                 return copy;
             }
         }

@@ -39,6 +39,8 @@ internal sealed class Site
         (Id, Settings, HasPrivatePaths) = (id, settings, settings.Behaviors.Any(behavior => behavior.SignedBy is not null));
         Routes = [.. Settings.Behaviors.Select(behavior => new Route(this, behavior, log.Of(id, behavior.Cache.Path)))];
         _before = Trial;
+        string[] sticky = [.. settings.Behaviors.Select(behavior => behavior.StickyCookie?.Name).OfType<string>().Distinct()];
+        StickyCookies = sticky.Length > 0 ? sticky : null;
     }
 
     public string Id { get; }
@@ -47,6 +49,9 @@ internal sealed class Site
     public Distribution Settings { get; }
     public Route[] Routes { get; }
     public bool HasPrivatePaths { get; }
+
+    /// <summary>Their names, or null. A browser sends them for all paths.</summary>
+    public string[]? StickyCookies { get; }
 
     /// <summary>The copies for all host names, ports and schemes are variants of one key, so an invalidation covers them all.</summary>
     /// <remarks>Null in a single edge.</remarks>
@@ -107,6 +112,7 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
     public CookieFilter CookiesFor(string method) => CookieFilter.For(method, Behavior.Cookies, Behavior.Cache.IsCached) with
     {
         OwnPrefix = KeyPrefix is not null || Site.HasPrivatePaths ? Signature.CookiePrefix : null,
+        Hidden = Site.StickyCookies,
     };
 
     public void WriteHeaders(int status, ReadOnlySpan<byte> lines, IBufferWriter<byte> output) =>

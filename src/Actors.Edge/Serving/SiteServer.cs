@@ -28,23 +28,29 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
     public Task ServeAsync(HttpContext context, RequestDelegate? otherHosts = null)
     {
         var request = context.Request;
+        var overrides = MethodOverride.Of(request);     // unwrapping removes these headers
         var isByProxy = settings.TrustedProxies.Unwrap(request);
         if (request.Path.Value == HealthPath)
             return (edge.IsReady ? new OwnAnswer(200, "ok") : new OwnAnswer(503, "This edge has no settings yet.")).WriteAsync(context);
         if (request.Headers.TryGetValue("CDN-Loop", out var marks) && HeaderList.Split(marks).Contains(edge.LoopMark))
             return new OwnAnswer(508, "The origin of this distribution leads back to the edges.").WriteAsync(context);
         if ((request.Path.HasValue || request.PathBase.HasValue) && edge.Arrive(request, isByProxy) is { } arrival)
-            return ServeAsync(context, arrival, new ViewerGate(edge, request, arrival, _time));
+            return ServeAsync(context, new ViewerGate(edge, request, arrival, overrides, _time));
         return otherHosts?.Invoke(context)
             ?? new OwnAnswer(421, "No distribution has the host name that the request asks for.").WriteAsync(context);
     }
 
     public async Task AnswerAsync(HttpContext context, Visit visit)
     {
+        if (visit.Route.Behavior.IsSticky)
+            SetStickyCookie(context.Response, visit);
+
+        // The cache would take the CONNECT of a WebSocket for a change, and drop its copy.
+        var isCached = visit.Route.Behavior.Cache.IsCached && !HttpMethods.IsConnect(context.Request.Method);
         Interlocked.Increment(ref _load);
         try
         {
-            await (visit.Route.Behavior.Cache.IsCached ? _cache.InvokeAsync(context, visit) : visit.PassAsync(context));
+            await (isCached ? _cache.InvokeAsync(context, visit) : visit.PassAsync(context));
         }
         finally
         {
@@ -52,11 +58,20 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
         }
     }
 
+    /// <summary>A file with a lifetime sets no cookie. It may arrive after a session has begun, and other caches may keep it.</summary>
+    private void SetStickyCookie(HttpResponse response, Visit visit) => response.OnStarting(() =>
+    {
+        var now = _time.GetUtcNow();
+        if (visit.NewStickyOrigin is { } position && !Freshness.Of(response.StatusCode, response.Headers, now, now).OriginAllowsReuse)
+            visit.Route.Behavior.StickyCookie!.Set(response, position, visit.Viewer.Scheme == Uri.UriSchemeHttps);
+        return Task.CompletedTask;
+    });
+
     /// <summary>This edge or another one has answered without a request of its own to the origin.</summary>
     private static bool IsHit(HttpResponse response) => response.Headers["Cache-Status"].ToString() is var status
         && (status.Contains("actors; hit", StringComparison.Ordinal) || status.Contains("; collapsed", StringComparison.Ordinal));
 
-    private async Task ServeAsync(HttpContext context, Arrival arrival, ViewerGate gate)
+    private async Task ServeAsync(HttpContext context, ViewerGate gate)
     {
         // The first callback runs last, after the cache has added its status.
         var response = context.Response;
@@ -69,6 +84,6 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
         await (refusal?.WriteAsync(context) ?? _recorder.OfClients(_ => PageAnswers.SendAsync(context, gate, SendAsync))(context));
         route.Log.Answered(IsHit(response), isError: response.StatusCode >= 500);
 
-        Task SendAsync() => AnswerAsync(context, edge.Visit(context.Request, arrival, gate.Route, gate.Target));
+        Task SendAsync() => AnswerAsync(context, gate.Visit());
     }
 }

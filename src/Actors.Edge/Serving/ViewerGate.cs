@@ -2,6 +2,7 @@ using System.IO.Enumeration;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
+using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -19,14 +20,17 @@ internal sealed class ViewerGate
     private readonly Arrival _arrival;
     private readonly TimeProvider _time;
     private readonly Signature? _signature;
+    private readonly MethodOverride[] _overrides;
+    private readonly string[] _cookies;     // as the viewer has sent them; empty unless a rule reads them
     private (Route Route, string Target) _admitted;
 
-    public ViewerGate(IEdge edge, HttpRequest request, Arrival arrival, TimeProvider time)
+    public ViewerGate(IEdge edge, HttpRequest request, Arrival arrival, MethodOverride[] overrides, TimeProvider time)
     {
-        (_edge, _request, _arrival, _time) = (edge, request, arrival, time);
+        (_edge, _request, _arrival, _overrides, _time) = (edge, request, arrival, overrides, time);
         (AskedPath, AskedQuery) = (UrlText.Path(request), UrlText.Query(request));
         (Route, Target) = (arrival.Site.RouteOf(AskedPath), AskedPath);
         _signature = arrival.Site.HasPrivatePaths ? new Signature(request) : null;
+        _cookies = arrival.Site.StickyCookies is null ? [] : [.. CookieFilter.CookiesOf(request)];
     }
 
     public string AskedPath { get; }
@@ -42,9 +46,13 @@ internal sealed class ViewerGate
     public bool IsRead => _request.Method is "GET" or "HEAD" && _request.Headers.SecWebSocketKey.Count == 0
         && _request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody != true;
 
-    /// <summary>A WebSocket over HTTP/2 comes as <c>CONNECT</c>, and reaches the origin as <c>GET</c>.</summary>
-    private bool IsGetOrHeadAtOrigin =>
-        HttpMethods.IsGet(_request.Method) || HttpMethods.IsHead(_request.Method) || HttpMethods.IsConnect(_request.Method);
+    /// <summary>A WebSocket over HTTP/2 comes as <c>CONNECT</c> (RFC 8441), and reaches the origin as <c>GET</c>.</summary>
+    private string MethodAtOrigin => HttpMethods.IsConnect(_request.Method) && IsWebSocket ? HttpMethods.Get : _request.Method;
+
+    private bool IsWebSocket =>
+        "websocket".Equals(_request.HttpContext.Features.Get<IHttpExtendedConnectFeature>()?.Protocol, StringComparison.OrdinalIgnoreCase);
+
+    private bool IsGetOrHeadAtOrigin => HttpMethods.IsGet(MethodAtOrigin) || HttpMethods.IsHead(MethodAtOrigin);
 
     public static string ServerOf(HttpRequest request) => $"{request.Scheme}://{request.Host.ToUriComponent()}";
 
@@ -62,7 +70,7 @@ internal sealed class ViewerGate
             return ToHttps();
         if (IsOwnPreflight(behavior))
             return new(200, "This path allows requests from other sites.");
-        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckMethodAndSize(behavior);
+        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckMethod(behavior) ?? CheckSize(behavior);
         if (index is not null)
             refusal ??= CheckPath(route, AskedPath + index)
                 ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null));
@@ -80,6 +88,17 @@ internal sealed class ViewerGate
         Enter(route, AskedPath + index + UrlText.Query(_request));
         _admitted = (Route, Target);
         return null;
+    }
+
+    /// <summary>For the object that was admitted last.</summary>
+    public Visit Visit()
+    {
+        var arrival = Route.Behavior.StickyCookie?.PositionIn(_cookies) is { } position
+            ? _arrival with { Viewer = _arrival.Viewer with { StickyOrigin = position } }
+            : _arrival;
+        var visit = _edge.Visit(_request, arrival, Route, Target);
+        visit.MethodOverrides = _overrides;
+        return visit;
     }
 
     /// <summary>Goes back to the object that <see cref="Admit"/> has let pass.</summary>
@@ -155,10 +174,20 @@ internal sealed class ViewerGate
         return null;
     }
 
-    private OwnAnswer? CheckMethodAndSize(Behavior behavior)
+    private OwnAnswer? CheckMethod(Behavior behavior)
     {
-        if (behavior.Methods is { } methods && !methods.Contains(_request.Method))
-            return new(405, $"This path allows {string.Join(", ", methods)}.", ("Allow", string.Join(", ", methods)));
+        var isAllowed = behavior.Allows(MethodAtOrigin);
+        foreach (var named in _overrides)
+            isAllowed &= named.IsOneMethod && behavior.Allows(named.Method.ToUpperInvariant());
+        if (isAllowed)
+            return null;
+        var allowed = string.Join(", ", behavior.Methods ?? Behavior.UsualMethods);
+        var text = behavior.Methods is null ? "This path does not allow the method of the request." : $"This path allows {allowed}.";
+        return new(405, text, ("Allow", allowed));
+    }
+
+    private OwnAnswer? CheckSize(Behavior behavior)
+    {
         var size = _request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>();
         var limit = behavior.MaxUpload ?? size?.MaxRequestBodySize;
         if (size is { IsReadOnly: false })

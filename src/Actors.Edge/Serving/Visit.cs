@@ -16,6 +16,11 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
     /// <summary>The path and query, as they are in the key.</summary>
     public string Target { get; } = target;
 
+    public MethodOverride[] MethodOverrides { get; set; } = [];
+
+    /// <summary>The value for the viewer's <see cref="Settings.StickyCookie"/>. Null while it needs no new one.</summary>
+    public int? NewStickyOrigin { get; set; }
+
     public override string Server => Route.Behavior.Origins[0];
 
     public override Task<HttpResponseMessage> SendAsync(OutgoingRequest request, CancellationToken cancellation) =>

@@ -4,6 +4,7 @@ using Actors.Hosting.Configuration;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Settings;
 
@@ -17,13 +18,15 @@ internal sealed record Behavior
         "origin", "second-origin", "fail-over-on", "origin-timeout", "origin-host", "methods", "cache", "min-time", "default-time",
         "max-time", "error-time", "manifest-time", "query", "headers", "cookies", "signed-by", "index-object", "error-pages", "fallback",
         "response-headers", "origin-headers", "compress", "max-upload", "https-only", "obey-reloads", Presets.Key,
+        StickyCookie.Key,
     ];
 
     public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect"];
 
+    public static readonly string[] UsualMethods = ["GET", "HEAD", "OPTIONS", "PUT", "POST", "PATCH", "DELETE"];
+
     private const long MinBudget = 10_000_000;
 
-    private static readonly string[] AllMethods = ["GET", "HEAD", "OPTIONS", "PUT", "POST", "PATCH", "DELETE"];
     private static readonly string[] FailOverStatuses = ["400", "403", "404", "416", "429", "500", "502", "503", "504"];
 
     /// <summary>The pattern, the times and the query parts.</summary>
@@ -53,8 +56,16 @@ internal sealed record Behavior
 
     public required IReadOnlyList<KeyValuePair<string, long>> Budgets { get; init; }
 
-    /// <summary>Null for any method.</summary>
+    /// <summary>Null for <c>all</c>.</summary>
     public required IReadOnlyList<string>? Methods { get; init; }
+
+    /// <summary>In a network, <c>all</c> leaves out <c>TRACE</c>, whose answer shows the <c>origin-headers</c>.</summary>
+    public required bool AllowsTrace { get; init; }
+
+    public required StickyCookie? StickyCookie { get; init; }
+
+    /// <summary>With one server, there is no choice to remember.</summary>
+    public bool IsSticky => StickyCookie is not null && Servers.Count > 1;
 
     /// <summary>The request headers that belong to the key.</summary>
     public required IReadOnlyList<string> Headers { get; init; }
@@ -92,6 +103,10 @@ internal sealed record Behavior
 
     public OriginNames NamesOf(string origin) => Names[origin];
 
+    /// <summary>No setting allows a tunnel.</summary>
+    public bool Allows(string method) =>
+        Methods?.Contains(method) ?? (!HttpMethods.IsConnect(method) && (AllowsTrace || !HttpMethods.IsTrace(method)));
+
     /// <param name="own">The block of the pattern.</param>
     /// <param name="usual">The block of the distribution, for the settings that <paramref name="own"/> lacks.</param>
     /// <param name="network">Null for a single edge. Its defaults are those of RFC 9111, and a network has those of CloudFront.</param>
@@ -118,8 +133,10 @@ internal sealed record Behavior
                 : Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
             Shield = IsSet("shield") ? Of("shield").Word("shield", [.. network!.Edges.Select(edge => edge.Region).Distinct()]) : null,
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
-            Methods = isSingle && Some("methods") is null ? null
-                : Among("methods", AllMethods, AllMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]
+            AllowsTrace = isSingle,
+            StickyCookie = StickyCookie.Read(Of(StickyCookie.Key)),
+            Methods = (isSingle || Of("methods").Has("methods")) && Some("methods") is null ? null
+                : Among("methods", UsualMethods, UsualMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]
                 : throw Of("methods").Fault("methods", "lacks GET: write such as [GET, HEAD, POST], or all"),
             Headers = [.. Words("headers").Select(name => Distribution.IsName(name) ? name : throw Of("headers").Fault("headers", $"has '{name}', which is not the name of a header"))],
             Cookies = cookies,

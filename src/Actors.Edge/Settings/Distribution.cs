@@ -49,6 +49,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
             misleading.AddRange(Spellings.Misleading(special, path));
         }
 
+        StickyCookie.RequireOneListEach([.. behaviors, usual], name);
         string[] hosts = [.. block.Words("hosts").Select(host => HostNames.Read(block, host, network.Domain)).Distinct()];
         if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
             throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");

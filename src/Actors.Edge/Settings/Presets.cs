@@ -25,7 +25,7 @@ internal static class Presets
             default-time = 0 s, manifest-time = none, error-time = 0 s, compress = on, index-object = none, fallback = none
             """,
         ["static"] = Files,
-        ["single-page"] = Files + "fallback = \"/index.html\", response-headers.default.Cache-Control = no-cache",
+        ["single-page"] = Files + "default-time = 2 s, fallback = \"/index.html\", response-headers.default.Cache-Control = no-cache",
         ["video"] = Files + "default-time = 1 h, manifest-time = 1 s, error-time = 1 s, compress = off, index-object = none",
     };
 

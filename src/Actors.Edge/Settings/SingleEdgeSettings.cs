@@ -81,6 +81,7 @@ internal sealed record SingleEdgeSettings(
         }
 
         behaviors.Add(Behavior.Read("*", block, block, network: null));
+        StickyCookie.RequireOneListEach(behaviors, block.Path);
         return new Distribution([.. block.Words("hosts").Select(host => host.TrimEnd('.'))], Asks: false, Certificate: null, behaviors)
         {
             Misleading = [.. misleading, .. behaviors.Select(Spellings.OfHostHeader).OfType<string>().Distinct()],

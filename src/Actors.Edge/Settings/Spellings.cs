@@ -62,7 +62,7 @@ internal static partial class Spellings
     private static string AsName(string key, string word, string advice) =>
         $"{key} has '{word.ReplaceLineEndings(" ")}', which is read as one exact name: list whole names such as [a, b], or {advice}";
 
-    private static bool IsSwitch(string word) =>
+    public static bool IsSwitch(string word) =>
         word.ToLowerInvariant() is "all" or "any" or "on" or "true" or "yes" or "none" or "null" or "off" or "false" or "no";
 
     [GeneratedRegex(@"[*?,;&=|\s]|^!")]

@@ -14,7 +14,10 @@ internal readonly record struct CookieFilter(NameFilter? Named, bool DropsAnalyt
     /// <summary>Null unless the cache has cookies of its own. The origin may set these, although it never gets them.</summary>
     public string? OwnPrefix { get; init; }
 
-    private bool PassesAll => Named is null && !DropsAnalytics && OwnPrefix is null;
+    /// <summary>The names of cookies that the origin neither gets nor sets. Null for none.</summary>
+    public string[]? Hidden { get; init; }
+
+    private bool PassesAll => Named is null && !DropsAnalytics && OwnPrefix is null && Hidden is null;
 
     /// <summary>Analytics cookies disturb only the requests that a cache can answer.</summary>
     public static CookieFilter For(string method, NameFilter? named, bool dropsAnalytics) =>
@@ -29,6 +32,8 @@ internal readonly record struct CookieFilter(NameFilter? Named, bool DropsAnalyt
     public bool Passes(string? cookie)
     {
         var name = (cookie ?? "").Split('=', 2)[0].Trim();
+        if (Hidden?.Contains(name) == true)
+            return false;
         return Named?.Passes(name) != false && !IsOwn(name) && (Named?.Only is not null || !(DropsAnalytics && IsAnalytics(name)));
     }
 

@@ -14,6 +14,9 @@ internal sealed record Viewer(string Scheme, string Host, IPAddress? Address)
     /// <summary>The host without the port.</summary>
     public string Name => new HostString(Host).Host;
 
+    /// <summary>The position of the server to which the viewer sticks, among those of an edge's behavior.</summary>
+    public int? StickyOrigin { get; init; }
+
     public static Viewer Of(HttpRequest request, HostString host) =>
         new(request.Scheme, CacheKey.HostOf(request.Scheme, host), request.HttpContext.Connection.RemoteIpAddress);
 

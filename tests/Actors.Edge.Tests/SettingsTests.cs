@@ -29,6 +29,21 @@ public sealed class SettingsTests
     [InlineData("behaviors = [{ path = images }]", "distribution.behaviors[0].path = images is not a pattern")]
     [InlineData("behaviors = [{ path = \"/a/*\" }, { path = \"/a/b\" }]", "is never used, because /a/* stands before it")]
     [InlineData("behaviors = [{ path = \"/%7Ealice/*\" }]", "without needless escapes")]
+    [InlineData("sticky-cookie = on", "distribution.sticky-cookie = on is not the name of a cookie")]
+    [InlineData("sticky-cookie = at, second-origin = \"http://b\", behaviors = [{ path = \"/a\", origin = \"http://c\" }]", "another name")]
+    [InlineData("bypass-cookies = on", "distribution.bypass-cookies = on is not the name of a cookie")]
+    [InlineData("allow-addresses = off", "distribution.allow-addresses has 'off', which is not a network")]
+    [InlineData("rate-limit = 0 per second", "distribution.rate-limit = 0 per second is not a rate")]
+    [InlineData("redirects = [{ path = \"/a/*\", to = \"/a/b/*\" }]", "distribution.redirects lead from /a/* to redirects without end")]
+    [InlineData("hosts = [a.test, b.test], redirects = [{ to = \"https://b.test/*\" }]", "without end")]
+    [InlineData("redirects = [{ host = a.test, to = \"https://b.test/*\" }]", "has the host a.test, which is not served")]
+    [InlineData("redirects = [{ to = \"https://b.test*\" }]", "distribution.redirects[0].to = https://b.test* is not possible")]
+    [InlineData("redirects = [{ path = \"/a?b\", to = \"/b\" }]", "at most one star and no query")]
+    [InlineData("redirects = [{ path = \"/a\", to = \"/b\", status = 200 }]", "distribution.redirects[0].status = 200 is not known")]
+    [InlineData("rewrites = [{ to = \"/b\" }, { path = \"/a\", to = \"/c\" }]", "is never used, because /* stands before it")]
+    [InlineData("rewrites = [{ path = \"/a\", to = \"/b/*\" }]", "has a star, so path needs one too")]
+    [InlineData("rewrites = [{ to = \"/../*\" }]", "distribution.rewrites[0].to = /../* is not possible")]
+    [InlineData("preset = static, rewrites = [{ path = \"/a/\", to = \"/b/\" }]", "write /a/index.html")]
     [InlineData("include \"other.conf\"", "include is not possible here")]
     [InlineData("shield = ${HOME}", "HOME")]
     public void A_wrong_setting_of_a_distribution_gets_one_line_that_names_it(string setting, string error) => AssertRefused(error, () => Read(setting));
@@ -71,7 +86,7 @@ public sealed class SettingsTests
 
     [Fact]
     public void Any_value_of_any_setting_is_read_or_refused() => Gen.Select(
-        AnyOf([.. Behavior.Keys, "hosts", "behaviors", "certificate", "when-cut-off"]),
+        AnyOf([.. Behavior.Keys, "hosts", "behaviors", "certificate", "when-cut-off", "redirects", "rewrites"]),
         AnyOf("[]", "{}", "[[]]", "[{}]", "[null]", "{a=1}", "\"\"", "\",\"", "null", "0", "1e99 d", "9999999 d", "all", "none", "per day", "[a, [b]]", "\"http://\u00e4\u202e\""))
         .Sample((key, value) => Record.Exception(() => Read($"{key} = {value}")) is null or ConfigurationException, iter: 3_000);
 

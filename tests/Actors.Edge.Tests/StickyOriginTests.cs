@@ -20,7 +20,8 @@ public sealed class StickyOriginTests
             var cookie = Send(network, "e1", "GET", $"/{viewer}", "id=7")!;
             foreach (var edge in TestNetwork.Edges)
                 Assert.All(["GET", "POST"], method => Assert.Null(Send(network, edge, method, $"/{viewer}", $"{cookie}; id=7")));
-            Assert.Equal(Enumerable.Repeat($"o{cookie[^1]} id=7", 11), network.Asked.Select(each => $"{each.Origin} {each.Header("Cookie")}"));
+            Assert.Equal(Enumerable.Repeat($"o{cookie[^1]} id=7", 11),
+                network.Asked.Select(each => $"{each.Origin} {each.Header("Cookie")}"));
         }
     }
 
@@ -30,8 +31,8 @@ public sealed class StickyOriginTests
     public void A_viewer_moves_when_its_origin_is_dead(string method)
     {
         using var network = new TestNetwork(Three);
-        network.Origin = (asked, response) =>
-            response.StatusCode = asked.Origin == "o1" ? throw new HttpRequestException(HttpRequestError.ConnectionError) : HttpStatusCode.OK;
+        network.Origin = (asked, response) => response.StatusCode =
+            asked.Origin == "o1" ? throw new HttpRequestException(HttpRequestError.ConnectionError) : HttpStatusCode.OK;
         foreach (var edge in TestNetwork.Edges.Concat(TestNetwork.Edges))
         {
             var cookie = Send(network, edge, method, "/a", "at=1");

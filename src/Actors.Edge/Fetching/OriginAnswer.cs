@@ -14,6 +14,12 @@ internal static class OriginAnswer
         visit.Route.CookiesFor(method.Method).Apply(response);
         if (!OriginAddress.IsBucket(origin))
             behavior.NamesOf(origin).Replace(response, visit.Viewer);
+        if (visit.Rewrite is { } rule && response.Headers.NonValidated.TryGetValues("Location", out var location))
+        {
+            response.Headers.Remove("Location");
+            response.Headers.TryAddWithoutValidation("Location", rule.ForViewer(location.ToString(), visit.Viewer.Site));
+        }
+
         foreach (var name in behavior.Vary)
             response.Headers.TryAddWithoutValidation("Vary", name);
         return response;

@@ -106,7 +106,7 @@ internal sealed class Origins(
     private static IEnumerable<string> ServersForChanges(Behavior behavior) =>
         behavior.Origins.Union(behavior.SecondOrigins.Where(origin => !OriginAddress.IsBucket(origin)));
 
-    /// <summary>An origin that has failed often comes last, even after the second origins. A change tries all first origins first.</summary>
+    /// <summary>An origin that has failed often comes last. For a change, it still comes before the second origins.</summary>
     /// <param name="sticky">Goes before the others of its rank.</param>
     private string Best(List<string> left, Behavior behavior, bool mayRepeat, string? sticky)
     {
@@ -127,7 +127,7 @@ internal sealed class Origins(
     {
         var (behavior, began, isBucket) = (visit.Route.Behavior, Now, OriginAddress.IsBucket(origin));
         var chooser = behavior.Servers.Count > 1 ? _chooser : null;
-        if (isBucket && Buckets.Refusal(request.Method, visit.Key.Path) is { } refusal)
+        if (isBucket && Buckets.Refusal(request.Method, visit.OriginPath) is { } refusal)
         {
             Cancelled();
             return refusal;
@@ -139,7 +139,7 @@ internal sealed class Origins(
         try
         {
             var message = isBucket
-                ? await _buckets.SignAsync(request, origin, visit.Key.Path.ToString(), limit.Token)
+                ? await _buckets.SignAsync(request, origin, visit.OriginPath, limit.Token)
                 : For(origin, request, visit);
             var response = await send(message, origin, limit.Token);
             if ((int)response.StatusCode is >= 502 and <= 504)
@@ -182,7 +182,7 @@ internal sealed class Origins(
 
     private HttpRequestMessage For(string server, OutgoingRequest request, Visit visit)
     {
-        var message = request.To(server + visit.Target);
+        var message = request.To(server + visit.OriginTarget);
         message.Headers.TryAddWithoutValidation("CDN-Loop", loopMark);
         visit.Viewer.Introduce(message, visit.Route.Behavior.OriginHost);
         foreach (var (header, method) in visit.MethodOverrides)

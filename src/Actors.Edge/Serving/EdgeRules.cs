@@ -13,8 +13,8 @@ internal sealed class EdgeRules(Follower follower) : IEdgeRules
     public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps)
     {
         var sites = follower.Sites;
-        return sites.AtHost(host.IndexOf(':') is >= 0 and var port ? host[..port] : host)?.HitRouteOf(target, isHttps) is { } route
-            && (!route.Site.Settings.Asks || (follower.HasLease && follower.Sites == sites))
+        return sites.AtHost(host.IndexOf(':') is >= 0 and var port ? host[..port] : host)?.HitRouteOf(host, target, isHttps)
+            is { } route && (!route.Site.Settings.Asks || (follower.HasLease && follower.Sites == sites))
             ? route
             : null;
     }

@@ -29,6 +29,9 @@ internal sealed class RequestLog
 {
     private readonly ConcurrentDictionary<(string Distribution, string Path), PathLog> _paths = [];
 
+    /// <summary>The counts for each viewer. They too outlast a change of the settings.</summary>
+    public RateLimiters Limiters { get; } = new();
+
     public PathSummary[] Summaries => [.. _paths.Select(path => path.Value.Summary).Where(summary => summary.Requests + summary.Unchanged + summary.Changed > 0)];
 
     public PathLog Of(string distribution, string path) => _paths.GetOrAdd((distribution, path), key => new PathLog(key.Distribution, key.Path));

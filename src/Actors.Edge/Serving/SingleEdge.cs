@@ -1,9 +1,10 @@
-using System.IO.Enumeration;
+using Actors.Edge.Control;
 using Actors.Edge.Fetching;
 using Actors.Edge.Hosting;
 using Actors.Edge.Settings;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -46,7 +47,7 @@ internal sealed class SingleEdge : IEdge, IEdgeRules, IDisposable
         var host = request.Host;
         if (host.Host is [_, .., '.'] name)
             host = new HostString(host.Value!.Remove(name.Length - 1, 1));
-        return Serves(host.Host)
+        return SingleEdgeSettings.Serves(_site.Settings, host.Host)
             ? new Arrival(_site, Viewer.Of(request, host), (id, group) => _settings.Keys.GetValueOrDefault((id, group)))
             : null;
     }
@@ -60,10 +61,15 @@ internal sealed class SingleEdge : IEdge, IEdgeRules, IDisposable
         ? key.Url.Insert(key.Url.Split('?')[0].Length, index)
         : null;
 
-    public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps) => _site.HitRouteOf(target, isHttps);
+    public IEnumerable<PurgeTarget> SourcesOf(PurgeTarget target)
+    {
+        if (target.Kind is not (PurgeKind.Url or PurgeKind.Prefix) || target.Text.Split('/', 4) is not [var scheme, _, var host, var rest])
+            return [];
+        return _site.Settings.Rewrites.SourcesOf(target.Kind is PurgeKind.Prefix ? $"/{rest}*" : $"/{rest}")
+            .SelectMany(source => InvalidationTarget.Purges($"{scheme}//{host}", source));
+    }
+
+    public IHitRoute? RouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps) => _site.HitRouteOf(host, target, isHttps);
 
     public void Dispose() => _links.Dispose();
-
-    private bool Serves(string host) =>
-        _site.Settings.Hosts.Count == 0 || _site.Settings.Hosts.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, host));
 }

@@ -1,11 +1,15 @@
 using System.Buffers;
+using System.IO.Enumeration;
+using System.Net;
 using System.Net.Security;
+using System.Text.RegularExpressions;
 using Actors.Edge.Control;
 using Actors.Edge.Peers;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
+using Actors.HttpCache.Hits;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
@@ -13,13 +17,14 @@ using Microsoft.AspNetCore.Http;
 namespace Actors.Edge.Serving;
 
 /// <summary>One revision of a distribution, as an edge has loaded it.</summary>
-internal sealed class Site
+internal sealed partial class Site
 {
     public const string KeyScheme = "http://";
 
     public static readonly PurgeTarget Everything = new(PurgeKind.Prefix, KeyScheme);
 
     private readonly Trial _before;
+    private readonly bool _hasPathRules;
 
     public Site(string id, Edition edition, NetworkSettings network, RequestLog log)
         : this(Distribution.Read(edition.Json, network), id, log)
@@ -41,6 +46,10 @@ internal sealed class Site
         _before = Trial;
         string[] sticky = [.. settings.Behaviors.Select(behavior => behavior.StickyCookie?.Name).OfType<string>().Distinct()];
         StickyCookies = sticky.Length > 0 ? sticky : null;
+        ReadsCookies = sticky.Length > 0 || settings.Behaviors.Any(behavior => behavior.BypassCookies is not null);
+        Limiters = log.Limiters;
+        LimitsViewers = settings.Behaviors.Any(behavior => behavior.Limits is not null);
+        _hasPathRules = LimitsSomePaths || !settings.Redirects.IsEmpty || !settings.Rewrites.IsEmpty;
     }
 
     public string Id { get; }
@@ -52,6 +61,13 @@ internal sealed class Site
 
     /// <summary>Their names, or null. A browser sends them for all paths.</summary>
     public string[]? StickyCookies { get; }
+
+    public bool ReadsCookies { get; }
+    public RateLimiters Limiters { get; }
+    public bool LimitsViewers { get; }
+
+    /// <summary>The spelling of a path could decide on its <see cref="ViewerLimits"/>.</summary>
+    public bool LimitsSomePaths => LimitsViewers && Routes.Length > 1;
 
     /// <summary>The copies for all host names, ports and schemes are variants of one key, so an invalidation covers them all.</summary>
     /// <remarks>Null in a single edge.</remarks>
@@ -68,9 +84,10 @@ internal sealed class Site
         Behavior.IsManifest(path) ? RouteOf(path).Behavior.ManifestCache : RouteOf(path).Behavior.Cache;
 
     /// <inheritdoc cref="IEdgeRules.RouteOf"/>
-    public Route? HitRouteOf(ReadOnlySpan<char> target, bool isHttps) =>
+    public Route? HitRouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps) =>
         RouteOf(target) is { Behavior: { SignedBy: null, Redirects: false, Cache.IsCached: true } behavior } route
         && (isHttps || !behavior.IsHttpsOnly) && (behavior.Pages.Index is null || !PathOf(target).EndsWith('/'))
+        && (!_hasPathRules || IsJudgedOnlyBy(route, host, PathOf(target)))
             ? route
             : null;
 
@@ -87,8 +104,49 @@ internal sealed class Site
         return Routes[^1];
     }
 
+    /// <summary>Reads the path as a tolerant origin does: decoded, in any case, without parameters and empty segments.</summary>
+    public Route LooseRouteOf(string path)
+    {
+        var decoded = Uri.UnescapeDataString(Uri.UnescapeDataString(path)).Replace('\\', '/');
+        var plain = EmptySegments().Replace(Parameters().Replace(decoded, ""), "/");
+        return Routes.First(route => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), plain));
+    }
+
+    /// <summary>What the origin may send after a rewrite: the new path, and its index object. Empty without a rewrite.</summary>
+    /// <param name="host">In lower case, without a port.</param>
+    public (Route Route, string Path)[] RewrittenObjectsOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target)
+    {
+        if (Settings.Rewrites.Find(host, PathOf(target))?.Apply(PathOf(target)) is not { } path)
+            return [];
+        var route = RouteOf(path);
+        return path.EndsWith('/') && route.Behavior.Pages.Index is { } index
+            ? [(route, path), (RouteOf(path + index), path + index)]
+            : [(route, path)];
+    }
+
     private static ReadOnlySpan<char> PathOf(ReadOnlySpan<char> target) =>
         target.IndexOf('?') is >= 0 and var query ? target[..query] : target;
+
+    [GeneratedRegex(";[^/]*")]
+    private static partial Regex Parameters();
+
+    [GeneratedRegex(@"/(\.?/)+")]
+    private static partial Regex EmptySegments();
+
+    /// <summary>No redirect fits, and the rules of no other route count for the path.</summary>
+    private bool IsJudgedOnlyBy(Route route, ReadOnlySpan<char> host, ReadOnlySpan<char> path)
+    {
+        var name = (host.IndexOf(':') is >= 0 and var port ? host[..port] : host).TrimEnd('.');
+        if (Settings.Redirects.Find(name, path) is not null || (LimitsSomePaths && !ReferenceEquals(LooseRouteOf(path.ToString()), route)))
+            return false;
+        foreach (var (target, rewritten) in RewrittenObjectsOf(name, path))
+        {
+            if (route.IsBoundBy(target) || (LimitsSomePaths && route.IsBoundBy(LooseRouteOf(rewritten))))
+                return false;
+        }
+
+        return true;
+    }
 }
 
 /// <summary>The paths of a site that have the same behavior.</summary>
@@ -100,6 +158,16 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
     public string? KeyPrefix => Site.KeyPrefix;
 
     public bool Replaces(int status) => status >= 400 && Behavior.Pages.MayReplace(status);
+
+    /// <summary>The rules of another route count too after a rewrite to its paths. At another server, they are other paths.</summary>
+    public bool IsBoundBy(Route other) => !ReferenceEquals(other, this) && other.Behavior.SharesServerWith(Behavior);
+
+    public bool Admits(in PlainRequest request, IPAddress? client)
+    {
+        if (Behavior.BypassCookies is not null && Behavior.IsBypassedBy(CookieFilter.CookiesOf(request.Headers())))
+            return false;
+        return Behavior.Limits is null || new ViewerCheck(client).Check(this) is null;
+    }
 
     /// <summary>Changes the headers of a response for a viewer.</summary>
     public void Finish(int status, IHeaderDictionary response)

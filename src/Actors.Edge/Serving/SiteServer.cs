@@ -44,19 +44,24 @@ internal sealed class SiteServer(IEdge edge, LocalSettings settings, IServicePro
     {
         if (visit.Route.Behavior.IsSticky)
             SetStickyCookie(context.Response, visit);
-
-        // The cache would take the CONNECT of a WebSocket for a change, and drop its copy.
-        var isCached = visit.Route.Behavior.Cache.IsCached && !HttpMethods.IsConnect(context.Request.Method);
+        if (visit.Bypasses)
+            ReportBypass(context.Response);
         Interlocked.Increment(ref _load);
         try
         {
-            await (isCached ? _cache.InvokeAsync(context, visit) : visit.PassAsync(context));
+            await (visit.Route.Behavior.Cache.IsCached && !visit.Bypasses ? _cache.InvokeAsync(context, visit) : visit.PassAsync(context));
         }
         finally
         {
             Interlocked.Decrement(ref _load);
         }
     }
+
+    private static void ReportBypass(HttpResponse response) => response.OnStarting(() =>
+    {
+        response.Headers.Append("Cache-Status", new CacheStatus("bypass").ToString());
+        return Task.CompletedTask;
+    });
 
     /// <summary>A file with a lifetime sets no cookie. It may arrive after a session has begun, and other caches may keep it.</summary>
     private void SetStickyCookie(HttpResponse response, Visit visit) => response.OnStarting(() =>

@@ -22,7 +22,9 @@ internal sealed class ViewerGate
     private readonly Signature? _signature;
     private readonly MethodOverride[] _overrides;
     private readonly string[] _cookies;     // as the viewer has sent them; empty unless a rule reads them
+    private readonly ViewerCheck? _limits;
     private (Route Route, string Target) _admitted;
+    private bool _usesSignature;
 
     public ViewerGate(IEdge edge, HttpRequest request, Arrival arrival, MethodOverride[] overrides, TimeProvider time)
     {
@@ -30,7 +32,8 @@ internal sealed class ViewerGate
         (AskedPath, AskedQuery) = (UrlText.Path(request), UrlText.Query(request));
         (Route, Target) = (arrival.Site.RouteOf(AskedPath), AskedPath);
         _signature = arrival.Site.HasPrivatePaths ? new Signature(request) : null;
-        _cookies = arrival.Site.StickyCookies is null ? [] : [.. CookieFilter.CookiesOf(request)];
+        _cookies = arrival.Site.ReadsCookies ? [.. CookieFilter.CookiesOf(request)] : [];
+        _limits = arrival.Site.LimitsViewers ? new ViewerCheck(arrival.Viewer.Address) : null;
     }
 
     public string AskedPath { get; }
@@ -64,20 +67,24 @@ internal sealed class ViewerGate
     public OwnAnswer? Admit()
     {
         var (asked, behavior) = (Route, Route.Behavior);
+        if ((CheckViewer(asked, AskedPath) ?? Redirect()) is { } answer)
+            return answer;
         var index = AskedPath.EndsWith('/') ? behavior.Pages.Index : null;
         var route = index is null ? asked : asked.Site.RouteOf(AskedPath + index);
         if ((behavior.IsHttpsOnly || route.Behavior.IsHttpsOnly) && !_request.IsHttps)
             return ToHttps();
         if (IsOwnPreflight(behavior))
             return new(200, "This path allows requests from other sites.");
-        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckMethod(behavior) ?? CheckSize(behavior);
+        var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckRewrite(asked, AskedPath, null)
+            ?? CheckMethod(behavior) ?? CheckSize(behavior);
         if (index is not null)
-            refusal ??= CheckPath(route, AskedPath + index)
-                ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null));
+            refusal ??= CheckViewer(route, AskedPath + index) ?? CheckPath(route, AskedPath + index)
+                ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null))
+                ?? CheckRewrite(route, AskedPath + index, null);
         if (refusal is not null)
             return refusal;
-        var signature = (behavior.SignedBy ?? route.Behavior.SignedBy) is null ? null : _signature;
-        if (behavior.Redirects && _edge.NearerUrl(_request, asked.Site, signature) is { } url)
+        var signature = _usesSignature ? _signature : null;
+        if (behavior.Redirects && !IsRewrittenByHost(AskedPath + index) && _edge.NearerUrl(_request, asked.Site, signature) is { } url)
             return new(307, "Another edge is nearer.", ("Location", url));
         _request.QueryString = signature?.OtherQuery ?? _request.QueryString;
 
@@ -98,6 +105,7 @@ internal sealed class ViewerGate
             : _arrival;
         var visit = _edge.Visit(_request, arrival, Route, Target);
         visit.MethodOverrides = _overrides;
+        visit.Bypasses = Route.Behavior.Cache.IsCached && Bypasses();
         return visit;
     }
 
@@ -108,7 +116,9 @@ internal sealed class ViewerGate
     public OwnAnswer? AdmitPage(string path)
     {
         var route = _arrival.Site.RouteOf(path);
-        var refusal = route.Behavior.IsHttpsOnly && !_request.IsHttps ? ToHttps() : CheckPath(route, path) ?? CheckSignature(route, path);
+        var refusal = route.Behavior.IsHttpsOnly && !_request.IsHttps
+            ? ToHttps()
+            : CheckViewer(route, path) ?? CheckPath(route, path) ?? CheckSignature(route, path) ?? CheckRewrite(route, path, path);
         if (refusal is null)
             Enter(route, path);
         return refusal;
@@ -136,6 +146,36 @@ internal sealed class ViewerGate
         }
     }
 
+    /// <summary>A change must reach the cache, which drops its copy. The <c>CONNECT</c> of a WebSocket must not.</summary>
+    private bool Bypasses()
+    {
+        if (!IsGetOrHeadAtOrigin)
+            return false;
+        if (HttpMethods.IsConnect(_request.Method) || Route.Behavior.IsBypassedBy(_cookies))
+            return true;
+        foreach (var (target, _) in RewrittenObjectsOf(Target))
+        {
+            if (Route.IsBoundBy(target) && (!target.Behavior.Cache.IsCached || target.Behavior.IsBypassedBy(_cookies)))
+                return true;
+        }
+
+        return false;
+    }
+
+    private (Route Route, string Path)[] RewrittenObjectsOf(string target) =>
+        _arrival.Site.Settings.Rewrites.IsEmpty ? [] : _arrival.Site.RewrittenObjectsOf(_arrival.Viewer.Name, target);
+
+    /// <summary>Under the name of a nearer edge, the rule would no longer fit.</summary>
+    private bool IsRewrittenByHost(string path) => _arrival.Site.Settings.Rewrites.Find(_arrival.Viewer.Name, path)?.Host is not null;
+
+    private OwnAnswer? Redirect()
+    {
+        var rules = _arrival.Site.Settings.Redirects;
+        return !rules.IsEmpty && rules.Find(_arrival.Viewer.Name, AskedPath) is { } rule
+            ? new(rule.Status ?? (IsRead ? 301 : 308), "This URL has moved.", ("Location", rule.LocationOf(AskedPath, AskedQuery)))
+            : null;
+    }
+
     /// <summary>A viewer at the default port may have come through a port mapping, so it goes to the default port again.</summary>
     private OwnAnswer ToHttps()
     {
@@ -149,10 +189,36 @@ internal sealed class ViewerGate
         && _request.Headers.AccessControlRequestMethod.Count > 0 && behavior.ResponseHeaders.Adds("Access-Control-Allow-Origin")
         && (behavior.HasOnlyBuckets || behavior.Methods?.Contains("OPTIONS") == false);
 
+    /// <summary>Another spelling of a path escapes no limit.</summary>
+    private OwnAnswer? CheckViewer(Route route, string path) =>
+        _limits?.Check(route) ?? (route.Site.LimitsSomePaths ? _limits!.Check(route.Site.LooseRouteOf(path)) : null);
+
+    /// <summary>A rewrite opens nothing. The viewer must also pass the checks of the new path, if that has the same server.</summary>
+    /// <param name="page">See <see cref="CheckSignature"/>.</param>
+    private OwnAnswer? CheckRewrite(Route route, string path, string? page)
+    {
+        foreach (var (target, rewritten) in RewrittenObjectsOf(path))
+        {
+            var refusal = UrlRule.HasDotSegment(rewritten)
+                ? new(400, "A rewritten path may not contain the segments '.' and '..'.")
+                : CheckPath(target, rewritten);
+            if (route.Site.LimitsSomePaths && route.Site.LooseRouteOf(rewritten) is var loose && route.IsBoundBy(loose))
+                refusal ??= _limits!.Check(loose);
+            var needsHttps = target.Behavior.IsHttpsOnly && !_request.IsHttps;
+            if (route.IsBoundBy(target))
+                refusal ??= _limits?.Check(target) ?? (needsHttps ? ToHttps() : CheckSignature(target, page));
+            if (refusal is not null)
+                return refusal;
+        }
+
+        return null;
+    }
+
     private OwnAnswer? CheckPath(Route route, string path) =>
         _signature is not null && !IsPlain(route, path)
             ? new(403, "This distribution has private paths, so a path may not contain .., //, %2F, %5C, a semicolon or needless escapes.")
-        : route.Behavior.HasFolder && OriginAddress.MayLeaveFolder(path) ? new(400, "A path may not contain an escaped '..'.")
+        : (route.Behavior.HasFolder || route.Site.LimitsSomePaths) && OriginAddress.MayLeaveFolder(path)
+            ? new(400, "A path may not contain an escaped '..'.")
         : null;
 
     /// <summary>The origin decodes the path. The decoded path must need the same keys as the path that chose the route.</summary>
@@ -165,6 +231,7 @@ internal sealed class ViewerGate
     private OwnAnswer? CheckSignature(Route route, string? page)
     {
         var (signature, hasLease) = (route.Behavior.SignedBy is null ? null : _signature, _arrival.TrustedFrom is null);
+        _usesSignature |= signature is not null;
         if (signature?.Refusal(
             _edge.SignedServers(_request, route.Site).Select(server => server + (page ?? RawPath(_request) + signature.OtherQuery.Value)),
             _arrival.Viewer.Address, _time.GetUtcNow(), id => _arrival.KeyOf(id, route.Behavior.SignedBy!)) is { } refusal)

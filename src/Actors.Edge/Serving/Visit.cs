@@ -1,4 +1,5 @@
 using Actors.Edge.Fetching;
+using Actors.Edge.Settings;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
@@ -16,9 +17,19 @@ internal class Visit(Forwarder forwarder, Origins origins, Route route, string t
     /// <summary>The path and query, as they are in the key.</summary>
     public string Target { get; } = target;
 
+    /// <summary>Changes the path for the origin. The key keeps the viewer's path.</summary>
+    public UrlRule? Rewrite => Route.Site.Settings.Rewrites is { IsEmpty: false } rules ? rules.Find(Viewer.Name, Key.Path) : null;
+
+    public string OriginPath => Rewrite?.Apply(Key.Path) ?? Key.Path.ToString();
+
+    public string OriginTarget => Rewrite is { } rule ? rule.Apply(Key.Path) + Target[Key.Path.Length..] : Target;
+
+    /// <summary>The request neither gets a copy nor leaves one, although its behavior has a cache.</summary>
+    public bool Bypasses { get; set; }
+
     public MethodOverride[] MethodOverrides { get; set; } = [];
 
-    /// <summary>The value for the viewer's <see cref="Settings.StickyCookie"/>. Null while it needs no new one.</summary>
+    /// <summary>The value for the viewer's <see cref="StickyCookie"/>. Null while it needs no new one.</summary>
     public int? NewStickyOrigin { get; set; }
 
     public override string Server => Route.Behavior.Origins[0];

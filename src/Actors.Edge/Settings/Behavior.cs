@@ -18,7 +18,7 @@ internal sealed record Behavior
         "origin", "second-origin", "fail-over-on", "origin-timeout", "origin-host", "methods", "cache", "min-time", "default-time",
         "max-time", "error-time", "manifest-time", "query", "headers", "cookies", "signed-by", "index-object", "error-pages", "fallback",
         "response-headers", "origin-headers", "compress", "max-upload", "https-only", "obey-reloads", Presets.Key,
-        StickyCookie.Key,
+        "bypass-cookies", StickyCookie.Key, .. ViewerLimits.Keys,
     ];
 
     public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect"];
@@ -62,6 +62,12 @@ internal sealed record Behavior
     /// <summary>In a network, <c>all</c> leaves out <c>TRACE</c>, whose answer shows the <c>origin-headers</c>.</summary>
     public required bool AllowsTrace { get; init; }
 
+    /// <summary>Null if each viewer may ask, at any rate.</summary>
+    public required ViewerLimits? Limits { get; init; }
+
+    /// <summary>A request with one of these cookies neither gets a copy nor leaves one.</summary>
+    public required NameFilter? BypassCookies { get; init; }
+
     public required StickyCookie? StickyCookie { get; init; }
 
     /// <summary>With one server, there is no choice to remember.</summary>
@@ -94,7 +100,9 @@ internal sealed record Behavior
     /// <inheritdoc cref="Distribution.Content"/>
     public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {Cookies?.ToString() ?? "*"} {SignedBy is null}"
         + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}") + (OriginHeaders.IsEmpty ? "" : $" {OriginHeaders}")
-        + (Cache.Compresses == true ? " compress" : "");
+        + (Cache.Compresses == true ? " compress" : "") + (BypassCookies is null ? "" : $" bypass {BypassCookies}");
+
+    private HashSet<string> Authorities => field ??= [.. Servers.Select(server => new Uri(server).Authority)];
 
     private Dictionary<string, OriginNames> Names => field ??= Servers.ToDictionary(
         origin => origin, origin => new OriginNames(Servers.Where(other => !OriginAddress.IsBucket(other)).Prepend(origin), OriginHost));
@@ -102,6 +110,13 @@ internal sealed record Behavior
     public static bool IsManifest(ReadOnlySpan<char> path) => path.EndsWith(".m3u8") || path.EndsWith(".mpd");
 
     public OriginNames NamesOf(string origin) => Names[origin];
+
+    /// <summary>A path means the same for both, apart from the folders of their origins.</summary>
+    public bool SharesServerWith(Behavior other) => Authorities.Overlaps(other.Authorities);
+
+    /// <param name="cookies">Each as <c>name=value</c>.</param>
+    public bool IsBypassedBy(IEnumerable<string> cookies) =>
+        BypassCookies is { } names && cookies.Any(cookie => names.Passes(cookie.Split('=', 2)[0].Trim()));
 
     /// <summary>No setting allows a tunnel.</summary>
     public bool Allows(string method) =>
@@ -133,6 +148,8 @@ internal sealed record Behavior
                 : Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
             Shield = IsSet("shield") ? Of("shield").Word("shield", [.. network!.Edges.Select(edge => edge.Region).Distinct()]) : null,
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
+            Limits = ViewerLimits.Read(Of),
+            BypassCookies = IsSet("bypass-cookies") ? ReadBypassCookies(Of("bypass-cookies"), "bypass-cookies") : null,
             AllowsTrace = isSingle,
             StickyCookie = StickyCookie.Read(Of(StickyCookie.Key)),
             Methods = (isSingle || Of("methods").Has("methods")) && Some("methods") is null ? null
@@ -186,6 +203,11 @@ internal sealed record Behavior
 
         IEnumerable<KeyValuePair<string, long>> Budget(string key, string[] servers) => IsSet(key) ? servers.Select(server => KeyValuePair.Create(server, BytesPerDay(Of(key), key))) : [];
     }
+
+    private static NameFilter ReadBypassCookies(SettingsBlock block, string key) =>
+        block.Words(key) is [var word] && Spellings.IsSwitch(word)
+            ? throw block.Fault(key, $"= {word} is not the name of a cookie: list names, with * for any text, such as [id, \"session_*\"]")
+            : new NameFilter(KeyParts.Patterns(block, key), Except: []);
 
     private static long BytesPerDay(SettingsBlock block, string key)
     {

@@ -17,6 +17,9 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     /// <summary>See <see cref="Spellings"/>.</summary>
     public IReadOnlyList<string> Misleading { get; init; } = [];
 
+    public UrlRules Redirects { get; private init; } = UrlRules.None;
+    public UrlRules Rewrites { get; private init; } = UrlRules.None;
+
     /// <summary>The network orders certificates for the hosts.</summary>
     public bool UsesAcme { get; private init; }
 
@@ -29,7 +32,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
 
     /// <summary>Describes the settings that decide which content a URL has. Copies stay in use as long as this text stays the same.</summary>
     public string Content => string.Join('\n', Behaviors.Reverse().SkipWhile(behavior => behavior.Content == Behaviors[^1].Content)
-        .Prepend(Behaviors[^1]).Select(behavior => $"{behavior.Cache.Path} {behavior.Content}"));
+        .Prepend(Behaviors[^1]).Select(behavior => $"{behavior.Cache.Path} {behavior.Content}")) + Rewrites;
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
     public static Distribution Read(string json, NetworkSettings network, string name = "distribution")
@@ -37,7 +40,7 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         if (json.Length > SettingsDocument.MaxBytes)
             throw new ConfigurationException($"{name} has {json.Length} bytes of settings: at most {SettingsDocument.MaxBytes} are possible");
         var block = SettingsBlock.Of(SettingsDocument.ToHocon(Presets.Expand(JsonNode.Parse(json)!.AsObject())), name,
-            ["hosts", "when-cut-off", "certificate", "acme", "behaviors", .. Behavior.Keys]);
+            ["hosts", "when-cut-off", "certificate", "acme", "behaviors", UrlRules.Redirects, UrlRules.Rewrites, .. Behavior.Keys]);
         var usual = Behavior.Read("*", block, block, network);
         var behaviors = new List<Behavior>();
         var misleading = Spellings.Misleading(block, path: null).ToList();
@@ -54,11 +57,43 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         if (Array.Find(hosts, host => host.EndsWith($".{network.Domain}", StringComparison.Ordinal) && DistributionId.IsId(host.Split('.')[0])) is { } given)
             throw block.Fault("hosts", $"has {given}, but only the network gives such names: choose another name");
         var certificate = block.Has("certificate") ? Name(block, "certificate") : null;
-        return new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
+        var read = new Distribution(hosts, block.Word("when-cut-off", ["serve", "ask"]) == "ask", certificate, [.. behaviors, usual])
         {
             UsesAcme = block.Switch("acme", false),
             Misleading = [.. misleading, .. behaviors.Append(usual).Select(Spellings.OfHostHeader).OfType<string>().Distinct()],
         };
+        return read.WithUrlRules(block, Serves);
+
+        bool Serves(string host) =>
+            hosts.Contains(host) || read.HasHost(host) || host.EndsWith($".{network.Domain}", StringComparison.Ordinal);
+    }
+
+    /// <summary>Adds the redirects and rewrites, and refuses those that cannot act.</summary>
+    /// <param name="serves">Requests for a host reach the distribution.</param>
+    public Distribution WithUrlRules(SettingsBlock block, Func<string, bool> serves)
+    {
+        var (redirects, rewrites) = (Read(UrlRules.Redirects), Read(UrlRules.Rewrites));
+        if (redirects.All.FirstOrDefault(rule => redirects.LeadsInCircle(rule, Hosts)) is { } endless)
+        {
+            throw block.Fault(UrlRules.Redirects,
+                $"lead from {endless.Host}{endless.From} to redirects without end: narrow host or path, and use https-only for HTTPS");
+        }
+
+        foreach (var folder in rewrites.All.Select(rule => rule.From.ToString()).Where(path => path.EndsWith('/')))
+        {
+            if (Behaviors.First(behavior => behavior.Cache.Matches(folder)).Pages.Index is { } index)
+                throw block.Fault(UrlRules.Rewrites, $"has the path {folder}, but index-object acts first: write {folder}{index}");
+        }
+
+        return this with { Redirects = redirects, Rewrites = rewrites };
+
+        UrlRules Read(string key)
+        {
+            var rules = UrlRules.Read(block, key);
+            return rules.All.Select(rule => rule.Host).OfType<string>().FirstOrDefault(host => !serves(host)) is { } other
+                ? throw block.Fault(key, $"has the host {other}, which is not served: add it to hosts")
+                : rules;
+        }
     }
 
     /// <param name="behaviors">Those that stand before it.</param>
@@ -100,6 +135,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     public static string HostName(SettingsBlock block, string key, string host) => Host().IsMatch(host) && Uri.CheckHostName(host) is not UriHostNameType.Unknown
         ? host.ToLowerInvariant()
         : throw block.Fault(key, $"has '{host}', which is not a host name: write such as www.example.com, without http:// and port");
+
+    public static bool IsPattern(string text) => Pattern().IsMatch(text);
 
     /// <summary>A name of a key, a key group or a certificate.</summary>
     public static bool IsName(string text) => PlainName().IsMatch(text);

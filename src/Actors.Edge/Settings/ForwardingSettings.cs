@@ -15,8 +15,10 @@ internal static class ForwardingSettings
             : throw block.Fault("origin-host", $"= {choice} is not possible: write origin, viewer or a host name such as www.example.com");
     }
 
-    public static TrustedProxies ReadTrustedProxies(SettingsBlock block) => new([.. block.Words("trusted-proxies").Select(text =>
-        NetworkOf(text) ?? throw block.Fault("trusted-proxies", $"has '{text}', which is not a network: write such as \"10.0.0.0/8\""))]);
+    public static TrustedProxies ReadTrustedProxies(SettingsBlock block) => new(ReadNetworks(block, "trusted-proxies"));
+
+    public static IPNetwork[] ReadNetworks(SettingsBlock block, string key) => [.. block.Words(key).Select(text =>
+        NetworkOf(text) ?? throw block.Fault(key, $"has '{text}', which is not a network: write such as \"10.0.0.0/8\""))];
 
     /// <summary>A single address is a network too. The parser would also take <c>10.1</c>, as 10.0.0.1.</summary>
     private static IPNetwork? NetworkOf(string text)

@@ -36,7 +36,7 @@ internal static class KeyParts
         };
     }
 
-    private static IReadOnlyList<string> Patterns(SettingsBlock block, string key) =>
+    public static IReadOnlyList<string> Patterns(SettingsBlock block, string key) =>
         block.Words(key)
             .FirstOrDefault(word => word.AsSpan().ContainsAny(NotInNames) || word.ToLowerInvariant() is "all" or "none") is { } odd
             ? throw block.Fault(key, $"has '{odd.ReplaceLineEndings(" ")}': list names, with * for any text, such as [id, \"utm_*\"]")

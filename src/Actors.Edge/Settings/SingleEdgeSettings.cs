@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Text.Json.Nodes;
 using Actors.Edge.Signing;
 using Actors.Hosting.Configuration;
@@ -36,7 +37,8 @@ internal sealed record SingleEdgeSettings(
 
         var whole = new HoconValue();
         whole.AppendValue(items);
-        return SettingsBlock.Of(whole, Path, ["hosts", "behaviors", "keys", .. Behavior.SingleEdgeKeys, .. LocalSettings.Keys, .. more]);
+        string[] own = ["hosts", "behaviors", "keys", UrlRules.Redirects, UrlRules.Rewrites];
+        return SettingsBlock.Of(whole, Path, [.. own, .. Behavior.SingleEdgeKeys, .. LocalSettings.Keys, .. more]);
     }
 
     /// <exception cref="ConfigurationException">One line that names the wrong setting.</exception>
@@ -58,6 +60,10 @@ internal sealed record SingleEdgeSettings(
             ? throw block.Fault($"keys.{group}", "is missing: signed-by names this group, so list its keys, such as { K1 = key.pem }")
             : settings;
     }
+
+    /// <summary>The hosts of a single edge are patterns. Without any, it serves each name.</summary>
+    public static bool Serves(Distribution distribution, string host) =>
+        distribution.Hosts.Count == 0 || distribution.Hosts.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, host));
 
     /// <summary>Released files have patterns that a network would refuse. They still count, unless a path is private.</summary>
     private static Distribution ReadDistribution(SettingsBlock block)
@@ -82,10 +88,11 @@ internal sealed record SingleEdgeSettings(
 
         behaviors.Add(Behavior.Read("*", block, block, network: null));
         StickyCookie.RequireOneListEach(behaviors, block.Path);
-        return new Distribution([.. block.Words("hosts").Select(host => host.TrimEnd('.'))], Asks: false, Certificate: null, behaviors)
+        var read = new Distribution([.. block.Words("hosts").Select(host => host.TrimEnd('.'))], Asks: false, Certificate: null, behaviors)
         {
             Misleading = [.. misleading, .. behaviors.Select(Spellings.OfHostHeader).OfType<string>().Distinct()],
         };
+        return read.WithUrlRules(block, host => Serves(read, host));
     }
 
     private static IEnumerable<string> Misleading(SettingsBlock block, string? path)

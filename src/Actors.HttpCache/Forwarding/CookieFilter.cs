@@ -23,8 +23,10 @@ internal readonly record struct CookieFilter(NameFilter? Named, bool DropsAnalyt
     public static CookieFilter For(string method, NameFilter? named, bool dropsAnalytics) =>
         new(named, dropsAnalytics && method is "GET" or "HEAD");
 
-    public static IEnumerable<string> CookiesOf(HttpRequest request) =>
-        request.Headers.Cookie.SelectMany(line => line!.Split(';'))
+    public static IEnumerable<string> CookiesOf(HttpRequest request) => CookiesOf(request.Headers);
+
+    public static IEnumerable<string> CookiesOf(IHeaderDictionary request) =>
+        request.Cookie.SelectMany(line => line!.Split(';'))
             .Select(cookie => cookie.Trim(' ', '\t'))      // other white space may be the last byte of a letter in UTF-8
             .Where(cookie => cookie.Length > 0);
 

@@ -23,6 +23,7 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, Ac
 
     private readonly PipeReader _input = connection.Transport.Input;
     private readonly PipeWriter _output = connection.Transport.Output;
+    private readonly IPAddress? _client = (connection.RemoteEndPoint as IPEndPoint)?.Address;
     private readonly byte[] _address = AccessLog.TextOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
     private ReadOnlySequence<byte> _shown;
     private long _shownAt = Environment.TickCount64;
@@ -83,7 +84,7 @@ internal sealed class HitReader(ConnectionContext connection, HitWriter hits, Ac
         while (PlainRequest.TryRead(data[served..], out var request))
         {
             next = request.Length;
-            if (isServersTurn || !hits.TryWrite(request, scheme, _output, out var hit))
+            if (isServersTurn || !hits.TryWrite(request, scheme, _client, _output, out var hit))
                 return served;
             served += next;
             if (hit.Body.Length >= Body.ChunkSize)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.HttpCache.Storage;
@@ -26,7 +27,9 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
 
     /// <summary>Writes the response if it is fresh and in memory. A body with full chunks is left to the caller.</summary>
     /// <returns>False if the server must answer.</returns>
-    public bool TryWrite(in PlainRequest request, ReadOnlySpan<char> scheme, PipeWriter output, [NotNullWhen(true)] out StoredResponse? hit)
+    public bool TryWrite(
+        in PlainRequest request, ReadOnlySpan<char> scheme, IPAddress? client, PipeWriter output,
+        [NotNullWhen(true)] out StoredResponse? hit)
     {
         hit = null;
         if (request.Host.IsEmpty || Room + request.Host.Length + request.Target.Length > MaxUrl || Find(request, scheme, out var route) is not { } stored)
@@ -42,6 +45,8 @@ internal sealed class HitWriter(ResponseStore store, HttpCacheStatistics statist
             return false;
         var lines = packed.Lines(options.HidesInternalHeaders);
         if (options.HidesInternalHeaders && InternalHeaders.MayShowKey(lines))
+            return false;
+        if (route?.Admits(request, client) == false)
             return false;
         output.Write(StatusLines[stored.Status] ??= StatusLineOf(stored.Status));
         if (route is null)

@@ -31,7 +31,8 @@ public sealed class HttpCachePurge
     public async Task<int> PurgeAllAsync(IReadOnlyList<string> targets, bool soft = false)
     {
         ArgumentNullException.ThrowIfNull(targets);
-        var count = _fetches.Purge([.. targets.Select(PurgeTarget.Parse).SelectMany(WithIndex)], soft ? _options.Clock.Now : null);
+        var purges = targets.Select(PurgeTarget.Parse).SelectMany(WithIndex).SelectMany(WithSources);
+        var count = _fetches.Purge([.. purges], soft ? _options.Clock.Now : null);
         foreach (var target in targets)
             _options.Events.OnPurged?.Invoke(target);
         if (await _store.SyncAsync())
@@ -39,6 +40,8 @@ public sealed class HttpCachePurge
         var what = targets is [var only] ? only : "Each target";
         throw new IOException($"{what} is purged, but its responses may come back after a restart: the disk takes no writes.");
     }
+
+    private PurgeTarget[] WithSources(PurgeTarget target) => [target, .. _options.Edge?.SourcesOf(target) ?? []];
 
     private PurgeTarget[] WithIndex(PurgeTarget target) =>
         target.Kind is PurgeKind.Url && _options.Edge?.IndexOf(new CacheKey(target.Text)) is { } index

@@ -56,7 +56,7 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
         {
             await network["n2"].CommandAsync(["nodes", "decommission", .. names]).SucceedsAsync();
             foreach (var name in names)
-                network[name].Dispose();
+                network[name].Kill();
         }
 
         async Task InvalidateAsync()

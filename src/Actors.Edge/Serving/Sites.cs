@@ -118,11 +118,13 @@ internal sealed class Sites
     /// <summary>An invalidation also removes the copies of settings that are not in use, because a stopped roll-out brings them back.</summary>
     public IEnumerable<PurgeTarget> PurgesOf(Change change) => change.Invalidation is not { Distribution: var id } invalidation ? [] :
         from edition in _records[id].Editions().Append(Find(id)?.Edition).OfType<Edition>()
+        let rewrites = UrlRules.RewritesIn(edition.Json)
         from named in invalidation.Targets
         let path = named.Split('?')[0]
         from target in Find(id)?.RouteOf(named).Behavior.Pages.Index is { } index && path is ['/', ..] and [.., '/']
             ? [named, path + index]
             : new[] { named }
-        from purge in InvalidationTarget.Purges(Site.KeyPrefixOf(id, edition), target)
+        from asked in rewrites.SourcesOf(target).Prepend(target)
+        from purge in InvalidationTarget.Purges(Site.KeyPrefixOf(id, edition), asked)
         select purge;
 }

@@ -4,6 +4,7 @@ using Actors.Hosting.Configuration;
 using Actors.HttpCache;
 using Actors.HttpCache.Forwarding;
 using Actors.HttpCache.Values;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Settings;
 
@@ -17,13 +18,15 @@ internal sealed record Behavior
         "origin", "second-origin", "fail-over-on", "origin-timeout", "origin-host", "methods", "cache", "min-time", "default-time",
         "max-time", "error-time", "manifest-time", "query", "headers", "cookies", "signed-by", "index-object", "error-pages", "fallback",
         "response-headers", "origin-headers", "compress", "compress-personal", "max-upload", "https-only", "obey-reloads", Presets.Key,
+        "bypass-cookies", StickyCookie.Key, .. ViewerLimits.Keys,
     ];
 
     public static readonly string[] Keys = [.. SingleEdgeKeys, "shield", "budget", "second-budget", "redirect"];
 
+    public static readonly string[] UsualMethods = ["GET", "HEAD", "OPTIONS", "PUT", "POST", "PATCH", "DELETE"];
+
     private const long MinBudget = 10_000_000;
 
-    private static readonly string[] AllMethods = ["GET", "HEAD", "OPTIONS", "PUT", "POST", "PATCH", "DELETE"];
     private static readonly string[] FailOverStatuses = ["400", "403", "404", "416", "429", "500", "502", "503", "504"];
 
     /// <summary>The pattern, the times and the query parts.</summary>
@@ -53,8 +56,22 @@ internal sealed record Behavior
 
     public required IReadOnlyList<KeyValuePair<string, long>> Budgets { get; init; }
 
-    /// <summary>Null for any method.</summary>
+    /// <summary>Null for <c>all</c>.</summary>
     public required IReadOnlyList<string>? Methods { get; init; }
+
+    /// <summary>In a network, <c>all</c> leaves out <c>TRACE</c>, whose answer shows the <c>origin-headers</c>.</summary>
+    public required bool AllowsTrace { get; init; }
+
+    /// <summary>Null if each viewer may ask, at any rate.</summary>
+    public required ViewerLimits? Limits { get; init; }
+
+    /// <summary>A request with one of these cookies neither gets a copy nor leaves one.</summary>
+    public required NameFilter? BypassCookies { get; init; }
+
+    public required StickyCookie? StickyCookie { get; init; }
+
+    /// <summary>With one server, there is no choice to remember.</summary>
+    public bool IsSticky => StickyCookie is not null && Servers.Count > 1;
 
     /// <summary>The request headers that belong to the key.</summary>
     public required IReadOnlyList<string> Headers { get; init; }
@@ -83,7 +100,10 @@ internal sealed record Behavior
     /// <inheritdoc cref="Distribution.Content"/>
     public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {Cookies?.ToString() ?? "*"} {SignedBy is null}"
         + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}") + (OriginHeaders.IsEmpty ? "" : $" {OriginHeaders}")
-        + (Cache.Compresses == true ? " compress" : "") + (Cache.CompressesPersonal == true ? " compress-personal" : "");
+        + (Cache.Compresses == true ? " compress" : "") + (Cache.CompressesPersonal == true ? " compress-personal" : "")
+        + (BypassCookies is null ? "" : $" bypass {BypassCookies}");
+
+    private HashSet<string> Authorities => field ??= [.. Servers.Select(server => new Uri(server).Authority)];
 
     private Dictionary<string, OriginNames> Names => field ??= Servers.ToDictionary(
         origin => origin, origin => new OriginNames(Servers.Where(other => !OriginAddress.IsBucket(other)).Prepend(origin), OriginHost));
@@ -91,6 +111,17 @@ internal sealed record Behavior
     public static bool IsManifest(ReadOnlySpan<char> path) => path.EndsWith(".m3u8") || path.EndsWith(".mpd");
 
     public OriginNames NamesOf(string origin) => Names[origin];
+
+    /// <summary>A path means the same for both, apart from the folders of their origins.</summary>
+    public bool SharesServerWith(Behavior other) => Authorities.Overlaps(other.Authorities);
+
+    /// <param name="cookies">Each as <c>name=value</c>.</param>
+    public bool IsBypassedBy(IEnumerable<string> cookies) =>
+        BypassCookies is { } names && cookies.Any(cookie => names.Passes(cookie.Split('=', 2)[0].Trim()));
+
+    /// <summary>No setting allows a tunnel.</summary>
+    public bool Allows(string method) =>
+        Methods?.Contains(method) ?? (!HttpMethods.IsConnect(method) && (AllowsTrace || !HttpMethods.IsTrace(method)));
 
     /// <param name="own">The block of the pattern.</param>
     /// <param name="usual">The block of the distribution, for the settings that <paramref name="own"/> lacks.</param>
@@ -120,8 +151,12 @@ internal sealed record Behavior
                 : Of("origin-timeout").Time("origin-timeout", TimeSpan.FromSeconds(30), least: TimeSpan.FromMilliseconds(100)),
             Shield = IsSet("shield") ? network!.RegionIn(Of("shield"), "shield") : null,
             Budgets = [.. Budget("budget", origins), .. Budget("second-budget", second)],
-            Methods = isSingle && Some("methods") is null ? null
-                : Among("methods", AllMethods, AllMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]
+            Limits = ViewerLimits.Read(Of),
+            BypassCookies = IsSet("bypass-cookies") ? ReadBypassCookies(Of("bypass-cookies"), "bypass-cookies") : null,
+            AllowsTrace = isSingle,
+            StickyCookie = StickyCookie.Read(Of(StickyCookie.Key)),
+            Methods = (isSingle || Of("methods").Has("methods")) && Some("methods") is null ? null
+                : Among("methods", UsualMethods, UsualMethods[..2]) is var methods && methods.Contains("GET") ? [.. methods.Union(["HEAD"])]
                 : throw Of("methods").Fault("methods", "lacks GET: write such as [GET, HEAD, POST], or all"),
             Headers = [.. Words("headers").Select(name => Distribution.IsName(name) ? name : throw Of("headers").Fault("headers", $"has '{name}', which is not the name of a header"))],
             Cookies = cookies,
@@ -172,6 +207,11 @@ internal sealed record Behavior
 
         IEnumerable<KeyValuePair<string, long>> Budget(string key, string[] servers) => IsSet(key) ? servers.Select(server => KeyValuePair.Create(server, BytesPerDay(Of(key), key))) : [];
     }
+
+    private static NameFilter ReadBypassCookies(SettingsBlock block, string key) =>
+        block.Words(key) is [var word] && Spellings.IsSwitch(word)
+            ? throw block.Fault(key, $"= {word} is not the name of a cookie: list names, with * for any text, such as [id, \"session_*\"]")
+            : new NameFilter(KeyParts.Patterns(block, key), Except: []);
 
     private static long BytesPerDay(SettingsBlock block, string key)
     {

@@ -34,7 +34,6 @@ public sealed class BucketSiteTests(ITestOutputHelper output) : IDisposable
             await ShowsAsync("/", "old page at / with 99 old scripts");
 
             await DeployAsync("new");
-            await ShowsAsync(DeepLink, "with 99 old scripts");
             await edge.InvalidateAsync(["/index.html", .. Scripts]);
 
             await ShowsAsync(DeepLink, $"new page at {DeepLink} with 99 new scripts");

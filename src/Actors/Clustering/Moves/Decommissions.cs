@@ -8,6 +8,9 @@ namespace Actors.Clustering;
 /// <summary>Begins and ends the decommission of nodes. It is a state in the root, so it outlives the command and every node.</summary>
 internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Greeter greeter, Func<BroadcastMoves?> broadcast)
 {
+    /// <summary>How often a silent node is asked. The first question to a far region must also open a connection.</summary>
+    private const int Rounds = 6;
+
     private volatile IReadOnlyList<string> _broadcastWaits = [];
 
     /// <summary>Why the draining nodes cannot leave before there is a new one; usually null.</summary>
@@ -25,6 +28,8 @@ internal sealed class Decommissions(ILocalGroups self, ClusterMetadata root, Gre
     public async Task BeginAsync(IReadOnlyCollection<NodeId> nodes, bool isDead)
     {
         var up = await root.UpAsync().ConfigureAwait(false);
+        for (var round = 1; round < Rounds && !isDead && !nodes.All(up.Contains); round++)
+            up = up.Union(await root.UpAsync().ConfigureAwait(false)).ToHashSet();
         if (isDead && nodes.FirstOrDefault(node => up.Contains(node) && !Copy.IsGone(node)) is { IsNone: false } alive)
             throw Refused($"{alive} answers, so it is not dead: leave out --dead");
         if (isDead && root.Local.Identity is null)

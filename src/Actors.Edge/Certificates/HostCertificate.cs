@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Actors.Hosting;
 using Actors.Hosting.Platform;
 
 namespace Actors.Edge.Certificates;
@@ -54,7 +55,7 @@ internal sealed record IssuedCertificate(string Chain, SealedKey Key, string Dir
         using var key = seal.Open(Key, host);
         return Parse(Chain) is [var own, ..] chain
             && own.PublicKey.ExportSubjectPublicKeyInfo().SequenceEqual(key.ExportSubjectPublicKeyInfo())
-            ? SslStreamCertificateContext.Create(TlsKeys.Usable(own.CopyWithPrivateKey(key)), chain, offline: true)
+            ? GivenChain.ContextOf(TlsKeys.Usable(own.CopyWithPrivateKey(key)), chain)
             : throw new CryptographicException("the authority sent a certificate for another key");
     }
 

@@ -49,7 +49,8 @@ internal sealed class EdgeFolder(string folder, string certificates, ILogger log
     public SslStreamCertificateContext Certificate(string name)
     {
         var file = Path.Combine(certificates, name);
-        return (_certificates[name] = _certificates.GetValueOrDefault(name)?.Renewed() ?? CertificateFile.Read(file + ".pem", file + ".key")).Context;
+        _certificates[name] = _certificates.GetValueOrDefault(name)?.Renewed() ?? CertificateFile.Read(file + ".pem", file + ".key");
+        return _certificates[name].ServerContext;
     }
 
     private void Replace(byte[] content)

@@ -19,13 +19,17 @@ internal sealed class CertificateFile
         _source = source;
         Certificate = TlsKeys.Usable(certificate);
         Context = SslStreamCertificateContext.Create(Certificate, all, offline: true);
+        ServerContext = GivenChain.ContextOf(Certificate, all);
     }
 
     /// <summary>The certificate, with its key.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>What a server sends: the certificate, and the intermediate ones that clients need to check it.</summary>
+    /// <summary>For mutual TLS: the certificate, and the intermediate ones up to the first root that this system trusts.</summary>
     public SslStreamCertificateContext Context { get; }
+
+    /// <summary>For a server that asks for no certificate: the whole chain of the file.</summary>
+    public SslStreamCertificateContext ServerContext { get; }
 
     /// <summary>When the first of these certificates expires.</summary>
     public DateTimeOffset Until => Context.IntermediateCertificates.Append(Certificate).Min(certificate => certificate.NotAfter);

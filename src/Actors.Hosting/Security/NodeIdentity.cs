@@ -120,6 +120,13 @@ public sealed class NodeIdentity
         return _files.Own.Context;
     }
 
+    /// <summary>Like <see cref="ToServerOptions"/>, but with the whole chain of the file. So it cannot check clients.</summary>
+    internal SslServerAuthenticationOptions ToOneWayOptions()
+    {
+        Renew();
+        return new() { ServerCertificateContext = _files.Own.ServerContext };
+    }
+
     /// <summary>The TLS of further connections between nodes. It logs nothing.</summary>
     internal ConnectionTls ToConnectionTls() => new(Certificate, Accepts, NoLogger.Instance);
 

@@ -71,8 +71,9 @@ internal static class EdgeServer
     private static SslServerAuthenticationOptions TlsFor(SslClientHelloInfo hello, EdgeSettings settings) => new()
     {
         ServerCertificateContext = settings.Ordered?.Served
-            .Of(hello.ServerName.TrimEnd('.').ToLowerInvariant(), settings.Certificate?.Context, TimeProvider.System.GetUtcNow())
-            ?? settings.Certificate?.Context ?? throw new AuthenticationException("the edge has no certificate for this host name"),
+            .Of(hello.ServerName.TrimEnd('.').ToLowerInvariant(), settings.Certificate?.ServerContext, TimeProvider.System.GetUtcNow())
+            ?? settings.Certificate?.ServerContext
+            ?? throw new AuthenticationException("the edge has no certificate for this host name"),
     };
 
     private static void Configure(KestrelServerOptions server, EdgeSettings settings, int management)

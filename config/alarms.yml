@@ -96,6 +96,17 @@ groups:
         expr: actors_certificate_remaining_seconds < 30 * 86400
         labels: { severity: warning }
         annotations: { summary: "A certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}" }
+      - alert: ActorsSiteCertificateExpires   # in the last tenth of its time, but at most 14 days ahead; also for a host without one
+        expr: >
+          min by (job, host) (actors_site_certificate_remaining_seconds <= actors_site_certificate_lifetime_seconds / 10) < 14 * 86400
+        for: 1h
+        labels: { severity: critical }
+        annotations: { summary: "An edge has no certificate for {{ $labels.host }}, or one that expires soon; see 'actors edges status' or the edge's log" }
+      - alert: ActorsSiteCertificateOrdersFail
+        expr: max by (job, host) (actors_site_certificate_failures) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $value }} orders of a certificate for {{ $labels.host }} have failed; 'actors edges status' or the edge's log says why" }
 
       # Load
       - alert: ActorsRefusals

@@ -44,6 +44,10 @@ public sealed class AcmeTests(ITestOutputHelper output)
             }
 
             await SaysAsync("wrong.test: failed, next order .*the authority says", () => network.Up.CommandAsync("edges", "status"));
+            var metrics = await network.GetAsync($"{network.Up.Urls[0]}/metrics");      // of e1
+            Assert.Matches("""actors_site_certificate_failures\{.*host="wrong.test"\} [1-9]""", metrics);
+            Assert.Matches("""actors_site_certificate_failures\{.*host="later.test"\} 0""", metrics);
+            Assert.Matches("""actors_site_certificate_remaining_seconds\{.*host="\*.users.test"\} 8\d{4}""", metrics);
             await network.RunAsync("start", leader);
             await AtBothAsync("shop.test", except: first);
             await SaysAsync(@"shop.test: valid, expiry \d", Show);
@@ -149,6 +153,7 @@ public sealed class AcmeTests(ITestOutputHelper output)
             """);
         string[] serve = ["edge", "serve", "--config", "edge.conf"];
         using var edge = new LoggedProcess([.. NodeProgram.Built, .. serve], folder.File("edge.log"), folder.Path);
+        edge.Variables["SSL_CERT_FILE"] = await pebble.WriteNewerRootAsync();      // visits trust only the older one
         edge.Start();
         var first = await CertificateAsync();
         edge.Kill();

@@ -19,6 +19,7 @@ public partial class AlarmTests(ITestOutputHelper output)
     [
         "actors_broadcast_refused_total", "actors_delivery_refused_total", "actors_certificate_remaining_seconds",
         "actors_backlog_age_seconds", "actors_backlog_items", "actors_projection_failing", "actors_projection_lag_seconds",
+        "actors_site_certificate_remaining_seconds", "actors_site_certificate_lifetime_seconds", "actors_site_certificate_failures",
     ];
 
     [SkippableFact]

@@ -208,3 +208,33 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 8m, exp_samples: [*fills] }
       - { expr: *firing, eval_time: 11m, exp_samples: [*fills, { labels: '{alertname="ActorsStoreDamaged"}', value: 1 }] }
+
+  - name: A site's certificate raises an alarm in the last tenth of its time, at most 14 days ahead, and when it is missing
+    interval: 1m
+    input_series:
+      - { series: 'actors_site_certificate_lifetime_seconds{host="late",instance="e1"}', values: '7776000x200' }       # 90 days
+      - { series: 'actors_site_certificate_remaining_seconds{host="late",instance="e1"}', values: '781200-60x200' }    # 9 days at 60m
+      - { series: 'actors_site_certificate_lifetime_seconds{host="late",instance="e2"}', values: '7776000x200' }
+      - { series: 'actors_site_certificate_remaining_seconds{host="late",instance="e2"}', values: '7000000-60x200' }
+      - { series: 'actors_site_certificate_lifetime_seconds{host="short",instance="e1"}', values: '576000x200' }       # 160 hours
+      - { series: 'actors_site_certificate_remaining_seconds{host="short",instance="e1"}', values: '190000-60x200' }
+      - { series: 'actors_site_certificate_lifetime_seconds{host="year",instance="e1"}', values: '31536000x200' }
+      - { series: 'actors_site_certificate_remaining_seconds{host="year",instance="e1"}', values: '1728000-60x200' }   # 20 days
+      - { series: 'actors_site_certificate_lifetime_seconds{host="new",instance="e1"}', values: '0x30 7776000x170' }
+      - { series: 'actors_site_certificate_remaining_seconds{host="new",instance="e1"}', values: '0x30 7776000-60x170' }
+      - { series: 'actors_site_certificate_lifetime_seconds{host="missing",instance="e1"}', values: '0x200' }
+      - { series: 'actors_site_certificate_remaining_seconds{host="missing",instance="e1"}', values: '0x200' }
+    promql_expr_test:
+      - { expr: &hosts 'count by (alertname, host) (ALERTS{alertstate="firing"})', eval_time: 59m }
+      - { expr: *hosts, eval_time: 119m, exp_samples: [&missing { labels: '{alertname="ActorsSiteCertificateExpires",host="missing"}', value: 1 }] }
+      - { expr: *hosts, eval_time: 121m, exp_samples: [*missing, { labels: '{alertname="ActorsSiteCertificateExpires",host="late"}', value: 1 }] }
+
+  - name: Orders that keep failing raise one alarm for all edges, and a single failure none
+    interval: 1m
+    input_series:
+      - { series: 'actors_site_certificate_failures{host="wrong",instance="e1"}', values: '1 1 2x3 3x7 4x40' }
+      - { series: 'actors_site_certificate_failures{host="wrong",instance="e2"}', values: '1 1 2x3 3x7 4x40' }
+      - { series: 'actors_site_certificate_failures{host="once",instance="e1"}', values: '1 1 0x50' }
+    promql_expr_test:
+      - { expr: *hosts, eval_time: 29m }
+      - { expr: *hosts, eval_time: 31m, exp_samples: [{ labels: '{alertname="ActorsSiteCertificateOrdersFail",host="wrong"}', value: 1 }] }

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Actors.Edge.Tests;
 
 /// <summary>Orders over days and months, with a store in memory.</summary>
-public sealed class CertificateOrderTests : IDisposable
+public sealed partial class CertificateOrderTests : IDisposable
 {
     private readonly Clock _clock = new();
     private readonly Store _store = new();
@@ -79,6 +79,51 @@ public sealed class CertificateOrderTests : IDisposable
     }
 
     [Fact]
+    public async Task A_challenge_is_posted_once_however_long_its_validation_takes()
+    {
+        _authority.ValidationTime = TimeSpan.FromMinutes(5);
+        await RunAsync(400);
+        Assert.Equal(1, Assert.Single(_authority.Orders).Posts);
+        Assert.True(Record is { Issued: not null, Error: null });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_order_survives_the_conflict_after_a_restart_or_a_lost_answer_during_its_validation(bool isLost)
+    {
+        _authority.ValidationTime = TimeSpan.FromMinutes(1);
+        _authority.Disturb = kind => isLost && kind == "challenge" ? throw new HttpRequestException("reset") : null;
+        await RunAsync();
+        _orders = isLost ? _orders : Start("a");
+        await RunAsync(90);
+        Assert.Equal(2, Assert.Single(_authority.Orders).Posts);
+        Assert.NotNull(Record.Issued);
+    }
+
+    [Fact]
+    public async Task A_slow_validation_that_fails_shows_its_reason_and_the_next_order_posts_its_own_challenge()
+    {
+        (_authority.ValidationTime, _authority.Fetch) = (TimeSpan.FromSeconds(20), _ => ["another server"]);
+        await RunAsync(60);
+        Assert.Equal("the authority says unauthorized: wrong answer", Record.Error);
+        await RunAsync(120);
+        Assert.Equal([1, 1], _authority.Orders.Select(order => order.Posts));
+    }
+
+    [Fact]
+    public async Task A_validation_that_the_authority_keeps_trying_ends_with_its_reason()
+    {
+        const string Trying = """
+            {"status":"pending","challenges":[{"type":"http-01","url":"","status":"processing",
+             "error":{"type":"compound","detail":"see below","subproblems":[{"type":"dns","detail":"no address"}]}}]}
+            """;
+        _authority.Disturb = kind => kind == "authorization" ? AnswerWith(Trying) : null;
+        await RunAsync(34, seconds: 60);
+        Assert.Equal("the order is still pending after 30 minutes: the authority says compound: see below (dns: no address)", Record.Error);
+    }
+
+    [Fact]
     public async Task A_process_that_ends_during_each_order_does_not_flood_the_authority()
     {
         _authority.Disturb = kind => kind == "new" ? throw new InvalidOperationException("the process ends") : null;
@@ -112,8 +157,7 @@ public sealed class CertificateOrderTests : IDisposable
         var first = Record.Issued!;
         _clock.Now = first.RenewAt;
         var text = answer.EndsWith(".test", StringComparison.Ordinal) ? _authority.Issue(answer) : answer;
-        _authority.Disturb = kind =>
-            kind == request ? Task.FromResult(new HttpResponseMessage { Content = new StringContent(text) }) : null;
+        _authority.Disturb = kind => kind == request ? AnswerWith(text) : null;
         await RunAsync();
         Assert.Contains(error, Record.Error, StringComparison.Ordinal);
         Assert.Equal((first.Chain, 1), (Record.Issued!.Chain, Record.Failures));
@@ -157,6 +201,9 @@ public sealed class CertificateOrderTests : IDisposable
 
     public void Dispose() => _authority.Dispose();
 
+    private static Task<HttpResponseMessage> AnswerWith(string text) =>
+        Task.FromResult(new HttpResponseMessage { Content = new StringContent(text) });
+
     private CertificateOrders Start(string secrets) => new(With(secrets), _store, new(_authority), _clock, NullLogger.Instance);
 
     private async Task RunAsync(int rounds = 10, int seconds = 1)
@@ -181,7 +228,7 @@ public sealed class CertificateOrderTests : IDisposable
         public Task<IReadOnlyList<HostCertificate>> WantedAsync() => Task.FromResult<IReadOnlyList<HostCertificate>>([Record]);
 
         public Task<HostCertificate> WriteAsync(HostCertificate record) =>
-            Task.FromResult(Record = Json.Read<HostCertificate>(Json.Write(record)));
+            Task.FromResult(Record = Json.Read<HostCertificate>(Json.Write(record with { Revision = record.Revision + 1 })));
 
         public Task<SealedKey> AccountKeyAsync(string name, SealedKey proposed) =>
             Task.FromResult(_accounts[name] = _accounts.GetValueOrDefault(name, proposed));

@@ -69,6 +69,38 @@ public sealed class CertificateTests
     }
 
     [Fact]
+    public void A_failover_during_a_slow_validation_continues_the_order()
+    {
+        using var site = new OrderingNetwork(members: 3);
+        site.Authority.ValidationTime = TimeSpan.FromSeconds(20);
+        string? leader = null;
+        site.Authority.Disturb = _ =>
+        {
+            leader = ((SimProcess)SynchronizationContext.Current!).Context.Id.Value;
+            return null;
+        };
+        site.Network.Wait(10);
+        site.Network.Node(leader!).Crash();
+        site.Network.Wait(30);
+
+        site.RequireServed("site.test");
+        Assert.Equal(2, Assert.Single(site.Authority.Orders).Posts);
+    }
+
+    [Fact]
+    public void A_window_in_the_past_brings_all_edges_a_new_certificate_for_each_of_100_hosts()
+    {
+        using var site = new OrderingNetwork();
+        string[] hosts = ["site.test", .. Enumerable.Range(1, 99).Select(n => $"h{n}.test")];
+        site.Authority.Window = order => (order.At.AddDays(-1), order.At);
+        site.Network.Set($"hosts = [{string.Join(',', hosts)}]");
+        site.Network.Wait(180);
+
+        Assert.Equal((200, 100), (site.Authority.Orders.Count, site.Authority.Orders.Count(order => order.Replaces is not null)));
+        Assert.All(hosts, site.RequireServed);
+    }
+
+    [Fact]
     public void Validation_waits_a_minute_for_a_dead_edge_which_gets_the_certificate_later()
     {
         using var site = new OrderingNetwork();

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Net;
+using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -15,6 +16,7 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
 
     private readonly HashSet<string> _nonces = [];
     private int _given;
+    private int _serial = 0x80;     // its encoding needs a leading zero
 
     public List<Order> Orders { get; } = [];
 
@@ -22,6 +24,18 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
     public List<string> Accounts { get; } = [];
 
     public TimeSpan Lifetime { get; set; } = TimeSpan.FromDays(90);
+
+    /// <summary>The challenge stays pending for this time, and a second request for it gets 409.</summary>
+    public TimeSpan ValidationTime { get; set; }
+
+    /// <summary>Returns the renewal window of an order's certificate. Null for an authority without ARI.</summary>
+    public Func<Order, (DateTimeOffset Start, DateTimeOffset End)>? Window { get; set; }
+
+    /// <summary>The <c>Retry-After</c> of a window.</summary>
+    public TimeSpan? WindowPause { get; set; }
+
+    /// <summary>When a window was asked for.</summary>
+    public List<DateTimeOffset> WindowRequests { get; } = [];
 
     /// <summary>Returns the answer of each server to a URL.</summary>
     public Func<string, IEnumerable<string>> Fetch { get; set; } = _ => [];
@@ -38,14 +52,16 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
         using var own = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(new X500DistinguishedName($"CN={host}"), key ?? new PublicKey(own), HashAlgorithmName.SHA256);
         var signer = X509SignatureGenerator.CreateForECDsa(own);
-        return request.Create(new X500DistinguishedName("CN=test"), signer, now(), now() + Lifetime, [1]).ExportCertificatePem();
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier([0xfb, 0xff]));
+        var serial = new BigInteger(++_serial).ToByteArray(isBigEndian: true);
+        return request.Create(new X500DistinguishedName("CN=test"), signer, now(), now() + Lifetime, serial).ExportCertificatePem();
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var path = request.RequestUri!.AbsolutePath.Split('/');
         var response = request.Content is null
-            ? Answer(new { newNonce = $"{Url}/nonce", newAccount = $"{Url}/account", newOrder = $"{Url}/new" })
+            ? Get(path)
             : Post(path, JsonNode.Parse(await request.Content.ReadAsStringAsync(cancellationToken))!);
         if (response.IsSuccessStatusCode && Disturb(path[1]) is { } other)
             response = await other.WaitAsync(cancellationToken);
@@ -61,6 +77,21 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
     private static byte[] Decode(JsonNode? text) => Base64Url.DecodeFromChars((string)text!);
 
     private static int NumberIn(string url) => int.Parse(url.Split('/')[^1], provider: null);
+
+    private HttpResponseMessage Get(string[] path)
+    {
+        if (path[1] != "window")
+        {
+            var renewalInfo = Window is null ? null : $"{Url}/window";
+            return Answer(new { newNonce = $"{Url}/nonce", newAccount = $"{Url}/account", newOrder = $"{Url}/new", renewalInfo });
+        }
+
+        WindowRequests.Add(now());
+        var (start, end) = Window!(Orders.Single(order => order.CertificateId == path[2]));
+        var answer = Answer(new { suggestedWindow = new { start, end }, explanationURL = $"{Url}/why" });
+        answer.Headers.RetryAfter = WindowPause is { } pause ? new(pause) : null;
+        return answer;
+    }
 
     private HttpResponseMessage Post(string[] path, JsonNode signed)
     {
@@ -80,7 +111,16 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
                     Accounts.Add(account);
                 return Answer(new { }, $"account/{Accounts.IndexOf(account)}");
             case "new":
-                Orders.Add(new Order((string)payload!["identifiers"]![0]!["value"]!, account, now()));
+                var (host, replaces) = ((string)payload!["identifiers"]![0]!["value"]!, (string?)payload["replaces"]);
+                if (replaces is not null)
+                {
+                    Assert.NotNull(Window);
+                    Assert.Single(Orders, order => (order.CertificateId, order.Host, order.Account) == (replaces, host, account));
+                    if (Orders.Exists(order => order.Replaces == replaces && order.Status != "invalid"))
+                        return Problem(409, "alreadyReplaced");
+                }
+
+                Orders.Add(new Order(host, account, now(), replaces));
                 return Answer(new { }, $"order/{Orders.Count - 1}");
             default:
                 Assert.Equal(Orders[NumberIn(path[2])].Account, account);
@@ -91,6 +131,8 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
     private HttpResponseMessage Continue(string kind, int n, JsonNode? payload)
     {
         var order = Orders[n];
+        if (order is { Status: "pending", Result: { } result } && result.At <= now())
+            order.Status = result.Status;
         switch (kind)
         {
             case "authorization":
@@ -100,14 +142,17 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
                 return Answer(new { status, challenges = new[] { challenge with { type = "dns-01", token = "other" }, challenge } });
             case "challenge":
                 Assert.Equal("pending", order.Status);
+                if (++order.Posts > 1)
+                    return Problem(409, "conflict");
                 var expected = $"t{n}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(order.Account)))}";
                 var answers = Fetch($"http://{order.Host}/.well-known/acme-challenge/t{n}");
-                order.Status = answers.Distinct().SequenceEqual([expected]) ? "ready" : "invalid";
+                order.Result = (answers.Distinct().SequenceEqual([expected]) ? "ready" : "invalid", now() + ValidationTime);
                 break;
             case "finalize":
                 Assert.Equal("ready", order.Status);
                 var request = CertificateRequest.LoadSigningRequest(Decode(payload!["csr"]), HashAlgorithmName.SHA256);
                 (order.Status, order.Pem) = ("valid", Issue(order.Host, request.PublicKey));
+                order.CertificateId = $"-_8.{Base64Url.EncodeToString(new BigInteger(_serial).ToByteArray(isBigEndian: true))}";
                 break;
             case "certificate":
                 return new HttpResponseMessage { Content = new StringContent(order.Pem!) };
@@ -117,9 +162,16 @@ internal sealed class TestAuthority(Func<DateTimeOffset> now) : HttpMessageHandl
         return Answer(new { order.Status, authorizations, finalize = $"{Url}/finalize/{n}", certificate = $"{Url}/certificate/{n}" });
     }
 
-    internal sealed record Order(string Host, string Account, DateTimeOffset At)
+    internal sealed record Order(string Host, string Account, DateTimeOffset At, string? Replaces)
     {
         public string Status { get; set; } = "pending";
         public string? Pem { get; set; }
+        public string? CertificateId { get; set; }
+
+        /// <summary>Of its challenge.</summary>
+        public int Posts { get; set; }
+
+        /// <summary>Of the validation.</summary>
+        public (string Status, DateTimeOffset At)? Result { get; set; }
     }
 }

@@ -8,7 +8,7 @@ using Actors.Edge.Control;
 
 namespace Actors.Edge.Certificates;
 
-/// <summary>The requests of RFC 8555 for one account, one at a time. Each failure is an <see cref="AcmeException"/>.</summary>
+/// <summary>The requests of RFC 8555 and 9773 for one account, one at a time. Each failure is an <see cref="AcmeException"/>.</summary>
 internal sealed class AcmeClient(AcmeSettings settings, SealedKey accountKey, HttpMessageInvoker http, TimeProvider time)
 {
     private const int MaxAnswerBytes = 32_000;
@@ -16,21 +16,49 @@ internal sealed class AcmeClient(AcmeSettings settings, SealedKey accountKey, Ht
     private const int MaxBadNonces = 20;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DirectoryLifetime = TimeSpan.FromHours(1);
 
     private AcmeDirectory? _directory;
+    private DateTimeOffset _directoryUntil;
     private string? _account;
     private string? _nonce;
 
     /// <summary>The pause that the latest answer asks for.</summary>
     public TimeSpan RetryAfter { get; private set; }
 
+    /// <param name="replaces">The <see cref="IssuedCertificate.RenewalId"/> of the host's certificate from this account, if any.</param>
     /// <returns>The URL of the new order.</returns>
-    public async Task<string> OrderAsync(string host, CancellationToken stop)
+    public async Task<string> OrderAsync(string host, string? replaces, CancellationToken stop)
     {
         // Months may have passed since the last order.
         (_directory, _account, _nonce) = (null, null, null);
-        var order = new { identifiers = new[] { new { type = "dns", value = host } } };
-        return UrlOf((await PostAsync((await DirectoryAsync(stop)).NewOrder, order, stop)).Location).OriginalString;
+        var directory = await DirectoryAsync(stop);
+        var identifiers = new[] { new { type = "dns", value = host } };
+        if (replaces is not null && directory.RenewalInfo is not null)
+        {
+            try
+            {
+                return await PlaceAsync(new { identifiers, replaces });
+            }
+            catch (AcmeException e) when (e is { Status: >= 400, IsPassing: false })
+            {
+                // An interrupted order may have claimed the certificate, or the authority has forgotten it. A plain order still works.
+            }
+        }
+
+        return await PlaceAsync(new { identifiers });
+
+        async Task<string> PlaceAsync(object order) => UrlOf((await PostAsync(directory.NewOrder, order, stop)).Location).OriginalString;
+    }
+
+    /// <param name="id">See <see cref="IssuedCertificate.RenewalId"/>.</param>
+    /// <returns>Null if the authority has no ARI.</returns>
+    public async Task<AcmeRenewalInfo?> RenewalInfoAsync(string id, CancellationToken stop)
+    {
+        if ((await DirectoryAsync(stop)).RenewalInfo is not { } url)
+            return null;
+        var info = Parse<AcmeRenewalInfo>(Accepted(await SendAsync(HttpMethod.Get, UrlOf($"{url.TrimEnd('/')}/{id}"), null, stop)));
+        return info.SuggestedWindow.Start < info.SuggestedWindow.End ? info : throw new AcmeException("the authority sent an empty window");
     }
 
     public async Task<T> ReadAsync<T>(string? url, CancellationToken stop) => Parse<T>(await PostAsync(url, null, stop));
@@ -44,7 +72,17 @@ internal sealed class AcmeClient(AcmeSettings settings, SealedKey accountKey, Ht
         return $"{challenge.Token}.{Encode(SHA256.HashData(Json.Write(PublicPartOf(key))))}";
     }
 
-    public Task ValidateAsync(AcmeChallenge challenge, CancellationToken stop) => PostAsync(challenge.Url, new { }, stop);
+    public async Task ValidateAsync(AcmeChallenge challenge, CancellationToken stop)
+    {
+        try
+        {
+            await PostAsync(challenge.Url, new { }, stop);
+        }
+        catch (AcmeException e) when (e.Status == 409)
+        {
+            // The validation is under way: an earlier process has asked for it, or the answer was lost.
+        }
+    }
 
     public Task FinalizeAsync(AcmeOrder order, string host, SealedKey hostKey, CancellationToken stop)
     {
@@ -90,8 +128,16 @@ internal sealed class AcmeClient(AcmeSettings settings, SealedKey accountKey, Ht
 
     private ECDsa OpenKey() => settings.Seal.Open(accountKey, settings.Directory.AbsoluteUri);
 
-    private async Task<AcmeDirectory> DirectoryAsync(CancellationToken stop) =>
-        _directory ??= Parse<AcmeDirectory>(Accepted(await SendAsync(HttpMethod.Get, settings.Directory, null, stop)));
+    private async Task<AcmeDirectory> DirectoryAsync(CancellationToken stop)
+    {
+        if (_directory is null || _directoryUntil <= time.GetUtcNow())
+        {
+            _directory = Parse<AcmeDirectory>(Accepted(await SendAsync(HttpMethod.Get, settings.Directory, null, stop)));
+            _directoryUntil = time.GetUtcNow() + DirectoryLifetime;
+        }
+
+        return _directory;
+    }
 
     /// <param name="payload">Null reads the resource.</param>
     private async Task<Answer> PostAsync(string? url, object? payload, CancellationToken stop)
@@ -162,6 +208,7 @@ internal sealed class AcmeClient(AcmeSettings settings, SealedKey accountKey, Ht
 
     private sealed record Answer(Uri Url, int Status, string? Location, byte[] Body, TimeSpan RetryAfter)
     {
-        public AcmeException Failure(string message) => new(message) { IsPassing = Status is 429 or >= 500, RetryAfter = RetryAfter };
+        public AcmeException Failure(string message) =>
+            new(message) { IsPassing = Status is 429 or >= 500, RetryAfter = RetryAfter, Status = Status };
     }
 }

@@ -9,7 +9,7 @@ internal sealed class CertificateOrders(
     AcmeSettings settings, ICertificateStore store, HttpMessageInvoker http, TimeProvider time, ILogger log)
 {
     private const int MaxOpenOrders = 10;
-    private const int MaxErrorLength = 400;
+    private const int MaxWindowsInStep = 10;
 
     private static readonly TimeSpan LongestAttempt = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan PauseInOrder = TimeSpan.FromSeconds(10);
@@ -17,6 +17,11 @@ internal sealed class CertificateOrders(
     private static readonly TimeSpan LongestRetryAfter = TimeSpan.FromDays(7);
 
     private readonly Dictionary<string, DateTimeOffset> _pollAt = [];
+    private readonly RenewalWindows _windows = new(time, log);
+
+    /// <summary>The begin of each host's latest attempt whose challenge was posted. It may stay pending during its validation.</summary>
+    private readonly Dictionary<string, DateTimeOffset> _posted = [];
+
     private AcmeClient? _client;
 
     private DateTimeOffset Now => time.GetUtcNow();
@@ -31,12 +36,8 @@ internal sealed class CertificateOrders(
         var due = records.Where(record => record.Attempt is null && IsDue(record.Issued) && MayAsk(record))
             .OrderBy(record => record.Failures).Take(MaxOpenOrders - open.Count);
         foreach (var record in open.Where(MayAsk).Concat(due))
-        {
-            // Each secret has its own account, so a lost secret can be replaced.
-            var client = _client ??= new AcmeClient(
-                settings, await store.AccountKeyAsync($"{settings.Seal.Ids[0]} {Directory}", settings.Seal.NewKey(Directory)), http, time);
-            await AdvanceAsync(client, record, stop);
-        }
+            await AdvanceAsync(await ClientAsync(), record, stop);
+        await FollowWindowsAsync(records, stop);
     }
 
     public void Log(HostCertificate record)
@@ -45,13 +46,28 @@ internal sealed class CertificateOrders(
         log.Log(level, "{Status}", status);
     }
 
-    private static TimeSpan Between(TimeSpan least, TimeSpan value, TimeSpan most) => new(Math.Clamp(value.Ticks, least.Ticks, most.Ticks));
+    /// <summary>Each secret has its own account, so a lost secret can be replaced.</summary>
+    private async Task<AcmeClient> ClientAsync() => _client ??= new AcmeClient(
+        settings, await store.AccountKeyAsync($"{settings.Seal.Ids[0]} {Directory}", settings.Seal.NewKey(Directory)), http, time);
 
     private bool MayAsk(HostCertificate record) => !(record.RetryAt > Now) && _pollAt.GetValueOrDefault(record.Host) <= Now;
 
     private bool IsDue(IssuedCertificate? issued) => issued is null || issued.RenewAt <= Now || !FitsSettings(issued.Directory, issued.Key);
 
     private bool FitsSettings(string directory, SealedKey key) => directory == Directory && key.Secret == settings.Seal.Ids[0];
+
+    private async Task FollowWindowsAsync(IEnumerable<HostCertificate> records, CancellationToken stop)
+    {
+        var resting = records.Where(record => record.Attempt is null && !IsDue(record.Issued));
+        foreach (var record in resting.Where(record => _windows.IsTimeToAsk(record.Host)).Take(MaxWindowsInStep))
+        {
+            var issued = record.Issued!;
+            if (await _windows.AskAsync(await ClientAsync(), record.Host, issued, stop) is not { } renewAt)
+                return;     // an authority that does not answer holds up the orders for only one request
+            if (renewAt != issued.RenewAt)
+                Log(await store.WriteAsync(record with { Issued = issued with { RenewAt = renewAt } }));
+        }
+    }
 
     private async Task AdvanceAsync(AcmeClient client, HostCertificate record, CancellationToken stop)
     {
@@ -69,7 +85,8 @@ internal sealed class CertificateOrders(
                     throw new AcmeException("two attempts in a row were interrupted");
                 attempt = new Attempt(Now, Directory, settings.Seal.NewKey(record.Host), IsRepeat: record.Attempt is not null);
                 record = await store.WriteAsync(record with { Attempt = attempt });
-                next = record with { Attempt = attempt with { Order = await client.OrderAsync(record.Host, stop) } };
+                var replaces = record.Issued is { } issued && FitsSettings(issued.Directory, issued.Key) ? issued.RenewalId() : null;
+                next = record with { Attempt = attempt with { Order = await client.OrderAsync(record.Host, replaces, stop) } };
             }
         }
         catch (Exception e) when (e is AcmeException or CryptographicException)
@@ -90,30 +107,38 @@ internal sealed class CertificateOrders(
         if (order.Status == "valid")
         {
             var issued = IssuedCertificate.Of(await client.DownloadAsync(order, stop), record.Host, attempt, settings.Seal, Now);
+            _windows.OnIssued(record.Host, isRenewal: record.Issued is not null);
             return new HostCertificate(record.Host, record.Revision) { Issued = issued };
         }
 
+        var challenge = order.Status is "ready" or "processing" ? null : await OpenChallengeAsync(client, order, stop);
         if (order.Status == "ready")
         {
             await RequireServersAsync(record);      // the authority may have reused an earlier validation
             await client.FinalizeAsync(order, record.Host, attempt.Key, stop);
         }
-        else if (order.Status != "processing" && await OpenChallengeAsync(client, order, stop) is { } challenge)
+        else if (challenge is { Status: "pending" } && _posted.GetValueOrDefault(record.Host) != attempt.Began)
         {
             if (attempt.Answer is null)
                 return record with { Attempt = attempt with { Answer = client.AnswerTo(challenge) } };
             await RequireServersAsync(record);
             await client.ValidateAsync(challenge, stop);
+            _posted[record.Host] = attempt.Began;
         }
 
         var age = Now - attempt.Began;
         if (age > LongestAttempt)
-            throw new AcmeException($"the order is still {order.Status} after {LongestAttempt.TotalMinutes} minutes");
-        _pollAt[record.Host] = Now + Between(age / 10, client.RetryAfter, LongestAttempt);
+        {
+            // An authority that tries a validation again names the reason meanwhile (RFC 8555, section 8.2).
+            var reason = challenge?.Error is { } error ? $": {error}" : "";
+            throw new AcmeException($"the order is still {order.Status} after {LongestAttempt.TotalMinutes} minutes{reason}");
+        }
+
+        _pollAt[record.Host] = Now + client.RetryAfter.Clamp(age / 10, LongestAttempt);
         return record;
     }
 
-    /// <returns>Null when the authority has begun to validate.</returns>
+    /// <returns>Null when the host is validated.</returns>
     private static async Task<AcmeChallenge?> OpenChallengeAsync(AcmeClient client, AcmeOrder order, CancellationToken stop)
     {
         var authorization = await client.ReadAsync<AcmeAuthorization>(order.Authorizations is [var only] ? only : null, stop);
@@ -124,9 +149,9 @@ internal sealed class CertificateOrders(
                 ?? $"the order is {order.Status}, and its authorization is {authorization.Status}");
         }
 
-        return authorization.Status == "valid" ? null
-            : challenge is null ? throw new AcmeException("the authority does not offer the challenge http-01")
-            : challenge.Status == "pending" ? challenge : null;
+        if (authorization.Status == "valid")
+            return null;
+        return challenge ?? throw new AcmeException("the authority does not offer the challenge http-01");
     }
 
     private async Task RequireServersAsync(HostCertificate record)
@@ -140,11 +165,11 @@ internal sealed class CertificateOrders(
     {
         var age = Now - record.Attempt?.Began ?? TimeSpan.Zero;
         var continues = failure.IsPassing && record.Attempt?.Order is not null && age + failure.RetryAfter < LongestAttempt;
-        var pause = Between(PauseInOrder, continues ? age / 4 : TimeSpan.FromMinutes(2L << Math.Min(record.Failures, 20)), LongestPause);
+        var pause = (continues ? age / 4 : TimeSpan.FromMinutes(2L << Math.Min(record.Failures, 20))).Clamp(PauseInOrder, LongestPause);
         return (continues ? record : record with { Attempt = null, Failures = record.Failures + 1 }) with
         {
-            Error = string.Concat(failure.Message.Take(MaxErrorLength).Select(each => char.IsControl(each) ? ' ' : each)),
-            RetryAt = Now + Between(pause, failure.RetryAfter, LongestRetryAfter),
+            Error = AcmeException.LineOf(failure),
+            RetryAt = Now + failure.RetryAfter.Clamp(pause, LongestRetryAfter),
         };
     }
 }

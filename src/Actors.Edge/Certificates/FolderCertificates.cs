@@ -13,7 +13,7 @@ internal sealed class FolderCertificates : ICertificateStore
     private readonly AcmeSettings _settings;
     private readonly string _file;
     private readonly string[] _hosts;
-    private volatile ServedCertificates _served = new([], null, null);
+    private volatile ServedCertificates _served = ServedCertificates.None;
     private Content _content = new([], []);
 
     private FolderCertificates(AcmeSettings settings, string folder, string[] hosts)

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -7,6 +8,7 @@ using Actors.Hosting.Platform;
 namespace Actors.Edge.Certificates;
 
 /// <summary>All that is stored about the certificate of one host.</summary>
+/// <remarks>Replicas of the control group write it again as they have read it. So a new member needs a new level.</remarks>
 /// <param name="Revision">The store raises it with each write. 0 before the first.</param>
 internal sealed record HostCertificate(string Host, long Revision = 0)
 {
@@ -57,6 +59,21 @@ internal sealed record IssuedCertificate(string Chain, SealedKey Key, string Dir
             && own.PublicKey.ExportSubjectPublicKeyInfo().SequenceEqual(key.ExportSubjectPublicKeyInfo())
             ? GivenChain.ContextOf(TlsKeys.Usable(own.CopyWithPrivateKey(key)), chain)
             : throw new CryptographicException("the authority sent a certificate for another key");
+    }
+
+    /// <summary>Names the certificate at its authority (RFC 9773, section 4.1). Null if it lacks the id of the issuer's key.</summary>
+    public string? RenewalId()
+    {
+        using var own = X509Certificate2.CreateFromPem(Chain);
+        return own.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier is { } issuer
+            ? $"{Base64Url.EncodeToString(issuer.Span)}.{Base64Url.EncodeToString(own.SerialNumberBytes.Span)}"
+            : null;
+    }
+
+    public TimeSpan Lifetime()
+    {
+        using var own = X509Certificate2.CreateFromPem(Chain);
+        return Until - own.NotBefore;
     }
 
     private static X509Certificate2Collection Parse(string pem)

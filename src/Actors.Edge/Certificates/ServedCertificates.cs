@@ -21,6 +21,7 @@ internal sealed class ServedCertificates
     /// <param name="before">Its certificate stays in use if a new one cannot be opened.</param>
     public ServedCertificates(IReadOnlyList<HostCertificate> records, KeySeal? seal, ServedCertificates? before)
     {
+        Records = records;
         _urgent = [.. records.OrderBy(record => record.Error is null).ThenBy(record => record.Issued?.Until).Take(MaxReported)];
         foreach (var answer in records.Select(record => record.Attempt?.Answer).OfType<string>())
             _answers[ChallengePath + answer.Split('.')[0]] = Encoding.ASCII.GetBytes(answer);
@@ -41,6 +42,10 @@ internal sealed class ServedCertificates
             }
         }
     }
+
+    public static ServedCertificates None { get; } = new([], null, null);
+
+    public IReadOnlyList<HostCertificate> Records { get; }
 
     /// <summary>Names the first certificate that cannot be opened.</summary>
     public string? Trouble { get; }

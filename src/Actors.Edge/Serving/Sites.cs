@@ -113,6 +113,14 @@ internal sealed class Sites
     public SslStreamCertificateContext? CertificateAt(string host, DateTimeOffset now = default) =>
         Ordered.Of(host.TrimEnd('.'), AtHost(host)?.Certificate, now);
 
+    /// <summary>The certificate of each host whose distribution names files. Null where they cannot be read.</summary>
+    public Dictionary<string, SslStreamCertificateContext?> CertificateFiles() => (
+        from site in _byId.Values
+        where site.Settings.Certificate is not null
+        from host in site.Settings.Hosts.DefaultIfEmpty(site.Host)
+        orderby _refusals.ContainsKey(site.Id)
+        select (Host: host, site.Certificate)).DistinctBy(each => each.Host).ToDictionary();
+
     public PemKey? Key(string id, string group) => _keys.TryGetValue(id, out var key) && key.Record.Group == group ? key.Key : null;
 
     /// <summary>An invalidation also removes the copies of settings that are not in use, because a stopped roll-out brings them back.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
@@ -43,13 +44,16 @@ internal static class EdgeServer
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan); // responses in flight are finished
         builder.Services.AddSingleEdge(settings.Edge with { TlsPort = settings.HasTls ? settings.Port : null });
         builder.Services.AddSingleton(settings).AddHostedService<CertificateRenewal>();
-        builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", buckets: null, "Actors.HttpCache"));
+        builder.Services.AddSingleton(_ => new PrometheusMetrics("edge", buckets: null, "Actors", "Actors.HttpCache"));
         try
         {
             var edge = builder.Build();
             edge.MapWhen(context => context.Connection.LocalPort == management, branch => Manage(branch, management));
             var server = edge.Services.GetRequiredService<SingleEdge>().Server;
             edge.Run(server.Logged(context => settings.Ordered?.Served.AnswerChallenge(context) ?? server.ServeAsync(context)));
+            CertificateMetrics.Observe(
+                edge.Services.GetRequiredService<IMeterFactory>(), TimeProvider.System,
+                () => settings.Ordered?.Served ?? ServedCertificates.None, settings.CertificateFiles);
             if (settings.Ordered is { } ordered)
                 edge.Lifetime.ApplicationStarted.Register(() => StartOrders(edge, ordered));
             return edge;

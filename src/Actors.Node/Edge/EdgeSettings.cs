@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Text.Json.Nodes;
 using Actors.Edge.Certificates;
 using Actors.Edge.Settings;
@@ -38,6 +39,13 @@ internal sealed class EdgeSettings
     public int ManagementPortInUse => ManagementPort ?? Port + 1;
 
     public HttpCacheOptions Cache => Edge.Cache;
+
+    /// <summary>The hosts that <see cref="Certificate"/> can serve. A star stands for an edge without a list of hosts.</summary>
+    public Dictionary<string, SslStreamCertificateContext?> CertificateFiles()
+    {
+        var hosts = Edge.Distribution.Hosts.Select(host => host.ToLowerInvariant()).Distinct().DefaultIfEmpty("*");
+        return Certificate is null ? [] : hosts.ToDictionary(host => host, _ => Certificate?.ServerContext);
+    }
 
     /// <param name="file">Null for the defaults.</param>
     /// <param name="given">The settings of the command line, which go first.</param>

@@ -64,6 +64,21 @@ internal sealed class Pebble : IDisposable
         (await http.PostAsync($"http://{At(3)}/set-servfail", new StringContent($$"""{"host":"{{host}}"}"""))).EnsureSuccessStatusCode();
     }
 
+    /// <summary>Writes the intermediate certificate as a root of its own, which makes that of the chain a cross-signature.</summary>
+    /// <returns>The file.</returns>
+    public async Task<string> WriteNewerRootAsync()
+    {
+        using var http = Client();
+        using var intermediate = X509Certificate2.CreateFromPem(await http.GetStringAsync($"https://{At(1)}/intermediates/0"));
+        using var key = RSA.Create();
+        key.ImportFromPem(await http.GetStringAsync($"https://{At(1)}/intermediate-keys/0"));
+        var request = new CertificateRequest(intermediate.SubjectName, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        using var root = request.CreateSelfSigned(intermediate.NotBefore, intermediate.NotAfter);
+        await File.WriteAllTextAsync(_folder.File("newer-root.pem"), root.ExportCertificatePem());
+        return _folder.File("newer-root.pem");
+    }
+
     /// <summary>Writes NAME.pem and NAME.key into <see cref="Folder"/>. Visits trust this certificate too.</summary>
     public void WriteCertificate(string name, string host)
     {

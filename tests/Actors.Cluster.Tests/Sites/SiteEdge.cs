@@ -8,7 +8,7 @@ public enum EdgeKind
 }
 
 /// <summary>A network of three edges, or <c>actors edge serve</c>, in front of one site.</summary>
-/// <remarks>The site has only a preset, an origin, a host and a certificate.</remarks>
+/// <remarks>The site has only a preset, an origin, a host, a certificate and its <see cref="Site.Settings"/>.</remarks>
 /// <param name="Url">For viewers, without a slash at its end.</param>
 /// <param name="InvalidateAsync">Returns when the paths are invalid at all edges.</param>
 internal sealed record SiteEdge(string Url, Func<string[], Task> InvalidateAsync)
@@ -17,6 +17,11 @@ internal sealed record SiteEdge(string Url, Func<string[], Task> InvalidateAsync
     /// <param name="OfEdges">HOCON for the edges themselves, such as the credentials of a bucket.</param>
     public sealed record Site(string Preset, string Origin, bool IsSecure = true, string OfEdges = "")
     {
+        /// <summary>HOCON for the site. It goes before the other settings.</summary>
+        public string Settings { get; init; } = "";
+
+        public string Hocon => $"preset = {Preset}, origin = \"{Origin}\", hosts = [\"{Host}\"]\n{Settings}";
+
         public string Host => IsSecure ? "site.localhost" : "127.0.0.1";
 
         public string UrlAt(int port) => $"{(IsSecure ? "https" : "http")}://{Host}:{port}";
@@ -28,7 +33,8 @@ internal sealed record SiteEdge(string Url, Func<string[], Task> InvalidateAsync
     private static Task InNetworkAsync(Site site, ITestOutputHelper output, Func<SiteEdge, Task> test) =>
         RealEdges.WithAsync(output, 3, $"actors.edges {{ peer-timeout = 30 s\n{site.OfEdges} }}", async (network, folder) =>
         {
-            string[] create = ["distribution", "create", "--preset", site.Preset, "--origin", site.Origin, $"hosts={site.Host}"];
+            await File.WriteAllTextAsync(folder.File("site.conf"), site.Hocon);
+            string[] create = ["distribution", "create", "--file", "site.conf"];
             await CertifyAsync(site, folder);
             await network.RunAsync(site.IsSecure ? [.. create, "certificate=site"] : create);
             await test(new SiteEdge(
@@ -43,7 +49,7 @@ internal sealed record SiteEdge(string Url, Func<string[], Task> InvalidateAsync
         await CertifyAsync(site, folder);
         await File.WriteAllLinesAsync(folder.File("edge.conf"),
         [
-            $$"""edge { preset = {{site.Preset}}, origin = "{{site.Origin}}", hosts = ["{{site.Host}}"], http.port = {{port}} }""",
+            $"edge {{ {site.Hocon}\nhttp.port = {port} }}",
             $"edge {{ {site.OfEdges} }}",
             site.IsSecure ? """edge.http { certificate = "certificates/site.pem", key = "certificates/site.key" }""" : "",
         ]);

@@ -18,6 +18,8 @@ internal sealed class SiteServer(IReadOnlyList<string> commandLine, Scratch fold
         });
     }
 
+    public void Kill() => _process.Kill();
+
     public void Dispose()
     {
         _process.Dispose();

@@ -44,6 +44,8 @@ internal static class Needs
 
     public static void Django() => RequireOnLinux(OnPath("django-admin"), "Django 5 or later (conda-forge: django)");
 
+    public static void Vite() => RequireOnLinux(OnPath("vite"), "Vite (npm: vite)");
+
     public static void Ffmpeg() => RequireOnLinux(OnPath("ffmpeg"), "ffmpeg (Debian: ffmpeg)");
 
     public static void Nginx() => RequireOnLinux(OnPath("nginx"), "nginx (Debian: nginx)");

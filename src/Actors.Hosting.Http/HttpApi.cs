@@ -82,7 +82,7 @@ internal static class HttpApi
             {
                 listen.Protocols = HttpProtocols.Http1;
                 if (identity is not null)
-                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(identity.ToOneWayOptions()) });
+                    listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(identity.ToOneWayOptions()) });
                 HostlessHealthChecks.Serve(listen);
             });
         });

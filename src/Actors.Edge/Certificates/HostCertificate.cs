@@ -1,11 +1,14 @@
+using System.Buffers.Text;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Actors.Hosting;
 using Actors.Hosting.Platform;
 
 namespace Actors.Edge.Certificates;
 
 /// <summary>All that is stored about the certificate of one host.</summary>
+/// <remarks>Replicas of the control group write it again as they have read it. So a new member needs a new level.</remarks>
 /// <param name="Revision">The store raises it with each write. 0 before the first.</param>
 internal sealed record HostCertificate(string Host, long Revision = 0)
 {
@@ -54,8 +57,23 @@ internal sealed record IssuedCertificate(string Chain, SealedKey Key, string Dir
         using var key = seal.Open(Key, host);
         return Parse(Chain) is [var own, ..] chain
             && own.PublicKey.ExportSubjectPublicKeyInfo().SequenceEqual(key.ExportSubjectPublicKeyInfo())
-            ? SslStreamCertificateContext.Create(TlsKeys.Usable(own.CopyWithPrivateKey(key)), chain, offline: true)
+            ? GivenChain.ContextOf(TlsKeys.Usable(own.CopyWithPrivateKey(key)), chain)
             : throw new CryptographicException("the authority sent a certificate for another key");
+    }
+
+    /// <summary>Names the certificate at its authority (RFC 9773, section 4.1). Null if it lacks the id of the issuer's key.</summary>
+    public string? RenewalId()
+    {
+        using var own = X509Certificate2.CreateFromPem(Chain);
+        return own.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier is { } issuer
+            ? $"{Base64Url.EncodeToString(issuer.Span)}.{Base64Url.EncodeToString(own.SerialNumberBytes.Span)}"
+            : null;
+    }
+
+    public TimeSpan Lifetime()
+    {
+        using var own = X509Certificate2.CreateFromPem(Chain);
+        return Until - own.NotBefore;
     }
 
     private static X509Certificate2Collection Parse(string pem)

@@ -1,5 +1,7 @@
+using System.Diagnostics.Metrics;
 using System.Net.Security;
 using System.Security.Authentication;
+using Actors.Edge.Certificates;
 using Actors.Edge.Control;
 using Actors.Edge.Fetching;
 using Actors.Edge.Serving;
@@ -48,6 +50,9 @@ internal sealed class EdgeListeners : IHostLifetime
         var store = Server.Services.GetRequiredService<ResponseStore>();
         var disk = new EdgeFolder(folder, settings.Certificates, node.Log) { MakeRoom = store.GiveWay };
         Edge = new EdgeNode(node, disk, Server.Services, Random.Shared);
+        CertificateMetrics.Observe(
+            Server.Services.GetRequiredService<IMeterFactory>(), TimeProvider.System,
+            () => Edge.Follower.Sites.Ordered, () => Edge.Follower.Sites.CertificateFiles());
         var viewers = Server.Services.GetRequiredService<AccessLog>().Around(Edge.ServeViewerAsync);
         Server.Run(context =>
             context.Features.Get<IConnectionItemsFeature>()!.Items.ContainsKey(FromPeer) ? ServePeerAsync(context) : viewers(context));

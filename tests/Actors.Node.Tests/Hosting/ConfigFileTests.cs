@@ -178,8 +178,11 @@ public sealed class ConfigFileTests : IDisposable
     public void The_examples_are_read_as_Akkas_parser_reads_them(string name)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "config", name);
-        if (name == "seeds.conf")
-            file = Write(name, $"NODE = n1\nPORT = 4051\nHTTP_PORT = 8081\n{File.ReadAllText(file)}");      // Akka reads no variables
+
+        // Akka reads no variables.
+        const string Variables = "NODE = n1, ZONE = eu, PORT = 4051, HTTP_PORT = 8081, VIEWERS = viewers, PEERS = peers";
+        if (name is "seeds.conf" or "edge-seeds.conf")
+            file = Write(name, $"{Variables}\n{File.ReadAllText(file).Replace("${?", "${", StringComparison.Ordinal)}");
 
         Assert.Equal(Flat(Include(file).Value), Flat(ConfigFile.Load(file).Root));
 

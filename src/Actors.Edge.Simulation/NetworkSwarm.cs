@@ -47,8 +47,8 @@ public sealed class NetworkSwarm
         _site = new SwarmSite(simulation, _history);
         _viewers = new SwarmViewers(simulation, _history, _site);
         _isRemote = _random.Chance(0.25);
-        Array.ForEach(
-            [SwarmViewers.Bounded, SwarmViewers.CutOff, SwarmViewers.Refused, SwarmViewers.Spent, SwarmChurn.Retired], simulation.Sometimes);
+        string[] rare = [SwarmViewers.Bounded, SwarmViewers.CutOff, SwarmViewers.Refused, SwarmViewers.Spent, SwarmChurn.Retired];
+        Array.ForEach(rare, simulation.Sometimes);
     }
 
     /// <summary>The swarm <c>edges</c>.</summary>

@@ -18,7 +18,8 @@ internal sealed class NetworkNode
     private readonly IReplicatedGroup _group;
 
     /// <param name="group">The control group.</param>
-    public NetworkNode(NetworkSettings settings, ClusterNode cluster, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log)
+    public NetworkNode(
+        NetworkSettings settings, ClusterNode cluster, IReplicatedGroup group, IEdgeLinks links, NetworkTime time, ILogger log)
     {
         (Settings, _cluster, _group, Links, Time, Log) = (settings, cluster, group, links, time, log);
         Jobs = new Jobs(time, Report) { KeepsContext = true };

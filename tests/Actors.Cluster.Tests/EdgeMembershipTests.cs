@@ -16,16 +16,15 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
 
     [LongFact]
-    public async Task Three_edges_and_the_control_node_are_replaced_under_load_without_a_failed_request_or_a_stale_answer()
+    public async Task Three_edges_and_a_control_node_are_replaced_under_load_without_a_failed_request_or_a_stale_answer()
     {
         using var folder = new Scratch();
-        using var network = new SeededEdges(folder);
+        using var network = new SeededEdges(folder) { Control = ["n1", "n2", "n3"] };
         await using var site = await ChangingSite.StartAsync();
-        foreach (var name in (string[])["n1", "e1", "e2", "e3"])
+        foreach (var name in (string[])["n1", "n2", "n3", "e1", "e2", "e3"])
             network.Start(name);
         await network.AwaitAsync("n1", "serving", "e1", "e2", "e3");
         await CreateAsync(network, site);
-        await network.Start("n2").Http.ReadyAsync();
         using var dns = new LoggedProcess(
             [.. NodeProgram.Built, "dns", "--listen", $"127.0.0.1:{network.FreePort}", "--at", network["n2"].Http.Url],
             folder.File("dns.log"), folder.Path);
@@ -47,8 +46,9 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
                 network.Start(name);
             await network.AwaitAsync("n2", "serving", "e1", "e2", "e3", "e4", "e5", "e6");
             await RetireAsync("e1", "e2", "e3");
+            await network.Start("n4").Http.ReadyAsync();
             await RetireAsync("n1");
-            network.Start("e7", seed: "n2");
+            network.Start("e7");
             await network.AwaitAsync("n2", "serving", "e4", "e5", "e6", "e7");
         }
 
@@ -139,6 +139,34 @@ public sealed class EdgeMembershipTests(ITestOutputHelper output)
                 await ConfirmedAsync(network, site, 1, 2);
             }
         }
+    }
+
+    [LongFact]
+    public async Task A_node_that_was_no_edge_for_a_while_does_not_serve_its_old_copies()
+    {
+        using var folder = new Scratch();
+        using var network = new SeededEdges(folder);
+        await using var site = await ChangingSite.StartAsync();
+        foreach (var name in (string[])["n1", "e1", "e2"])
+            network.Start(name);
+        await network.AwaitAsync("n1", "serving", "e1", "e2");
+        await CreateAsync(network, site);
+        await ConfirmedAsync(network, site, 1, 2);
+        await network["e2"].TerminateAsync(StopLimit);
+        network.Settings = "actors.edges { viewers = null, peers = null }";
+        await network.Start("e2").Http.ReadyAsync();
+        await network.AwaitAsync("e2", "serving", "e1");
+        await ConfirmedAsync(network, site, 1);
+        await network["e2"].TerminateAsync(StopLimit);
+
+        network["n1"].Kill();
+        network.Settings = "";
+        network.Start("e2");
+        await RealCluster.UntilAsync("e2 to start", async () =>
+            (await network["e2"].Http.SendAsync(HttpMethod.Get, "/v1/edges")).Status == 200 ? "" : null);
+
+        var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(network, 2));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, refusal.StatusCode);
     }
 
     [LongFact]

@@ -136,6 +136,20 @@ public sealed class UrlRuleTests
     }
 
     [Fact]
+    public void A_behavior_for_another_server_does_not_open_the_new_path()
+    {
+        using var network = new TestNetwork("""
+            rewrites = [{ path = "/api/*", to = "/*" }]
+            behaviors = [
+              { path = "/api/*" }
+              { path = "*.jpg", origin = "http://pictures" }
+              { path = "/private/*", signed-by = readers }
+            ]
+            """);
+        Assert.Equal(("403", "old"), (network.Get("e1", "/api/private/a.jpg"), network.Get("e1", "/api/a.jpg")));
+    }
+
+    [Fact]
     public void A_fallback_that_is_rewritten_to_a_private_path_stays_private()
     {
         using var network = new TestNetwork("""

@@ -61,6 +61,8 @@ public sealed class ViewerRuleTests
     [InlineData("192.0.2.1", "/ADMIN/a", "403")]
     [InlineData("192.0.2.1", "//admin/a", "403")]
     [InlineData("192.0.2.1", "/admin;x/a", "403")]
+    [InlineData("192.0.2.1", "/;%2Fx/admin/a", "403")]
+    [InlineData("192.0.2.1", "/ADMIN/a.JPG", "403")]
     [InlineData("192.0.2.1", "/.%2Fadmin%5Ca", "403")]
     [InlineData("192.0.2.1", "/a/..%2Fadmin/a", "400")]
     [InlineData("192.0.2.1", "/projects/a%2Fb", "old")]
@@ -70,6 +72,7 @@ public sealed class ViewerRuleTests
         using var network = new TestNetwork("""
             deny-addresses = ["192.0.2.64/26", "10.6.6.6"]
             behaviors = [
+              { path = "*.jpg", origin = "http://pictures" }
               { path = "/admin/*", allow-addresses = ["10.0.0.0/8", "2001:db8::/32"] }
               { path = "/closed", allow-addresses = none }
             ]

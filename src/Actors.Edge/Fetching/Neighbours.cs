@@ -64,7 +64,7 @@ internal sealed class Neighbours(NetworkNode node, Follower follower, Random ran
 
     private Hop? HedgeFor(Hop late)
     {
-        List<WatchedEdge> others = [.. node.Edges.Live.Where(edge => edge != late.Edge && edge.Name != node.Settings.Node)];
+        var others = node.Edges.All.Where(edge => edge.TakesWork && edge != late.Edge && edge.Name != node.Settings.Node).ToList();
         lock (_gate)
             return others.Count > 0 && _hedging.TryHedge() ? new Hop(_chooser.Choose(others, Now), Role.Shield) : null;
     }

@@ -31,8 +31,9 @@ internal sealed class Follower
     public Follower(NetworkNode node, IEdgeDisk disk, Fetches fetches, ResponseStore store)
     {
         (_node, _disk, _fetches, _store) = (node, disk, fetches, store);
-        _sites = new Sites(disk.Read(), null, node.Settings, disk);
-        _fence = _confirmed.Revision = _sites.State.Revision;
+        var stored = disk.Read();
+        _sites = new Sites(node.Roster.WasUncounted ? EdgeState.Empty : stored, null, node.Settings, disk);
+        (_fence, _confirmed.Revision) = (_sites.State.Revision, stored.Revision);       // if these differ, the first reload writes
         _leaseEnd = node.Time.GetTimestamp();
         _standing = _fence > 0 ? Standing.Following : Standing.Joining;
     }

@@ -86,7 +86,7 @@ internal sealed class NetworkService : IHostedService, IAsyncDisposable
             KickAfter = TimeSpan.FromSeconds(10),
         });
         if (options.Nodes.Count == 0 && config.HasPath($"actors.broadcast.{Name}"))
-            throw new ConfigurationException($"actors.broadcast.{Name} needs actors.nodes: remove it, because edges with seeds use no broadcast");
+            throw new ConfigurationException($"actors.broadcast.{Name} must be removed, because edges with seeds use no broadcast");
         if (options.Nodes.Count == 0)
             return;
         var way = new Dissemination(options.Edges.Count > FewEdges ? DisseminationKind.Plumtree : DisseminationKind.Direct, 0);

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace Actors.Edge.Hosting;
 
-/// <summary>The open connections of viewers. A browser keeps them longer than DNS keeps a record, so an edge that leaves ends them.</summary>
+/// <summary>The open connections of viewers. They may outlast a record of DNS, so an edge that leaves ends them.</summary>
 internal sealed class ViewerConnections
 {
     /// <summary>True for a connection that an earlier <see cref="Drain"/> has seen.</summary>

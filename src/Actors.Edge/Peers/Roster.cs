@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -31,8 +32,11 @@ internal sealed class Roster(NetworkSettings settings, ClusterRoot? root, TimePr
     }
 
     /// <summary>Each later confirmation asks this edge.</summary>
-    public bool CountsSelf => root?.Local is not { } local || local is { Identity: null, IsReleased: true }
-        || (local.IsRegistered && !MustStop && (HasOwnAddresses || !settings.IsOpen));
+    public bool CountsSelf => root is null || PredatesRoot
+        || (root.Local.IsRegistered && !MustStop && (HasOwnAddresses || !settings.IsOpen));
+
+    /// <summary>Confirmations may have left this edge out, so its stored settings and copies are not to be trusted.</summary>
+    public bool WasUncounted => settings.IsOpen && Own is { Card.EdgeAddresses: "" };
 
     /// <summary>The root has addresses for this node.</summary>
     public bool HasOwnAddresses => Own is { Card.EdgeAddresses.Length: > 0 };
@@ -42,6 +46,8 @@ internal sealed class Roster(NetworkSettings settings, ClusterRoot? root, TimePr
 
     /// <summary>This process is no node of the cluster, so nobody asks it to confirm a change.</summary>
     public bool MustStop => root?.Local is { } local && (local.Refusal is not null || Copy.IsRemoved(local.Card.Incarnation));
+
+    private bool PredatesRoot => root?.Local is { Identity: null, IsReleased: true };
 
     private RootCopy Copy => root?.Local.Copy ?? RootCopy.Empty;
 
@@ -58,15 +64,16 @@ internal sealed class Roster(NetworkSettings settings, ClusterRoot? root, TimePr
     /// <returns>False if an edge that this node does not know may serve.</returns>
     public async Task<bool> CatchUpAsync()
     {
-        if (root is null || !(settings.IsOpen || root.Local.IsCurrent))
+        if (root is null || PredatesRoot)
             return true;
         try
         {
+            // After a loss, the root may lack edges until it has asked all nodes. A fixed list still names them.
             return (await root.Table.ReadAsync().WaitAsync(2 * settings.PeerTimeout, time)).Cluster.IsSettled || !settings.IsOpen;
         }
         catch (Exception e) when (e is OperationFailedException or TimeoutException)
         {
-            return !settings.IsOpen;
+            return false;
         }
     }
 
@@ -94,7 +101,7 @@ internal sealed class Roster(NetworkSettings settings, ClusterRoot? root, TimePr
             : throw new FormatException(error);
     }
 
-    private NetworkSettings NetworkWith(IReadOnlyDictionary<NodeId, NodeRecord> nodes)
+    private NetworkSettings NetworkWith(ImmutableSortedDictionary<NodeId, NodeRecord> nodes)
     {
         // With seeds, an edge may move without a change of the other nodes' files.
         var recorded = nodes.Values.Select(node => EdgeOf(node.Card)).OfType<EdgeAddress>();

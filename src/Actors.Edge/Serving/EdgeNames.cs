@@ -46,7 +46,8 @@ internal sealed class EdgeNames(NetworkNode node)
         var region = RegionOf(address);
         if (region == node.Settings.Region)
             return null;
-        var near = node.Edges.All.Where(edge => edge.TakesWork && edge.Address.Region == region && PortOf(edge.Address, request) is not null);
+        var near = node.Edges.All.Where(edge => edge.TakesWork && edge.Address.Region == region)
+            .Where(edge => PortOf(edge.Address, request) is not null);
         return Owners.InOrder(near, $"{address}").FirstOrDefault() is { } best
             ? Server(request, $"{site.Id}.{best.Name}.{node.Settings.Domain}", PortOf(best.Address, request)!.Value)
                 + ViewerGate.RawTarget(request)

@@ -104,23 +104,31 @@ internal sealed partial class Site
         return Routes[^1];
     }
 
-    /// <summary>Reads the path as a tolerant origin does: decoded, in any case, without parameters and empty segments.</summary>
-    public Route LooseRouteOf(string path)
+    /// <summary>The routes whose limits count for a path at the server of a route, as a tolerant origin reads that path.</summary>
+    /// <remarks>Such an origin ignores case, parameters and empty segments. It decodes before or after it drops parameters.</remarks>
+    public IEnumerable<Route> LooseRoutesOf(Route from, string path)
     {
-        var decoded = Uri.UnescapeDataString(Uri.UnescapeDataString(path)).Replace('\\', '/');
-        var plain = EmptySegments().Replace(Parameters().Replace(decoded, ""), "/");
-        return Routes.First(route => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), plain));
+        foreach (var reading in (string[])[path, Parameters().Replace(path, "")])
+        {
+            var decoded = Uri.UnescapeDataString(Uri.UnescapeDataString(reading)).Replace('\\', '/');
+            var plain = EmptySegments().Replace(Parameters().Replace(decoded, ""), "/");
+            yield return FirstAtServerOf(
+                from, route => FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), plain));
+            if (!path.Contains(';', StringComparison.Ordinal))
+                yield break;
+        }
     }
 
     /// <summary>What the origin may send after a rewrite: the new path, and its index object. Empty without a rewrite.</summary>
+    /// <param name="from">The route of the target, which names the origin.</param>
     /// <param name="host">In lower case, without a port.</param>
-    public (Route Route, string Path)[] RewrittenObjectsOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target)
+    public (Route Route, string Path)[] RewrittenObjectsOf(Route from, ReadOnlySpan<char> host, ReadOnlySpan<char> target)
     {
         if (Settings.Rewrites.Find(host, PathOf(target))?.Apply(PathOf(target)) is not { } path)
             return [];
-        var route = RouteOf(path);
+        var route = FirstAtServerOf(from, other => other.Fits(path));
         return path.EndsWith('/') && route.Behavior.Pages.Index is { } index
-            ? [(route, path), (RouteOf(path + index), path + index)]
+            ? [(route, path), (FirstAtServerOf(from, other => other.Fits(path + index)), path + index)]
             : [(route, path)];
     }
 
@@ -137,16 +145,22 @@ internal sealed partial class Site
     private bool IsJudgedOnlyBy(Route route, ReadOnlySpan<char> host, ReadOnlySpan<char> path)
     {
         var name = (host.IndexOf(':') is >= 0 and var port ? host[..port] : host).TrimEnd('.');
-        if (Settings.Redirects.Find(name, path) is not null || (LimitsSomePaths && !ReferenceEquals(LooseRouteOf(path.ToString()), route)))
+        if (Settings.Redirects.Find(name, path) is not null || (LimitsSomePaths && HasOtherReading(path.ToString())))
             return false;
-        foreach (var (target, rewritten) in RewrittenObjectsOf(name, path))
+        foreach (var (target, rewritten) in RewrittenObjectsOf(route, name, path))
         {
-            if (route.IsBoundBy(target) || (LimitsSomePaths && route.IsBoundBy(LooseRouteOf(rewritten))))
+            if (!ReferenceEquals(target, route) || (LimitsSomePaths && HasOtherReading(rewritten)))
                 return false;
         }
 
         return true;
+
+        bool HasOtherReading(string text) => LooseRoutesOf(route, text).Any(other => !ReferenceEquals(other, route));
     }
+
+    /// <summary>At another server, the same path is another object. So a route to that server neither guards nor opens it.</summary>
+    private Route FirstAtServerOf(Route from, Func<Route, bool> fits) =>
+        Routes.FirstOrDefault(route => route.Behavior.SharesServerWith(from.Behavior) && fits(route)) ?? from;
 }
 
 /// <summary>The paths of a site that have the same behavior.</summary>
@@ -158,9 +172,6 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
     public string? KeyPrefix => Site.KeyPrefix;
 
     public bool Replaces(int status) => status >= 400 && Behavior.Pages.MayReplace(status);
-
-    /// <summary>The rules of another route count too after a rewrite to its paths. At another server, they are other paths.</summary>
-    public bool IsBoundBy(Route other) => !ReferenceEquals(other, this) && other.Behavior.SharesServerWith(Behavior);
 
     public bool Admits(in PlainRequest request, IPAddress? client)
     {

@@ -153,17 +153,17 @@ internal sealed class ViewerGate
             return false;
         if (HttpMethods.IsConnect(_request.Method) || Route.Behavior.IsBypassedBy(_cookies))
             return true;
-        foreach (var (target, _) in RewrittenObjectsOf(Target))
+        foreach (var (target, _) in RewrittenObjectsOf(Route, Target))
         {
-            if (Route.IsBoundBy(target) && (!target.Behavior.Cache.IsCached || target.Behavior.IsBypassedBy(_cookies)))
+            if (!ReferenceEquals(target, Route) && (!target.Behavior.Cache.IsCached || target.Behavior.IsBypassedBy(_cookies)))
                 return true;
         }
 
         return false;
     }
 
-    private (Route Route, string Path)[] RewrittenObjectsOf(string target) =>
-        _arrival.Site.Settings.Rewrites.IsEmpty ? [] : _arrival.Site.RewrittenObjectsOf(_arrival.Viewer.Name, target);
+    private (Route Route, string Path)[] RewrittenObjectsOf(Route route, string target) =>
+        _arrival.Site.Settings.Rewrites.IsEmpty ? [] : _arrival.Site.RewrittenObjectsOf(route, _arrival.Viewer.Name, target);
 
     /// <summary>Under the name of a nearer edge, the rule would no longer fit.</summary>
     private bool IsRewrittenByHost(string path) => _arrival.Site.Settings.Rewrites.Find(_arrival.Viewer.Name, path)?.Host is not null;
@@ -190,22 +190,23 @@ internal sealed class ViewerGate
         && (behavior.HasOnlyBuckets || behavior.Methods?.Contains("OPTIONS") == false);
 
     /// <summary>Another spelling of a path escapes no limit.</summary>
-    private OwnAnswer? CheckViewer(Route route, string path) =>
-        _limits?.Check(route) ?? (route.Site.LimitsSomePaths ? _limits!.Check(route.Site.LooseRouteOf(path)) : null);
+    private OwnAnswer? CheckViewer(Route route, string path) => _limits?.Check(route) ?? CheckReadings(route, path);
+
+    private OwnAnswer? CheckReadings(Route route, string path) => route.Site.LimitsSomePaths
+        ? route.Site.LooseRoutesOf(route, path).Select(_limits!.Check).FirstOrDefault(refusal => refusal is not null)
+        : null;
 
     /// <summary>A rewrite opens nothing. The viewer must also pass the checks of the new path, if that has the same server.</summary>
     /// <param name="page">See <see cref="CheckSignature"/>.</param>
     private OwnAnswer? CheckRewrite(Route route, string path, string? page)
     {
-        foreach (var (target, rewritten) in RewrittenObjectsOf(path))
+        foreach (var (target, rewritten) in RewrittenObjectsOf(route, path))
         {
             var refusal = UrlRule.HasDotSegment(rewritten)
                 ? new(400, "A rewritten path may not contain the segments '.' and '..'.")
-                : CheckPath(target, rewritten);
-            if (route.Site.LimitsSomePaths && route.Site.LooseRouteOf(rewritten) is var loose && route.IsBoundBy(loose))
-                refusal ??= _limits!.Check(loose);
+                : CheckPath(route.Site.RouteOf(rewritten), rewritten) ?? CheckReadings(route, rewritten);
             var needsHttps = target.Behavior.IsHttpsOnly && !_request.IsHttps;
-            if (route.IsBoundBy(target))
+            if (!ReferenceEquals(target, route))
                 refusal ??= _limits?.Check(target) ?? (needsHttps ? ToHttps() : CheckSignature(target, page));
             if (refusal is not null)
                 return refusal;

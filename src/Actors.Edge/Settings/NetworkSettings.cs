@@ -134,13 +134,18 @@ internal sealed record NetworkSettings(string Cluster, string Node, string Regio
             Certificates = block.Has("certificates") ? block.Text("certificates", "") : defaults.Certificates,
             Acme = AcmeSettings.Read(block),
             Networks = ReadNetworks(block.Block("networks"), defaults.Regions),
-            LocationsFile = block.Has("locations") ? System.IO.Path.GetFullPath(block.Text("locations", "a file in MaxMind's format")) : null,
+            LocationsFile = block.Has("locations") ? System.IO.Path.GetFullPath(block.Text("locations", "")) : null,
             Distributions = block.Block("distributions").Names.ToDictionary(name => name, name => SettingsDocument.Of(config.GetValue($"{Path}.distributions").GetChildObject(name))),
             ExampleOrigin = block.Port("example-origin"),
             Listeners = [.. defaults.Edges.SelectMany(edge => edge.Listeners), .. nodeAddresses.Prepend(node.Http).OfType<NodeAddress>()],
         };
         if (settings.Listeners.GroupBy(address => address).FirstOrDefault(same => same.Count() > 1) is { } twice)
-            throw block.Fault(block.Has("viewers") ? "viewers" : "nodes", $"uses {twice.Key}, which another listener has too: each listener needs its own address");
+        {
+            throw block.Fault(
+                block.Has("viewers") ? "viewers" : "nodes",
+                $"uses {twice.Key}, which another listener has too: each listener needs its own address");
+        }
+
         settings = settings with { Listeners = [.. settings.Listeners.Union(settings.Edges.SelectMany(edge => edge.Published))] };
         foreach (var (name, document) in settings.Distributions)
             Distribution.Read(document.ToJsonString(), settings, $"{Path}.distributions.{name}");

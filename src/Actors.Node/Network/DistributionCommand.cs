@@ -35,7 +35,9 @@ internal static class DistributionCommand
             terminal.Print($"{edges.Confirmed.Count} of {counted} edges confirmed the invalidation in {edges.Milliseconds:F0} ms");
             if (named.Count < edges.Missing.Count)
                 terminal.Print("there may be more edges, because the group actors.cluster does not name them: see 'actors status'");
-            terminal.Print(named.Select(edge => $"{edge.Name} {(edge.Answers ? "gets no changes or cannot write to its disk" : "is cut off or down")}: " + (edge.HoldsFrom is { } time
+            terminal.Print(named.Select(edge =>
+                $"{edge.Name} {(edge.Answers ? "gets no changes or cannot write to its disk" : "is cut off or down")}: "
+                + (edge.HoldsFrom is { } time
                 ? $"the invalidation certainly holds there from {time.AddSeconds(1):u} (when-cut-off = ask)"
                 : "it is unknown when the invalidation holds there (when-cut-off = serve)")));
             return edges.Missing.Count == 0 ? ExitCode.Ok : ExitCode.Unavailable;

@@ -29,11 +29,10 @@ internal sealed class SeededEdges(Scratch folder) : IDisposable
     public RealNode this[string name] => _nodes[name];
 
     /// <summary>Starts a node, or starts it again with the present settings.</summary>
-    /// <param name="seed">A further seed.</param>
-    public RealNode Start(string name, NodeBuild? build = null, string? seed = null)
+    public RealNode Start(string name, NodeBuild? build = null)
     {
         var file = folder.File($"{name}.conf");
-        var seeds = string.Join(", ", Control.Append(seed).OfType<string>().Select(AddressOf));
+        var seeds = string.Join(", ", Control.Select(AddressOf));
         string[] open =
         [
             $"actors {{ address = {AddressOf(name)}, seeds = [{seeds}], initial-nodes = [{string.Join(", ", Control)}], zone = eu }}",
@@ -55,7 +54,7 @@ internal sealed class SeededEdges(Scratch folder) : IDisposable
     }
 
     /// <summary>Waits until a node knows exactly these edges, each in one state.</summary>
-    public Task AwaitAsync(string at, string state, params string[] edges) => RealCluster.UntilAsync($"{at} to see {state} edges", async () =>
+    public Task AwaitAsync(string at, string state, params string[] edges) => RealCluster.UntilAsync($"{state} edges at {at}", async () =>
     {
         var answer = await this[at].Http.SendAsync(HttpMethod.Get, "/v1/edges");
         var known = answer.Status == 200 ? JsonNode.Parse(answer.Body)!["edges"]!.AsArray() : [];

@@ -81,7 +81,7 @@ public sealed class EdgeZoneTests : IDisposable
         File.SetLastWriteTimeUtc(_file, DateTime.UnixEpoch);
         locations.Renew();
         File.WriteAllText(_file, "an archive");
-        Assert.Contains("must be an unpacked file", Assert.Throws<ConfigurationException>(locations.Renew).Message, StringComparison.Ordinal);
+        Assert.Contains("an unpacked file", Assert.Throws<ConfigurationException>(locations.Renew).Message, StringComparison.Ordinal);
         locations.Renew();
 
         Assert.Equal(America, Answer(Zone(locations), "198.51.100.7"));

@@ -71,7 +71,8 @@ internal static class LocationFile
         short number => [0xA1, (byte)number],
         int number => [0xC4, .. BigEndian(number)],
         long number => [0x01, 0x02, (byte)number],
-        Dictionary<string, object> map => [(byte)(0xE0 | map.Count), .. map.SelectMany(pair => Encode(pair.Key).Concat(Encode(pair.Value)))],
+        Dictionary<string, object> map =>
+            [(byte)(0xE0 | map.Count), .. map.SelectMany(pair => Encode(pair.Key).Concat(Encode(pair.Value)))],
         _ => [0x00, 0x04],      // an empty array
     };
 

@@ -31,6 +31,7 @@ public sealed class StoredRootRecordsTests
             Line("command", command),
             .. root.State.Select(pair => Pair("state", pair)),
             Line("identity", RootFields.Encode(new ClusterIdentity(5, [nodes[0]], [nodes[1]], first).Write)),
+            Line("edge", RootFields.Encode((card with { IsEdge = true, EdgeAddresses = "{}" }).Write)),
             Line("awaited", RootFields.Encode(new Awaited([nodes[0]], [nodes[1]], false).Write)),
         ]);
     }

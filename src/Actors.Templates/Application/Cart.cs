@@ -1,20 +1,28 @@
+using System.Text.Json.Serialization;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
 
 namespace AppNamespace;
 
-public abstract record CartCommand(string CartId);
+/// <summary>Nodes and the journal know each type by its name here. Keep these names, and rename the classes as you like.</summary>
+[JsonDerivedType(typeof(AddItem), "add-item")]
+[JsonDerivedType(typeof(GetItems), "get-items")]
+[JsonDerivedType(typeof(CartItems), "cart-items")]
+[JsonDerivedType(typeof(ItemAdded), "item-added")]
+public interface ICartMessage;
+
+public abstract record CartCommand(string CartId) : ICartMessage;
 
 /// <summary>A cart holds each item once, so a client may repeat this command.</summary>
 public sealed record AddItem(string CartId, string Item) : CartCommand(CartId);
 
 public sealed record GetItems(string CartId) : CartCommand(CartId);
 
-public sealed record CartItems(string[] Items);
+public sealed record CartItems(string[] Items) : ICartMessage;
 
-/// <summary>The journal stores this event as JSON, with the names of its type and assembly. Keep these names.</summary>
-public sealed record ItemAdded(string Item);
+/// <summary>The journal stores this event as JSON, so keep the names of its properties.</summary>
+public sealed record ItemAdded(string Item) : ICartMessage;
 
 /// <summary>Sharding runs each cart on one node, and starts it from its events.</summary>
 public sealed class Cart : ReceivePersistentActor

@@ -25,7 +25,8 @@ builder.Services.AddReplication().AddAkka("app", (akka, services) =>
         akka.WithDevelopmentNode().WithReplicationApi(port: 8081);
 
     var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
-    akka.WithReplicatedPersistence()
+    akka.WithNamedTypes<ICartMessage>()
+        .WithReplicatedPersistence()
         .WithFastFailover()     // a node that stands still for 3 s loses its carts, and needs a restart
         .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), Cart.Extractor, sharding)
         .WithProjection<Demand>("demand", Source.All)

@@ -19,6 +19,8 @@ public sealed class JsonCodec(JsonSerializerOptions options) : IValueCodec
     /// <summary>Writes public properties and fields, so tuples work too.</summary>
     public static JsonCodec Default { get; } = new(new JsonSerializerOptions { IncludeFields = true });
 
+    internal JsonSerializerOptions Options => options;
+
     /// <summary>What groups and their clients use. The methods of this class stay as they are, because old log entries need them.</summary>
     internal IValueCodec Lossless => field ??= new LosslessJson(options, checksTypes: true);
 

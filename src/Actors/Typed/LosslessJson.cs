@@ -75,6 +75,13 @@ internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTyp
     public bool IsUnrelated<T>(ReadOnlySpan<byte> message, T read) =>
         checksTypes && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read.GetType(), _writing);
 
+    /// <summary>Why no value of <paramref name="type"/>, or of a type inside it, could be read. Null when all can.</summary>
+    public string? WhyUnreadable(Type type)
+    {
+        _reading.MakeReadOnly();        // only then does JSON complete and check its contracts
+        return new ReadableTypes(_reading).WhyUnreadable(type, type.Name);
+    }
+
     /// <summary>Null for a type that cannot be read at all. That is no silent loss, and its reader may use another type.</summary>
     private byte[]? WrittenAgain<T>(byte[] bytes)
     {

@@ -43,7 +43,7 @@ internal sealed class Upstream
     }
 
     private Task<HttpResponseMessage> SendToOriginAsync(HttpRequestMessage request, string origin, CancellationToken cancellation) =>
-        _node.Links.SendToOriginAsync(request, _follower.Sites.Budgeted.Contains(origin) ? PortionOf(origin) : null, cancellation);
+        _node.Links.SendToOriginAsync(request, _follower.Budgeted.Contains(origin) ? PortionOf(origin) : null, cancellation);
 
     private Portion PortionOf(string origin) => _portions.GetOrAdd(origin, static (origin, node) => new Portion(origin, node), _node);
 

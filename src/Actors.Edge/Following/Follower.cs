@@ -34,7 +34,7 @@ internal sealed class Follower
         var stored = disk.Read();
         _sites = new Sites(node.Roster.WasUncounted ? EdgeState.Empty : stored, null, node.Settings, disk);
         (_fence, _confirmed.Revision) = (_sites.State.Revision, stored.Revision);       // if these differ, the first reload writes
-        _leaseEnd = node.Time.GetTimestamp();
+        (_leaseEnd, Budgeted) = (node.Time.GetTimestamp(), _sites.Budgeted);
         _standing = _fence > 0 ? Standing.Following : Standing.Joining;
     }
 
@@ -51,6 +51,9 @@ internal sealed class Follower
 
     /// <summary>The settings in use. A request reads them once.</summary>
     public Sites Sites => _sites;
+
+    /// <summary>The origins with a budget. They outlast <see cref="ForgetAsync"/>, because open requests may still ask them.</summary>
+    public IReadOnlySet<string> Budgeted { get; private set; }
 
     /// <summary>Another edge must have applied this revision before it answers a request of this edge.</summary>
     public long Fence => Volatile.Read(ref _fence);
@@ -202,6 +205,7 @@ internal sealed class Follower
         var isConfirmed = !isStored && await _store.SyncAsync() && await _disk.WriteAsync(next.State);
         lock (_gate)
         {
+            Budgeted = next.State.Revision > 0 ? next.Budgeted : Budgeted;
             _sites = next;
             if (isConfirmed)
                 _confirmed = (next.State.Revision, _node.Time.GetUtcNow());

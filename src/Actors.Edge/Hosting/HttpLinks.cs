@@ -7,6 +7,7 @@ using Actors.Edge.Peers;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.Hosting;
+using Actors.Hosting.Connections;
 using Actors.HttpCache;
 
 namespace Actors.Edge.Hosting;
@@ -34,7 +35,7 @@ internal sealed class HttpLinks : IEdgeLinks, IDisposable
         var handler = Origin.CreateHandler(new HttpCacheOptions(), _ => Encoding.Latin1);
         // The handler takes a secured stream as it is. Its own TLS could not send a renewed certificate with the intermediate ones.
         if (replication.Settings.Tls?.ToConnectionTls() is { } tls)
-            handler.ConnectCallback = (to, cancellation) => new(tls.OpenAsync(to.DnsEndPoint.Host, to.DnsEndPoint.Port, cancellation));
+            handler.ConnectCallback = (to, stop) => new(ConnectionTls.OpenAsync(tls, to.DnsEndPoint.Host, to.DnsEndPoint.Port, stop));
 
         (_replication, _peers, _origins) =
             (replication, new HttpMessageInvoker(handler), new OriginLinks(settings, _ => Encoding.Latin1, Meter));

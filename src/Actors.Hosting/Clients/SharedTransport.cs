@@ -36,6 +36,9 @@ internal sealed class SharedTransport : Transport
         }
         """;
 
+    /// <summary>HOCON that replaces the transport behind this class, whether it is added before or after <see cref="Around"/>.</summary>
+    public static string Behind(string transport) => $"{Tcp}.{Inner} = {JsonSerializer.Serialize(transport)}";
+
     public override bool IsResponsibleFor(Address remote) => _inner.IsResponsibleFor(remote);
 
     public override Task<AssociationHandle> Associate(Address remoteAddress) => _inner.Associate(remoteAddress);

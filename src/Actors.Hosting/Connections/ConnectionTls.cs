@@ -21,14 +21,15 @@ internal sealed class ConnectionTls(X509Certificate2 certificate, CertificateVal
             ? new ConnectionTls(ssl.Certificate, check, log)
             : null;
 
-    /// <summary>Opens a connection and secures it.</summary>
-    public async Task<Stream> OpenAsync(string host, int port, CancellationToken cancellation)
+    /// <summary>Opens a connection, and secures it unless <paramref name="tls"/> is null.</summary>
+    public static async Task<Stream> OpenAsync(ConnectionTls? tls, string host, int port, CancellationToken cancellation)
     {
         var socket = PeerSocket.Create();
         try
         {
             await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
-            return await ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, cancellation).ConfigureAwait(false);
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            return tls is null ? stream : await tls.ConnectAsync(stream, host, cancellation).ConfigureAwait(false);
         }
         catch
         {

@@ -82,11 +82,12 @@ internal sealed class StreamAssociation : AssociationHandle
         var akka = await ReadHandlerSource.Task.ConfigureAwait(false);
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var head = new byte[4];
+        var buffered = new BufferedStream(stream, BatchBytes);      // one system call brings many frames
         try
         {
             while (true)
             {
-                await stream.ReadExactlyAsync(head).ConfigureAwait(false);
+                await buffered.ReadExactlyAsync(head).ConfigureAwait(false);
                 var length = BinaryPrimitives.ReadInt32LittleEndian(head);
                 if (length < 0 || length > maxFrameBytes)
                 {
@@ -96,7 +97,7 @@ internal sealed class StreamAssociation : AssociationHandle
                 }
 
                 var frame = new byte[length];
-                await stream.ReadExactlyAsync(frame).ConfigureAwait(false);
+                await buffered.ReadExactlyAsync(frame).ConfigureAwait(false);
                 if (length > 0)
                     akka.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
             }

@@ -94,7 +94,7 @@ public sealed class NodeIdentity
     public Config ToConfig() => ConfigurationFactory.ParseString($$"""
         akka.remote.dot-netty.tcp {
           enable-ssl = on
-          {{(_files.Trust.HasAuthorities ? $"transport-class = \"{typeof(TlsTransport).FullName}, Actors.Hosting\"" : "")}}
+          {{(_files.Trust.HasAuthorities ? $"transport-class = \"{typeof(StreamTransport).FullName}, Actors.Hosting\"" : "")}}
         }
         """);
 

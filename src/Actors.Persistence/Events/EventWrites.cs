@@ -23,7 +23,11 @@ internal sealed class EventWrites
     {
         (_context, _state) = (context, context.State);
         _now = context.Timestamp.ToUnixTimeSeconds();
-        (_before, _hadBlocks) = (JournalCounters.Of(_state).Events, EventLists.BlocksFrom(_state) is not null);
+        _before = JournalCounters.Of(_state).Events;
+
+        // The last block is usually in memory. The row that says where the blocks begin never changes, so it is on the disk.
+        _hadBlocks = _state.Get(JournalKeys.Block(_before / EventLists.BlockPlaces)) is not null
+            || EventLists.BlocksFrom(_state) is not null;
 
         // The places that follow those of a backup may have been used.
         var isRestored = _state.Level >= JournalMachine.SecondLevel && context.Index >= JournalMachine.RestoredFrom;

@@ -14,7 +14,8 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
     private const int AnswerBytes = 1 + sizeof(long);
 
     /// <summary>The longest wait for other writes. Without it, a write to a far group would wait for a second round trip.</summary>
-    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(2);
+    /// <remarks>A busy node has long round trips too. With a shorter wait, it would pay for a command every few writes.</remarks>
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(10);
 
     /// <summary>For this long, writes go singly after the group has refused a batch: for its level, or for its size.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);

@@ -1,3 +1,4 @@
+using Actors.Persistence;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
@@ -19,9 +20,10 @@ internal sealed class AkkaShop(ActorSystem system, IRequiredActor<Cart> carts, H
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
     public Task<CartItems> AddAsync(string cart, string item, CancellationToken stop) =>
-        carts.ActorRef.Ask<CartItems>(new AddItem(cart, item), stop);
+        carts.ActorRef.AskRepeating<CartItems>(new AddItem(cart, item), stop);
 
-    public Task<CartItems> GetAsync(string cart, CancellationToken stop) => carts.ActorRef.Ask<CartItems>(new GetItems(cart), stop);
+    public Task<CartItems> GetAsync(string cart, CancellationToken stop) =>
+        carts.ActorRef.AskRepeating<CartItems>(new GetItems(cart), stop);
 
     public async Task<ShopStatus> StatusAsync()
     {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Benchmarks.Shops;
 using Actors.Hosting;
 using Actors.Persistence;
+using Actors.Persistence.Projections;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -49,8 +50,9 @@ void UseReplication(AkkaConfigurationBuilder akka)
           data-directory = {{JsonSerializer.Serialize(builder.Setting("data"))}}
         }
         """;
-    akka.WithReplicatedNode(config).WithReplicatedPersistence();
-    if (builder.Setting("system") == "actors")
+    akka.WithReplicatedNode(config).WithNamedTypes<ICartMessage>().WithBufferedTransport()
+        .WithReplicatedPersistence().WithProjection<Demand>("demand", Source.All);
+    if (builder.Setting("system") != "actors-resolver")
         akka.WithFastFailover();
 }
 

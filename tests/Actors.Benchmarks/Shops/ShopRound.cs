@@ -5,7 +5,11 @@ using Actors.Benchmarks.Systems;
 namespace Actors.Benchmarks.Shops;
 
 /// <param name="IdlePercent">The processor time of all servers at rest, in per cent of a core.</param>
-internal sealed record RoundResult(string System, List<string> Versions, DriveResult? Writes, DriveResult? Reads, double? IdlePercent);
+internal sealed record RoundResult(string System, List<string> Versions, DriveResult? Writes, DriveResult? Reads, double? IdlePercent)
+{
+    /// <summary>The writes around the 30th second of load, and those after the compiler has finished.</summary>
+    public DriveResult[]? Start { get; init; }
+}
 
 /// <summary>One round of one system: its rates, and its processor time at rest.</summary>
 internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, CancellationToken cancellation)
@@ -15,6 +19,9 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
     private const int Carts = 1000;
     private const int FullCart = 20;
     private const int ReadCart = 5;
+    private const int EarlySecond = 30;
+    private const int EarlySeconds = 4;
+    private const int WarmSecond = 90;
 
     private static readonly TimeSpan PauseBeforeRest = TimeSpan.FromSeconds(3);
 
@@ -27,9 +34,19 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
         using var cluster = new ShopCluster(order);
         await cluster.StartAsync(cancellation);
         var round = new ShopRound(cluster, order.Options, cancellation);
+        var start = order.Options.Parts.Contains(ShopPart.Start) ? await round.StartAsync() : null;
         var (writes, reads) = order.Options.Parts.Contains(ShopPart.Rates) ? await round.RatesAsync() : default;
         double? idle = order.Options.Parts.Contains(ShopPart.Idle) ? await round.IdleAsync() : null;
-        return new RoundResult(order.System.Name, cluster.Versions, writes, reads, idle);
+        return new RoundResult(order.System.Name, cluster.Versions, writes, reads, idle) { Start = start };
+    }
+
+    private async Task<DriveResult[]> StartAsync()
+    {
+        var driver = new Driver(WriteAsync, [], cancellation);
+        await driver.MeasureAsync(options.Outstanding, EarlySecond - (EarlySeconds / 2));
+        var early = await MeasureAsync("early writes", WriteAsync, EarlySeconds);
+        await driver.MeasureAsync(options.Outstanding, WarmSecond - EarlySecond);
+        return [early, await MeasureAsync("warm writes", WriteAsync, options.Seconds)];
     }
 
     private async Task<(DriveResult Writes, DriveResult Reads)> RatesAsync()
@@ -39,14 +56,14 @@ internal sealed class ShopRound(ShopCluster cluster, ShopRun.Options options, Ca
             await cluster.Client.AddAsync(AnyNode, $"r{i % Carts}", $"item{i / Carts}", cancellation));
         var mixed = new Driver(() => Random.Shared.Next(2) == 0 ? WriteAsync() : ReadAsync(), [], cancellation);
         await mixed.WarmUpAsync(options.Outstanding, options.Warmup);
-        return (await MeasureAsync("writes", WriteAsync), await MeasureAsync("reads", ReadAsync));
+        return (await MeasureAsync("writes", WriteAsync, options.Seconds), await MeasureAsync("reads", ReadAsync, options.Seconds));
     }
 
-    private async Task<DriveResult> MeasureAsync(string name, Func<Task> request)
+    private async Task<DriveResult> MeasureAsync(string name, Func<Task> request, int seconds)
     {
         // The cluster counts the servers' time, because the processes of PostgreSQL come and go.
         var before = cluster.CpuSeconds();
-        var result = await new Driver(request, [], cancellation).MeasureAsync(options.Outstanding, options.Seconds);
+        var result = await new Driver(request, [], cancellation).MeasureAsync(options.Outstanding, seconds);
         var servers = cluster.CpuSeconds() - before;
         result = result with { ServerCpuSeconds = servers, OtherCpuSeconds = Math.Max(0, result.OtherCpuSeconds - servers) };
         cluster.Log($"{result.PerSecond:n0} {name}/s, p99 {result.P99Ms:f1} ms, {result.Errors} failed {result.FirstError}");

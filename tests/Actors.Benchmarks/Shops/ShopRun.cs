@@ -7,6 +7,7 @@ namespace Actors.Benchmarks.Shops;
 
 internal enum ShopPart
 {
+    Start,
     Rates,
     Idle,
     KillYoung,
@@ -41,7 +42,7 @@ internal static class ShopRun
         Report.Progress($"the nodes log to {Directory.CreateDirectory(options.Logs).FullName}");
         using var network = Network.Create(Network.OfThisProcess, Site.Servers);
         var failures = 0;
-        var hasRounds = options.Parts.Any(part => part is ShopPart.Rates or ShopPart.Idle);
+        var hasRounds = options.Parts.Any(part => part is ShopPart.Start or ShopPart.Rates or ShopPart.Idle);
         var turns = Enumerable.Range(0, options.Rounds).SelectMany(round => round % 2 == 0 ? systems : systems.Reverse());
         var rounds = await RunEachAsync<RoundResult>(ShopRound.Command, hasRounds ? turns : []);
         ShopTables.Print(rounds);

@@ -10,14 +10,19 @@ internal sealed record ShopSystem(string Name, string Project, bool UsesPostgres
     /// <summary>The SQL files that create its tables.</summary>
     public IReadOnlyList<string> Scripts { get; init; } = [];
 
-    public string Program => Path.Combine(Metadata("Shops"), Project, Metadata("ShopOutput"), $"{Project}Shop.dll");
+    /// <summary>The output of another build of the system <c>actors</c>; usually null.</summary>
+    public string? Folder { get; init; }
+
+    public string Program => Path.Combine(Folder ?? Path.Combine(Metadata("Shops"), Project, Metadata("ShopOutput")), $"{Project}Shop.dll");
 
     public static ShopSystem Named(string name, string? orleansClone) => name switch
     {
         "actors" or "actors-resolver" => new(name, "Akka", UsesPostgres: false),
         "akka-sql" => new(name, "Akka", UsesPostgres: true),
         "orleans" => new(name, "Orleans", UsesPostgres: true) { Scripts = OrleansScripts(orleansClone) },
-        _ => throw new BenchmarkException($"--systems: '{name}' is not a system: write actors, actors-resolver, akka-sql or orleans"),
+        _ when Path.IsPathRooted(name) => new(Path.GetFileName(name), "Akka", UsesPostgres: false) { Folder = name },
+        _ => throw new BenchmarkException(
+            $"--systems: '{name}' is not a system: write actors, actors-resolver, akka-sql, orleans, or the full path of a build"),
     };
 
     public void Build()

@@ -7,6 +7,8 @@ internal static class ShopTables
 {
     public static void Print(IReadOnlyList<RoundResult> rounds)
     {
+        if (rounds is [{ Start: not null }, ..])
+            PrintStart(rounds.ToLookup(round => round.System, round => round.Start!));
         if (rounds is [{ Writes: not null }, ..])
         {
             PrintRates("writes", rounds.ToLookup(round => round.System, round => round.Writes!));
@@ -53,6 +55,16 @@ internal static class ShopTables
 
         static double Median(IEnumerable<DriveResult> runs, Func<DriveResult, double> value) => Statistics.Median(runs.Select(value));
     }
+
+    private static void PrintStart(ILookup<string, DriveResult[]> systems) => Report.Table(
+        "HTTP writes after a start",
+        ["system", "rounds", "writes/s in the 30th second", "after 90 s", "early ÷ warm"],
+        systems.Select(runs => new[]
+        {
+            runs.Key, $"{runs.Count()}", $"{Statistics.Median(runs.Select(run => run[0].PerSecond)):n0}",
+            $"{Statistics.Median(runs.Select(run => run[1].PerSecond)):n0}",
+            $"{Statistics.Median(runs.Select(run => run[0].PerSecond / run[1].PerSecond)):f2}",
+        }));
 
     private static void PrintIdle(ILookup<string, double> systems) => Report.Table(
         "Processor time of all servers at rest",

@@ -10,6 +10,9 @@ internal sealed class EventFeed(
 {
     private const int MaxBytes = 4 << 20;
 
+    /// <summary>The pause of a feed that keeps up with a busy journal. Each batch costs a read and a commit, however small it is.</summary>
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock _lock = new();
     private readonly Lock _order = new();       // events enter the queue in the order of their offsets
     private readonly Queue<PendingEvent> _events = [];
@@ -78,6 +81,8 @@ internal sealed class EventFeed(
                 if (!wasAtEnd)
                     Change(() => _groupsAtEnd++);
                 wasAtEnd = true;
+                if (page.Events.Count > 1)
+                    await parts.PauseAsync(BusyPause, stop).ConfigureAwait(false);
                 await news.ConfigureAwait(false);
             }
         }

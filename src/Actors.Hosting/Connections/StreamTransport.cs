@@ -9,13 +9,13 @@ using Akka.Remote.Transport;
 
 namespace Actors.Hosting.Connections;
 
-/// <summary>The transport of Akka.Remote for a node that trusts an authority. It has the addresses and frames of Akka's own.</summary>
+/// <summary>A transport for Akka.Remote, with or without TLS. It has the addresses and frames of Akka's own.</summary>
 /// <remarks>
 /// Akka's transport sends no intermediate certificates, downloads those that it lacks, and keeps the certificate from its start.
-/// It has no setting against any of this.
+/// It has no setting against any of this. It also wakes a thread and calls the system for each message, unless it holds messages back.
 /// </remarks>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Akka calls Shutdown.")]
-internal sealed class TlsTransport : Transport
+internal sealed class StreamTransport : Transport
 {
     private const int MaxHandshakes = 256;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -23,23 +23,29 @@ internal sealed class TlsTransport : Transport
     private readonly TaskCompletionSource<IAssociationEventListener> _akka = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<StreamAssociation> _open = [];    // also the lock
     private readonly List<Socket> _handshakes = [];         // oldest first
-    private readonly ConnectionTls _tls;
+    private readonly ConnectionTls? _tls;
     private readonly TimeSpan _openingLimit;
     private Socket? _listener;
     private Address _address = Address.AllSystems;
     private volatile bool _isShutDown;
 
     /// <summary>Akka calls it with the block <c>akka.remote.dot-netty.tcp</c>.</summary>
-    public TlsTransport(ActorSystem system, Config config)
+    public StreamTransport(ActorSystem system, Config config)
     {
-        (System, Config, SchemeIdentifier) = (system, config, "ssl.tcp");
+        var isSecured = config.GetBoolean("enable-ssl");
+        (System, Config, SchemeIdentifier) = (system, config, isSecured ? "ssl.tcp" : "tcp");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? 128_000;
         _openingLimit = config.GetTimeSpan("connection-timeout");
-        _tls = ConnectionTls.Of(system, Logging.GetLogger(system, typeof(TlsTransport)))
-            ?? throw new ConfigurationException("NodeIdentity.ToConfig() needs NodeIdentity.ToSetup() in the setup of the actor system");
+        _tls = !isSecured ? null : ConnectionTls.Of(system, Logging.GetLogger(system, typeof(StreamTransport)))
+            ?? throw new ConfigurationException(
+                "with enable-ssl, this transport needs actors.tls.folder, or NodeIdentity.ToSetup() in the setup of the actor system");
         if (config.GetString("byte-order", "") == "big-endian" || config.GetBoolean("enable-backwards-compatibility"))
-            throw new ConfigurationException("with an authority, byte-order and enable-backwards-compatibility must keep Akka's defaults");
-        _tls.Identity?.IsRenewedEverywhere = true;
+        {
+            throw new ConfigurationException(
+                "with an authority or WithBufferedTransport, byte-order and enable-backwards-compatibility must keep Akka's defaults");
+        }
+
+        _tls?.Identity?.IsRenewedEverywhere = true;
     }
 
     public override bool IsResponsibleFor(Address remote) => true;
@@ -68,7 +74,7 @@ internal sealed class TlsTransport : Transport
         try
         {
             var (host, port) = (remoteAddress.Host.Trim('[', ']'), remoteAddress.Port ?? 0);
-            return Open(await _tls.OpenAsync(host, port, limit.Token).ConfigureAwait(false), remoteAddress);
+            return Open(await ConnectionTls.OpenAsync(_tls, host, port, limit.Token).ConfigureAwait(false), remoteAddress);
         }
         catch (Exception e) when (IsRefusal(e))
         {
@@ -133,7 +139,9 @@ internal sealed class TlsTransport : Transport
         {
             socket.NoDelay = true;
             var from = (IPEndPoint)socket.RemoteEndPoint!;
-            var stream = await _tls.AcceptAsync(new NetworkStream(socket, ownsSocket: true), $"{from}", limit.Token).ConfigureAwait(false);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            if (_tls is not null)
+                stream = await _tls.AcceptAsync(stream, $"{from}", limit.Token).ConfigureAwait(false);
             akka.Notify(new InboundAssociation(Open(stream, AddressOf($"{from.Address}", from.Port))));
         }
         catch (Exception e) when (IsRefusal(e))

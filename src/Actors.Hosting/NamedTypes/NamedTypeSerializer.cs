@@ -11,7 +11,7 @@ namespace Actors.Hosting.NamedTypes;
 internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 {
     /// <summary>Stored events have this number.</summary>
-    public const int Id = 1643;
+    public const int Id = 1650;
 
     private const int MaxShownName = 100;
 

@@ -26,6 +26,7 @@ builder.Services.AddReplication().AddAkka("app", (akka, services) =>
 
     var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
     akka.WithNamedTypes<ICartMessage>()
+        .WithBufferedTransport()
         .WithReplicatedPersistence()
         .WithFastFailover()     // a node that stands still for 3 s loses its carts, and needs a restart
         .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), Cart.Extractor, sharding)

@@ -1,0 +1,84 @@
+using System.Net.Sockets;
+using Actors.Hosting;
+using Actors.Hosting.Connections;
+using Actors.Node;
+using Actors.Tests.StorageTests;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit.Abstractions;
+
+namespace Actors.Tests.HostingTests;
+
+public sealed class BufferedTransportTests(ITestOutputHelper output) : RealTimeTest(output: output)
+{
+    private static readonly string Buffered = $"{typeof(StreamTransport).FullName}, Actors.Hosting";
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    public void It_talks_to_the_transport_of_Akka_and_keeps_the_order(bool begins, bool usesTls)
+    {
+        using var folder = new TemporaryFolder();
+        new DevelopmentCertificates(folder.Root).Create([("n1", []), ("n2", [])], TimeSpan.FromDays(90));
+        using var buffered = Start(usesTls ? NodeIdentity.Load(folder.Root, "n1") : null, isBuffered: true);
+        using var akkas = Start(usesTls ? NodeIdentity.Load(folder.Root, "n2") : null, isBuffered: false);
+        var (from, to) = begins ? (buffered, akkas) : (akkas, buffered);
+        to.ActorOf(Props.Create(() => new Forwarding(TestActor)), "target");
+        var texts = Enumerable.Range(0, 2_000).Select(number => $"{number}".PadRight(number % 100 == 0 ? 100_000 : 10)).ToList();
+
+        texts.ForEach(text => from.ActorSelection($"{Loopback.AddressOf(to)}/user/target").Tell(text));
+
+        Assert.Equal(texts, ReceiveN(texts.Count).Cast<string>());
+    }
+
+    [Fact]
+    public async Task A_frame_above_the_limit_ends_its_connection()
+    {
+        using var system = Start(null, isBuffered: true);
+        using var client = new TcpClient("127.0.0.1", Loopback.AddressOf(system).Port!.Value);
+
+        await client.GetStream().WriteAsync(BitConverter.GetBytes(int.MaxValue));
+
+        Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(RemainingOrDefault));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_node_uses_it_whichever_call_comes_first(bool isFirst)
+    {
+        var builder = new AkkaConfigurationBuilder(new ServiceCollection(), "shop");
+
+        _ = isFirst ? builder.WithBufferedTransport().WithReplication(Client) : builder.WithReplication(Client).WithBufferedTransport();
+
+        var tcp = builder.Configuration.Value.GetConfig("akka.remote.dot-netty.tcp");
+        Assert.Contains("SharedTransport", tcp.GetString("transport-class"), StringComparison.Ordinal);
+        Assert.Equal(Buffered, tcp.GetString("shared-transport-class"));
+
+        static void Client(ReplicationOptions options) => (options.Cluster, options.Seeds) = ("shop", ["127.0.0.1:4051"]);
+    }
+
+    [Fact]
+    public void It_does_not_start_without_TLS_when_Akkas_own_settings_ask_for_it()
+    {
+        var tls = ConfigurationFactory.ParseString("akka.remote.dot-netty.tcp.enable-ssl = on").WithFallback(BufferedConfig());
+
+        var failure = Record.Exception(() => ActorSystem.Create("shop", tls.WithFallback(Loopback.Remoting())));
+
+        Assert.Contains("this transport needs actors.tls.folder", $"{failure}", StringComparison.Ordinal);
+    }
+
+    private static Config BufferedConfig() =>
+        new AkkaConfigurationBuilder(new ServiceCollection(), "shop").WithBufferedTransport().Configuration.Value;
+
+    private static ActorSystem Start(NodeIdentity? tls, bool isBuffered)
+    {
+        var config = (isBuffered ? BufferedConfig() : Config.Empty).WithFallback(tls?.ToConfig() ?? Config.Empty);
+        var setup = BootstrapSetup.Create().WithConfig(config.WithFallback(Loopback.Remoting()).WithFallback(ActorsConfig.Default));
+        return tls is null ? ActorSystem.Create("shop", setup) : ActorSystem.Create("shop", setup.And(tls.ToSetup()));
+    }
+}

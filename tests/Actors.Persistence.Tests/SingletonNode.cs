@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting;
 using Actors.Networks;
+using Actors.Persistence.Tests.NamedTypes;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;
@@ -13,7 +14,9 @@ namespace Actors.Persistence.Tests;
 /// <summary>A node of <see cref="SingletonTests"/>. Its arguments are its number, a folder and HOCON. It ends with its input.</summary>
 internal static class SingletonNode
 {
-    public static async Task Main(string[] args)
+    public static Task Main(string[] args) => args is [RollOutNode.Command, .. var rest] ? RollOutNode.RunAsync(rest) : RunAsync(args);
+
+    private static async Task RunAsync(string[] args)
     {
         var (node, folder) = (int.Parse(args[0], CultureInfo.InvariantCulture), args[1]);
         var answers = Console.Out;

@@ -73,6 +73,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
     [InlineData("docs/key-value.md")]
     [InlineData("docs/keyspaces.md")]
+    [InlineData("docs/named-types.md")]
     [InlineData("docs/persistence.md", "Actors.TestKit Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
     [InlineData("docs/requests.md", "Akka.Persistence")]

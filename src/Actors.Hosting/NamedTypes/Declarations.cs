@@ -28,16 +28,20 @@ internal sealed class Declarations : Setup
         var listed = baseType.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).ToList();
         if (listed.Count == 0)
             throw new ConfigurationException($"{baseType} lists no types: give it [JsonDerivedType(typeof(AType), \"a name\")] for each");
-        var json = ActorRefConverter.AddTo(codec, system: null);
         foreach (var entry in listed)
         {
             var declaration = new Declaration(NameOf(entry, baseType), entry.DerivedType, codec);
-            if (json.WhyUnreadable(declaration.Type) is { } reason)
-                throw new ConfigurationException($"{declaration.Type} cannot be built from JSON: {reason}");
+            RequireReadable(declaration.Type, codec);
             Add(declaration);
         }
 
         return listed.Select(entry => entry.DerivedType);
+    }
+
+    public static void RequireReadable(Type type, JsonCodec codec)
+    {
+        if (ActorRefConverter.AddTo(codec, system: null).WhyUnreadable(type) is { } reason)
+            throw new ConfigurationException($"{type} cannot be built from JSON: {reason}");
     }
 
     private static string NameOf(JsonDerivedTypeAttribute entry, Type baseType)
@@ -48,7 +52,7 @@ internal sealed class Declarations : Setup
         if (!type.IsAssignableTo(baseType))
             throw new ConfigurationException($"{baseType} lists {type}, which does not derive from it: add {baseType.Name} to its bases");
         if (entry.TypeDiscriminator is not string name || string.IsNullOrWhiteSpace(name))
-            throw new ConfigurationException($"{baseType} has no name for {type}: write [JsonDerivedType(typeof({type.Name}), \"a name\")]");
+            throw new ConfigurationException($"{baseType} has no name for {type}: add a text to its [JsonDerivedType]");
         return name;
     }
 

@@ -25,7 +25,7 @@ internal sealed class FormerNames(IReadOnlyDictionary<string, Type> renamed, ISe
         {
             var isFullName = TypeName.TryParse(name, out var parsed) && parsed is { IsSimple: true, AssemblyName: null };
             if (!isFullName || parsed!.FullName != name)
-                throw new ConfigurationException($"'{name}' is no former name for {type}: write one such as Shop.Cart+Added, without the assembly");
+                throw new ConfigurationException($"'{name}' is no former name for {type}: write one like Shop.Cart+Added, no assembly");
             if (!declared.FormerNames.TryAdd(name, type) && declared.FormerNames[name] != type)
                 throw new ConfigurationException($"{declared.FormerNames[name]} and {type} both have the former name '{name}': keep one");
         }
@@ -38,7 +38,8 @@ internal sealed class FormerNames(IReadOnlyDictionary<string, Type> renamed, ISe
         declared.FallbackSetup = NewtonSoftJsonSerializerSetup.Create(settings =>
         {
             own?.ApplySettings(settings);
-            settings.SerializationBinder = new FormerNames(declared.FormerNames, settings.SerializationBinder ?? new DefaultSerializationBinder());
+            var inner = settings.SerializationBinder ?? new DefaultSerializationBinder();
+            settings.SerializationBinder = new FormerNames(declared.FormerNames, inner);
         });
         builder.AddSetup(declared.FallbackSetup);
     }

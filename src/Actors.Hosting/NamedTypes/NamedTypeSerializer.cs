@@ -10,9 +10,6 @@ namespace Actors.Hosting.NamedTypes;
 /// <remarks>Every failure is a <see cref="SerializationException"/>, for which Akka.Remote drops the message and keeps the connection.</remarks>
 internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 {
-    /// <summary>Stored events have this number.</summary>
-    public const int Id = 1650;
-
     private const int MaxShownName = 100;
 
     private readonly FrozenDictionary<string, NamedType> _byName;
@@ -33,7 +30,8 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         _byName = byType.Values.ToFrozenDictionary(type => type.Name);
     }
 
-    public override int Identifier => Id;
+    /// <summary>Stored events have this number, so it stays.</summary>
+    public override int Identifier => 1650;
 
     public override string Manifest(object o) => TypeOf(o).Name;
 

@@ -42,8 +42,8 @@ internal static class Program
                 var bank = BankNode.RunAsync(node, folder, Number(port)!.Value, restores: rest is ["--restore"]);
                 await await Task.WhenAny(bank, Task.Run(Console.In.ReadToEnd));
                 return 0;
-            case ["carts", var node, var folder, .. var ports]:
-                await CartNode.RunAsync(node, [.. ports.Select(port => int.Parse(port, CultureInfo.InvariantCulture))], folder);
+            case ["carts" or "carts-in-old-form", var node, var folder, .. var ports]:
+                await CartNode.RunAsync(node, [.. ports.Select(port => Number(port)!.Value)], folder, keepsOldForm: args[0] != "carts");
                 return 0;
             case ["soak", "--minutes", var first, "--seed", var second] when Number(first) is > 0 and var minutes && Number(second) is { } seed:
                 return await SoakRun.RunAsync(minutes, seed) ? 0 : 1;

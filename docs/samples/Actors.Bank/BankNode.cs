@@ -44,6 +44,7 @@ public static class BankNode
                 options.RestoreFrom = restores ? backups : "";
             })
             .WithEffectHandler<CardPayments>(Account.Keyspace, new() { CallTimeout = TimeSpan.FromSeconds(5) })
+            .WithNamedTypes<IBankEvent>()
             .WithReplicatedPersistence()
             .WithProjection<OrderBook>("totals", Source.All)
             .WithActors((system, registry) => registry.Register<Teller>(system.ActorOf(TellerOf(node)))));

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
@@ -25,8 +26,13 @@ public sealed class Cart : ReceivePersistentActor
     /// <inheritdoc/>
     public override string PersistenceId { get; }
 
+    /// <summary>Declares the names under which the messages are sent and the events are stored.</summary>
+    [JsonDerivedType(typeof(Add), "add"), JsonDerivedType(typeof(Show), "show")]
+    [JsonDerivedType(typeof(Contents), "contents"), JsonDerivedType(typeof(Added), "added")]
+    public interface IMessage;
+
     /// <summary>A message for one cart.</summary>
-    public abstract record ToCart(string Id);
+    public abstract record ToCart(string Id) : IMessage;
 
     /// <summary>Puts an item into the cart. The answer comes when it is stored.</summary>
     public sealed record Add(string Id, string Item) : ToCart(Id);
@@ -35,10 +41,10 @@ public sealed class Cart : ReceivePersistentActor
     public sealed record Show(string Id) : ToCart(Id);
 
     /// <summary>The answer to <see cref="Add"/> and <see cref="Show"/>.</summary>
-    public sealed record Contents(string[] Items);
+    public sealed record Contents(string[] Items) : IMessage;
 
     /// <summary>The event that the journal stores.</summary>
-    public sealed record Added(string Item);
+    public sealed record Added(string Item) : IMessage;
 
     /// <summary>Tells sharding which cart a message is for.</summary>
     public sealed class Extractor() : HashCodeMessageExtractor(maxNumberOfShards: 10)

@@ -30,7 +30,8 @@ public static class CartNode
     /// <param name="node">n1, n2 or n3.</param>
     /// <param name="ports">The ports of the three nodes. On a fourth one, this node serves the page and the commands.</param>
     /// <param name="folder">The folder that holds a folder for each node.</param>
-    public static async Task RunAsync(string node, IReadOnlyList<int> ports, string folder)
+    /// <param name="keepsOldForm">True for a roll-out beside nodes that do not read the declared names yet.</param>
+    public static async Task RunAsync(string node, IReadOnlyList<int> ports, string folder, bool keepsOldForm = false)
     {
         var addresses = ports.Take(3).Index().ToDictionary(port => $"n{port.Index + 1}", port => $"127.0.0.1:{port.Item}");
         var builder = Host.CreateApplicationBuilder();
@@ -46,6 +47,7 @@ public static class CartNode
                 foreach (var (name, address) in addresses)
                     options.Nodes[name] = address;
             })
+            .WithNamedTypes<Cart.IMessage>(names => names.ReadOnly = keepsOldForm)
             .WithReplicatedPersistence()
             .WithShardRegion<Cart>("carts", id => Props.Create(() => new Cart(id)), new Cart.Extractor(), new ShardOptions { RememberEntities = true }));
         using var host = builder.Build();

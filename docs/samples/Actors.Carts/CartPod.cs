@@ -42,6 +42,7 @@ internal static class CartPod
             .WithClustering()
             .WithReplication()
             .WithReplicationProbes()
+            .WithNamedTypes<Cart.IMessage>()
             .WithReplicatedPersistence()
             .WithReplicatedLease()
             .WithHealthCheck("member", (system, _, _) => Task.FromResult(HealthOf(Cluster.Get(system).SelfMember)), tags: ["serving"])

@@ -9,6 +9,7 @@ public sealed class ReleasedJournalTests : IDisposable
 {
     private const int Carts = 12;
     private static readonly string[] Current = [.. Program.CommandLine, "carts"];
+    private static readonly string[] CurrentInOldForm = [.. Program.CommandLine, "carts-in-old-form"];
 
     private readonly Scratch _scratch = new();
     private readonly int[] _ports = Ports.Free(3);
@@ -39,7 +40,7 @@ public sealed class ReleasedJournalTests : IDisposable
         await AddAtEachNodeAsync();
         for (var node = 0; node < _nodes.Length; node++)
         {
-            Start(node, Current, _scratch.Path);
+            Start(node, CurrentInOldForm, _scratch.Path);      // a release does not read declared names
             await AddAtEachNodeAsync();
         }
 

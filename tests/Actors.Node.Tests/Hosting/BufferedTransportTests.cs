@@ -77,8 +77,8 @@ public sealed class BufferedTransportTests(ITestOutputHelper output) : RealTimeT
 
     private static ActorSystem Start(NodeIdentity? tls, bool isBuffered)
     {
-        var config = (isBuffered ? BufferedConfig() : Config.Empty).WithFallback(tls?.ToConfig() ?? Config.Empty);
-        var setup = BootstrapSetup.Create().WithConfig(config.WithFallback(Loopback.Remoting()).WithFallback(ActorsConfig.Default));
+        var config = (tls?.ToConfig() ?? Config.Empty).WithFallback(Loopback.Remoting()).WithFallback(ActorsConfig.Default);
+        var setup = BootstrapSetup.Create().WithConfig(isBuffered ? BufferedConfig().WithFallback(config) : config);
         return tls is null ? ActorSystem.Create("shop", setup) : ActorSystem.Create("shop", setup.And(tls.ToSetup()));
     }
 }

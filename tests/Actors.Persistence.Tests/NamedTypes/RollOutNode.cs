@@ -56,7 +56,7 @@ internal sealed class RollOutNode(IServiceProvider services, string run)
         {
             if (stage is not Stage.WithoutCall)
                 akka.WithNamedTypes<IMessage>(names => names.ReadOnly = stage is Stage.Reading);
-            var extractor = HashCodeMessageExtractor.Create(Carts, message => (message as ShardingEnvelope)?.EntityId);
+            var extractor = HashCodeMessageExtractor.Create(Carts, _ => null);      // sharding opens its envelopes itself
             var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
             akka.WithReplicatedNode(config)
                 .WithReplicatedPersistence()

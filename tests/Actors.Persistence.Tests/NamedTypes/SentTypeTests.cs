@@ -5,7 +5,6 @@ using System.Threading.Channels;
 using Actors.Hosting;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
-using Akka.Event;
 using Akka.Hosting;
 using Akka.Remote;
 using Akka.Remote.Hosting;

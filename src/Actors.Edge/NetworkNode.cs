@@ -49,8 +49,15 @@ internal sealed class NetworkNode
     }
 
     /// <summary>One edge of each region, for staged settings.</summary>
-    public IReadOnlyList<string> FirstEdges() => [.. Edges.All.Where(edge => !edge.Address.IsLeaving).GroupBy(edge => edge.Address.Region)
-        .Select(region => (region.LastOrDefault(edge => edge.TakesWork) ?? region.Last()).Name)];
+    /// <exception cref="OperationFailedException">No edge is known. An empty list would give the settings to all at once.</exception>
+    public IReadOnlyList<string> FirstEdges()
+    {
+        var regions = Edges.All.Where(edge => !edge.Address.IsLeaving).GroupBy(edge => edge.Address.Region).ToList();
+        return regions.Count > 0
+            ? regions.ConvertAll(region => (region.LastOrDefault(edge => edge.TakesWork) ?? region.Last()).Name)
+            : throw new OperationFailedException(
+                Outcome.Unavailable, $"{Settings.Node} knows no edge that could try the settings: start one, or use --roll-out now");
+    }
 
     /// <summary>Waits until each edge has a committed change, or is found to be silent.</summary>
     public Task<Confirmation> ConfirmAsync(Change change) => Confirmation.CollectAsync(change, () => InvalidatedAsync(change), this);

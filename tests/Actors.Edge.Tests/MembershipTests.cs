@@ -145,6 +145,19 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    public void A_node_that_knows_no_edge_yet_does_not_skip_the_stage()
+    {
+        using var network = new TestNetwork(layout: Open);
+        network.AddControl("c2");
+        network.Cut("c2", "c1", "e1");
+        network.Wait(1);
+
+        var refusal = Assert.Throws<OperationFailedException>(network["c2"].Node.FirstEdges);
+
+        Assert.EndsWith("or use --roll-out now", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_new_control_node_takes_the_work_of_a_retired_one()
     {
         using var network = new TestNetwork(layout: Open with { StageTime = TimeSpan.FromSeconds(1) }, members: 3);

@@ -57,7 +57,11 @@ internal sealed class FormerNames(IReadOnlyDictionary<string, Type> renamed, ISe
     public void BindToName(Type serializedType, out string? assemblyName, out string? typeName)
     {
         if (renamed.GetValueOrDefault(serializedType.FullName!, serializedType) is var other && other != serializedType)
-            throw new SerializationException($"{serializedType} would be read as {other}, whose former name it has: give it a declared name");
+        {
+            throw new SerializationException(
+                $"{serializedType} would be read as {other}, whose former name it has: give it a declared name");
+        }
+
         inner.BindToName(serializedType, out assemblyName, out typeName);
     }
 

@@ -7,7 +7,7 @@ using Akka.Serialization;
 namespace Actors.Hosting.NamedTypes;
 
 /// <summary>Writes a value as JSON, with its declared name as the manifest. A name only chooses among the declared types.</summary>
-/// <remarks>Every failure is a <see cref="SerializationException"/>, for which Akka.Remote drops the message and keeps the connection.</remarks>
+/// <remarks>Each failure is a <see cref="SerializationException"/>, for which Akka.Remote drops only the message.</remarks>
 internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 {
     private const int MaxShownName = 100;
@@ -54,7 +54,8 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         if (!_byName.TryGetValue(manifest, out var type))
         {
             var shown = manifest[..Math.Min(manifest.Length, MaxShownName)].ReplaceLineEndings(" ");
-            throw new SerializationException($"no type has the name '{shown}' on this node: list it with [JsonDerivedType], or upgrade the node");
+            throw new SerializationException(
+                $"no type has the name '{shown}' on this node: list it with [JsonDerivedType], or upgrade the node");
         }
 
         try

@@ -104,7 +104,8 @@ internal sealed class ReadableTypes(JsonSerializerOptions options)
             .Where(property => property is { CustomConverter: null, IsExtensionData: false, Get: not null })
             .Where(property => property.Set is not null || property.AssociatedParameter is not null)
             .Select(property => WhyUnreadable(property.PropertyType, $"{path}.{property.Name}"));
-        var derived = (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(type => WhyUnreadable(type.DerivedType, type.DerivedType.Name));
+        var derived = (contract.PolymorphismOptions?.DerivedTypes ?? [])
+            .Select(type => WhyUnreadable(type.DerivedType, type.DerivedType.Name));
         return members.Concat(derived).FirstOrDefault(found => found is not null);
     }
 }

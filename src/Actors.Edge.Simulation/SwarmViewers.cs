@@ -29,6 +29,8 @@ internal sealed class SwarmViewers(TestKit.Simulation simulation, ControlHistory
     public async Task GetAsync(SimHost host, string path)
     {
         var (edge, follower, world) = (host.Node.Settings.Node, host.Edge!.Follower, simulation.World);
+        if (!follower.IsFollowing)
+            _revisions.Remove(edge);        // an edge that returns after a cancelled decommission begins as a new one
         var (confirmed, hadLease) = (follower.IsFollowing ? CheckRevision(host) : 0, follower.HasLease);
         var done = Math.Max(confirmed, history.ConfirmedByAll);
         var holding = history.Changes

@@ -1,4 +1,3 @@
-using System.Net;
 using Actors.Hosting.Configuration;
 using Actors.Tests;
 using Microsoft.AspNetCore.Builder;

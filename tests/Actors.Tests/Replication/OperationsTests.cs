@@ -38,6 +38,9 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         }
 
         Assert.True((await AnsweredAsync(() => there.PutAsync("new", "1"))).Revision > info.Index);
+
+        // A pause of this process may have cost the group a member, which cannot check while it joins again.
+        await UntilAsync(to, new("n1"), all => all.Count == 3 && all.All(replica => replica.Members.Count == 3));
         var check = await Operations(to, "n1").CheckAsync(Limit, default);
         Assert.True(check.Agree);
         Assert.Equal(3, check.Replicas.Count(r => r.Check?.Index == check.Index));

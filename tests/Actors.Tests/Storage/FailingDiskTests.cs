@@ -29,7 +29,9 @@ public sealed class FailingDiskTests : IDisposable
             Assert.Contains("No space left on device", failure.Message, StringComparison.Ordinal);
             disk.Resize(megabytes: 100);
             Assert.Contains("takes no more writes", Assert.Throws<StoreFailedException>(() => store.Append(1, 1)).Message, StringComparison.Ordinal);
-            Assert.Equal(written, store.Entries(size: MiB));
+
+            // The tables may have met the full disk before the log did. The store then refuses scans, but still finds each key.
+            store.AssertHasExactly(written, size: MiB);
         }
 
         using var reopened = disk.OpenStore();

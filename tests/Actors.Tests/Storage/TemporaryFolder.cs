@@ -79,6 +79,14 @@ internal static class StoreEntries
         return count;
     }
 
+    /// <summary>Checks without a scan that the log has the entries from 1 to <paramref name="count"/>, and not the next one.</summary>
+    public static void AssertHasExactly(this IStore store, int count, int size)
+    {
+        for (var i = 1; i <= count; i++)
+            Assert.Equal(Value(i, size), store.Get(Table.Log, Key(i)));
+        Assert.Null(store.Get(Table.Log, Key(count + 1)));
+    }
+
     private static byte[] Key(int i)
     {
         var key = new byte[8];

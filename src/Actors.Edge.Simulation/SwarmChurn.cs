@@ -16,7 +16,7 @@ internal sealed class SwarmChurn(TestKit.Simulation simulation, SimEdges edges, 
     /// <summary>An order of a running node may still take effect.</summary>
     public bool IsBusy => _busy.Exists(host => edges[host.Node.Settings.Node] == host);
 
-    /// <summary>Adds machines whose processes start within a time. All but the first edge may be retired.</summary>
+    /// <summary>Adds nodes that start at random times. Each edge but the first may be retired.</summary>
     public void Plan(int count, int members, TimeSpan within)
     {
         var newcomers = 1 + random.Next(2);

@@ -19,7 +19,7 @@ internal sealed class CertificateOrders(
     private readonly Dictionary<string, DateTimeOffset> _pollAt = [];
     private readonly RenewalWindows _windows = new(time, log);
 
-    /// <summary>The begin of each host's latest attempt whose challenge was posted. It may stay pending during its validation.</summary>
+    /// <summary>For each host, the start of the attempt that last posted a challenge. The authority may still call it pending.</summary>
     private readonly Dictionary<string, DateTimeOffset> _posted = [];
 
     private AcmeClient? _client;

@@ -17,7 +17,7 @@ internal static class Blame
             is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
 
     /// <summary>The origin has got no byte of the request.</summary>
-    /// <remarks>After <c>Expect</c>, the handler repeats a request whose connection closes. The error is then of a later attempt.</remarks>
+    /// <remarks>With <c>Expect</c>, .NET sends a request again after a lost connection. So an earlier try may have arrived.</remarks>
     public static bool IsUnsent(Exception error, OutgoingRequest request) => IsUnreached(error) && request.Headers.Expect.Count == 0;
 
     public static bool IsOnOrigin(Exception error, OutgoingRequest request, TimeSpan elapsed)

@@ -104,7 +104,7 @@ internal sealed partial class Site
         return Routes[^1];
     }
 
-    /// <summary>The routes whose limits count for a path at the server of a route, as a tolerant origin reads that path.</summary>
+    /// <summary>Reads a path as a tolerant origin does, and finds its routes to that origin. Their limits count too.</summary>
     /// <remarks>Such an origin ignores case, parameters and empty segments. It decodes before or after it drops parameters.</remarks>
     public IEnumerable<Route> LooseRoutesOf(Route from, string path)
     {

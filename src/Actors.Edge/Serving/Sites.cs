@@ -113,7 +113,7 @@ internal sealed class Sites
     public SslStreamCertificateContext? CertificateAt(string host, DateTimeOffset now = default) =>
         Ordered.Of(host.TrimEnd('.'), AtHost(host)?.Certificate, now);
 
-    /// <summary>The certificate of each host whose distribution names files. Null where they cannot be read.</summary>
+    /// <summary>The certificates from files, by host. Null when the edge cannot read the files.</summary>
     public Dictionary<string, SslStreamCertificateContext?> CertificateFiles() => (
         from site in _byId.Values
         where site.Settings.Certificate is not null

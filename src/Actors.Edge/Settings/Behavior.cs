@@ -59,7 +59,7 @@ internal sealed record Behavior
     /// <summary>Null for <c>all</c>.</summary>
     public required IReadOnlyList<string>? Methods { get; init; }
 
-    /// <summary>In a network, <c>all</c> leaves out <c>TRACE</c>, whose answer shows the <c>origin-headers</c>.</summary>
+    /// <summary>In a network, <c>all</c> leaves out <c>TRACE</c>, because it would show the <c>origin-headers</c>.</summary>
     public required bool AllowsTrace { get; init; }
 
     /// <summary>Null if each viewer may ask, at any rate.</summary>

@@ -67,7 +67,7 @@ internal sealed class UrlRules
         return first < _rules.Count ? _rules[first] : null;
     }
 
-    /// <summary>The viewers' paths whose copies an invalidation must also remove, because they are rewritten to its target.</summary>
+    /// <summary>The paths that are rewritten to an invalidation's target. The edge must remove their copies too.</summary>
     /// <param name="target">A path with or without a query, the beginning of paths with a star, or a tag.</param>
     public IEnumerable<string> SourcesOf(string target)
     {

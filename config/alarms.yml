@@ -1,5 +1,5 @@
 # Alarms for Prometheus on the metrics of the nodes, for the defaults of config/primary-backup.conf: where you change a time-out or a limit there, change its share here.
-# What each metric measures: docs/telemetry.md. The part after 'or' sees a series that had events before it was scraped for the first time.
+# What each metric measures: docs/operate/telemetry.md. The part after 'or' sees a series that had events before it was scraped for the first time.
 groups:
   - name: actors
     rules:

@@ -1,4 +1,4 @@
-# The nodes with disks. docs/kubernetes.md explains the steps.
+# The nodes with disks. docs/operate/kubernetes.md explains the steps.
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: store }

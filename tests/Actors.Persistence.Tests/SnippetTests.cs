@@ -67,21 +67,21 @@ public sealed partial class SnippetTests
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(file => MetadataReference.CreateFromFile(file))];
 
     [LongTheory]
-    [InlineData("docs/broadcast.md", "Actors.Broadcast")]
-    [InlineData("docs/effects.md")]
-    [InlineData("docs/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
-    [InlineData("docs/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
-    [InlineData("docs/key-value.md")]
-    [InlineData("docs/keyspaces.md")]
-    [InlineData("docs/named-types.md")]
-    [InlineData("docs/persistence.md", "Actors.TestKit Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
-    [InlineData("docs/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
-    [InlineData("docs/requests.md", "Akka.Persistence")]
-    [InlineData("docs/reliable-links.md", "Actors.Delivery")]
-    [InlineData("docs/simulator.md", "Actors.TestKit")]
-    [InlineData("docs/state-machines.md")]
-    [InlineData("docs/messages-and-timers.md")]
-    [InlineData("docs/upgrades.md")]
+    [InlineData("docs/messaging/broadcast.md", "Actors.Broadcast")]
+    [InlineData("docs/develop/effects.md")]
+    [InlineData("docs/develop/embedding.md", "Actors.Hosting.Http Microsoft.AspNetCore.Builder")]
+    [InlineData("docs/start/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
+    [InlineData("docs/develop/key-value.md")]
+    [InlineData("docs/develop/keyspaces.md")]
+    [InlineData("docs/develop/named-types.md")]
+    [InlineData("docs/develop/persistence.md", "Actors.TestKit Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
+    [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
+    [InlineData("docs/develop/requests.md", "Akka.Persistence")]
+    [InlineData("docs/messaging/reliable-links.md", "Actors.Delivery")]
+    [InlineData("docs/develop/simulator.md", "Actors.TestKit")]
+    [InlineData("docs/develop/state-machines.md")]
+    [InlineData("docs/develop/messages-and-timers.md")]
+    [InlineData("docs/operate/upgrades.md")]
     [InlineData("src/Actors/README.md")]
     [InlineData("src/Actors.Hosting/README.md")]
     [InlineData("src/Actors.Persistence/README.md")]
@@ -94,7 +94,7 @@ public sealed partial class SnippetTests
                 && Result().IsMatch($"{snippet.GetTypeInfo(statement.Expression).Type}")
             select statement.ToString()));
 
-    // chain.md is left out, because its only snippet is a member without a class.
+    // The paths are those of that release. chain.md is left out, because its only snippet is a member without a class.
     [LongTheory]
     [InlineData("docs/broadcast.md", "Actors.Broadcast")]
     [InlineData("docs/changing-protocols.md")]

@@ -1,4 +1,4 @@
-"""The steps of docs/kubernetes.md, while shoppers fill carts on client nodes that are replaced all the while. Start it with ./run."""
+"""The steps of docs/operate/kubernetes.md, while shoppers fill carts on client nodes that are replaced all the while. Start it with ./run."""
 import itertools
 import json
 import os

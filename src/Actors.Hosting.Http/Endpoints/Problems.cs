@@ -13,7 +13,7 @@ internal enum WriteFate
     Unknown,
 }
 
-/// <summary>An error answer. <c>docs/http-api.md</c> lists all of them.</summary>
+/// <summary>An error answer. <c>docs/reference/http-api.md</c> lists all of them.</summary>
 /// <param name="Status">The HTTP status code.</param>
 /// <param name="Code">A stable name for programs. The document's <c>type</c> ends with it.</param>
 /// <param name="Detail">One line for a person: what is wrong and what would be right.</param>
@@ -21,7 +21,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
 {
     private static readonly Counter<long> Count = new Meter("Actors").CreateCounter<long>("actors.http.problems", "{request}", "Requests that were refused or failed, by code");
 
-    // The same list as in docs/http-api.md.
+    // The same list as in docs/reference/http-api.md.
     private static readonly string[] Codes =
     [
         "bad-parameter", "bad-request", "no-token", "foreign-origin", "foreign-host", "key-not-found", "group-not-found", "keyspace-not-found", "node-not-found", "no-such-path", "method-not-allowed", "refused", "not-transferred", "not-joined", "not-removed",

@@ -8,15 +8,16 @@ namespace Actors.Cluster.Tests;
 public sealed partial class ShownCommandsTests(ITestOutputHelper output)
 {
     /// <summary>This page needs the packages, so <see cref="PackageTests"/> types it.</summary>
-    internal const string Tutorial = "docs/tutorial.md";
+    internal const string Tutorial = "docs/start/tutorial.md";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>The first pages of replication, sharding and the delivery network; <c>CartsTests</c> has that of persistence. With <c>ACTORS_ALL_PAGES=1</c>, all pages that show commands.</summary>
     public static TheoryData<string> Pages => Environment.GetEnvironmentVariable("ACTORS_ALL_PAGES") == "1"
-        ? ["README.md", .. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md").Select(file => $"docs/{Path.GetFileName(file)}")
+        ? ["README.md", .. Directory.GetFiles(Path.Combine(SourceTree.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(SourceTree.Root, file))
             .Where(page => page != Tutorial && CommandsOf(page).Count > 0)]
-        : ["README.md", "docs/keyspaces.md", "docs/delivery-network.md"];
+        : ["README.md", "docs/develop/keyspaces.md", "docs/cdn/networks.md"];
 
     [LongTheory]
     [MemberData(nameof(Pages))]

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Actors.Tests.HostingTests;
 
-/// <summary>Broadcast in an application, as <c>docs/broadcast.md</c> shows it, and from HOCON.</summary>
+/// <summary>Broadcast in an application, as <c>docs/messaging/broadcast.md</c> shows it, and from HOCON.</summary>
 public sealed class BroadcastHostingTests : IDisposable
 {
     private const string Good = """

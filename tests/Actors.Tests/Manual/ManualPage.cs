@@ -10,11 +10,19 @@ internal static class ManualPage
 
     public static string Read(string path) => File.ReadAllText(FileOf(path));
 
+    /// <summary>The pages in the parts of the manual, by their paths from the root of the source tree.</summary>
+    public static IEnumerable<string> InParts() =>
+        from part in Directory.EnumerateDirectories(FileOf("docs")).Order(StringComparer.Ordinal)
+        from page in Directory.EnumerateFiles(part, "*.md").Order(StringComparer.Ordinal)
+        select $"docs/{Path.GetFileName(part)}/{Path.GetFileName(page)}";
+
     /// <summary>The README of the project, the pages under docs, and the README files beside the code.</summary>
     public static IEnumerable<string> All()
     {
-        var beside = ((string[])["src", "tests"]).SelectMany(folder => Directory.EnumerateFiles(FileOf(folder), "README.md", SearchOption.AllDirectories));
-        return Directory.EnumerateFiles(FileOf("docs"), "*.md").Concat(beside).Append(FileOf("README.md")).Order(StringComparer.Ordinal);
+        var beside = ((string[])["config", "src", "tests"])
+            .SelectMany(folder => Directory.EnumerateFiles(FileOf(folder), "README.md", SearchOption.AllDirectories));
+        var manual = Directory.EnumerateFiles(FileOf("docs"), "*.md").Concat(InParts().Select(FileOf));
+        return manual.Concat(beside).Append(FileOf("README.md")).Order(StringComparer.Ordinal);
     }
 
     private static string Root([CallerFilePath] string here = "") => Path.GetFullPath("../../..", Path.GetDirectoryName(here)!);

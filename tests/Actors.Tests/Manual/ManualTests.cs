@@ -17,20 +17,20 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void The_README_lists_every_page() =>
-        RequireAll("README.md", Directory.EnumerateFiles(ManualPage.FileOf("docs"), "*.md").Select(page => $"](docs/{Path.GetFileName(page)})"));
+    public void The_index_of_the_manual_lists_every_page() =>
+        RequireAll("docs/README.md", ManualPage.InParts().Select(page => $"]({page["docs/".Length..]})"));
 
     [Fact]
     public void The_manual_names_every_setting() =>
-        RequireAll("docs/settings.md", Approved("HoconSettings").Select(line => $"`{Block().Replace(line.Split(" = ")[0], "")}`"));
+        RequireAll("docs/reference/settings.md", Approved("HoconSettings").Select(line => $"`{Block().Replace(line.Split(" = ")[0], "")}`"));
 
     [Fact]
     public void The_manual_names_every_command() =>
-        RequireAll("docs/command-line.md", Approved("CommandLine").Select(line => Command().Match(line)).Where(match => match.Success).Select(match => $"`{match.Groups[1].Value}"));
+        RequireAll("docs/reference/commands.md", Approved("CommandLine").Select(line => Command().Match(line)).Where(match => match.Success).Select(match => $"`{match.Groups[1].Value}"));
 
     [Fact]
     public void The_manual_names_every_route() =>
-        RequireAll("docs/http-api.md", Approved("HttpRoutes").Select(line => line.Split(' ')[1]));
+        RequireAll("docs/reference/http-api.md", Approved("HttpRoutes").Select(line => line.Split(' ')[1]));
 
     private static void RequireAll(string page, IEnumerable<string> texts)
     {

@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace Actors.Tests.Manual;
 
-/// <summary>The example in <c>docs/reliable-links.md</c>, between two systems with real remoting.</summary>
+/// <summary>The example in <c>docs/messaging/reliable-links.md</c>, between two systems with real remoting.</summary>
 public sealed class ReliableLinksPageTests
 {
     [Fact]
@@ -38,7 +38,7 @@ public sealed class ReliableLinksPageTests
     public void The_page_shows_these_lines()
     {
         var source = File.ReadAllText(Here());
-        var page = ManualPage.Read("docs/reliable-links.md");
+        var page = ManualPage.Read("docs/messaging/reliable-links.md");
         var example = page.Split("```csharp")[1].Split("```")[0];
         foreach (var line in example.Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0))
             Assert.Contains(line.Replace("\"akka.tcp://shop@127.0.0.1:4051/user/orders\"", "$\"akka.tcp://shop@127.0.0.1:{ports[0]}/user/orders\"", StringComparison.Ordinal), source, StringComparison.Ordinal);

@@ -14,7 +14,7 @@ namespace Actors.Hosting;
 public static class DevelopmentNode
 {
     private const string Call = "WithDevelopmentNode()";
-    private const string Advice = "call WithReplication(...) instead";
+    private const string Advice = "call WithReplicatedNode(...) instead";
 
     private const string Defaults = """
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }

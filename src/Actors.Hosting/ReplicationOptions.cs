@@ -264,7 +264,12 @@ public sealed partial class ReplicationOptions
         if (IsClientNode)
             throw new ConfigurationException("actors.node is missing: the name of this node, such as n1");
         if (Nodes.Count == 0 && !IsOpen)
-            throw new ConfigurationException("actors.nodes is missing: it names every node and its address, such as n1 = \"127.0.0.1:4051\"");
+        {
+            throw new ConfigurationException(
+                "actors.nodes is missing, and so is actors.initial-nodes: name the first nodes in initial-nodes, such as [n1, n2, n3], "
+                + "and their addresses in seeds");
+        }
+
         var tls = LoadIdentity();
         var nodes = new SortedDictionary<NodeId, NodeAddress>();
         foreach (var (name, text) in Nodes)

@@ -13,9 +13,7 @@ namespace Actors.Persistence;
 /// <example>
 /// <code>
 /// services.AddAkka("shop", akka => akka
-///     .WithRemoting("127.0.0.1", 4051)
-///     .WithClustering()
-///     .WithReplication(options => { ... })
+///     .WithReplicatedNode(configuration.GetActorsConfig()!)
 ///     .WithReplicatedPersistence());
 /// </code>
 /// </example>
@@ -36,7 +34,7 @@ public static class PersistenceHosting
     /// Makes a replicated group the journal and the snapshot store of all persistent actors. Sharding then stores remembered entities there too, because they are otherwise forgotten when all nodes stop.
     /// The application's own settings of <c>akka.persistence.journal.plugin</c>, <c>akka.persistence.snapshot-store.plugin</c> and <c>akka.cluster.sharding.remember-entities-store</c> win.
     /// </summary>
-    /// <param name="builder">The builder, after <c>WithReplication</c>.</param>
+    /// <param name="builder">The builder, after the call that adds the node.</param>
     /// <param name="group">Changes the settings of the journal's groups. At first they are those of <c>ReplicationOptions.AddGroup</c>.</param>
     public static AkkaConfigurationBuilder WithReplicatedPersistence(this AkkaConfigurationBuilder builder, Func<GroupSettings, GroupSettings>? group = null)
     {
@@ -60,7 +58,7 @@ public static class PersistenceHosting
     }
 
     /// <summary>Adds the lease <see cref="ReplicatedLease"/>. A singleton, a shard region or the split brain resolver uses it when its <c>LeaseImplementation</c> is a <see cref="ReplicatedLeaseOption"/>.</summary>
-    /// <param name="builder">The builder, after <c>WithReplication</c>.</param>
+    /// <param name="builder">The builder, after the call that adds the node.</param>
     /// <param name="group">Changes the settings of the group <c>leases</c>. At first they are those of <c>ReplicationOptions.AddGroup</c>.</param>
     public static AkkaConfigurationBuilder WithReplicatedLease(this AkkaConfigurationBuilder builder, Func<GroupSettings, GroupSettings>? group = null)
     {

@@ -12,14 +12,20 @@ internal static class ActorsBlock
 {
     internal const string KeyValue = "key-value";
 
+    // Akka reads the dispatchers. WithReliableLinks reads the block links, and the CDN the block edges.
+    internal static readonly string[] Keys =
+    [
+        "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
+        "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
+        "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
+        "backup", "restore-from", "restore-backup", "restore-skip", "restore-map", "call-timeout", "disk-reserve",
+    ];
+
+    internal static readonly string[] ClientKeys = ["request-timeout", "window", "max-queued", "min-retransmit"];
+
     public static ReplicationOptions Read(Config config, IReadOnlyDictionary<string, Func<IStateMachine>> stateMachines)
     {
-        // Akka reads the dispatchers. WithReliableLinks reads the block links, and the delivery network the block edges.
-        var actors = SettingsBlock.Of(
-            config, "actors", "cluster", "node", "data-directory", "memory", "nodes", "address", "seeds", "initial-nodes", "cluster-id",
-            "tls", "insecure", "direct", "http", "telemetry", "client", "groups", "keyspaces", "zone", "regions", "region-delay", "tags",
-            "balance", "broadcast", "links", "edges", "directory", "store-dispatcher", "relay-dispatcher", "replica-dispatcher",
-            "backup", "restore-from", "restore-backup", "restore-skip", "restore-map", "call-timeout", "disk-reserve");
+        var actors = SettingsBlock.Of(config, "actors", Keys);
         var notes = new List<string>();
         var isClient = !actors.Has("node") && !actors.Has("data-directory") && (actors.Has("seeds") || actors.Has("initial-nodes"));
         var options = new ReplicationOptions
@@ -32,7 +38,7 @@ internal static class ActorsBlock
             TlsFolder = actors.Has("tls") ? FolderName.Read(actors.Block("tls", "folder"), "folder", "what 'actors certs new' makes, such as certs", Directory.Exists, notes) : "",
             Edges = actors.Block("edges").Block("nodes").Names,
             Insecure = actors.Switch("insecure", false),
-            Client = Client(actors.Block("client", "request-timeout", "window", "max-queued", "min-retransmit")),
+            Client = Client(actors.Block("client", ClientKeys)),
             DirectoryMembers = actors.Has("directory") ? actors.Block("directory", "members").List("members") : [],
             Direct = DirectBlock.Read(config),
             Address = actors.Has("address") ? actors.Text("address", "") : "",

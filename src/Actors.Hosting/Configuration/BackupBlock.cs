@@ -3,9 +3,11 @@ namespace Actors.Hosting.Configuration;
 /// <summary>Reads the HOCON block <c>actors.backup</c>, and the settings of a restore.</summary>
 internal static class BackupBlock
 {
+    internal static readonly string[] Keys = ["to", "every", "keep", "key-file", "endpoint", "bytes-per-second", "hold-limit"];
+
     public static void ReadTo(ReplicationOptions options, SettingsBlock actors, ICollection<string> notes)
     {
-        var block = actors.Block("backup", "to", "every", "keep", "key-file", "endpoint", "bytes-per-second", "hold-limit");
+        var block = actors.Block("backup", Keys);
         var to = Text(block, "to");
         options.Backup = new BackupSettings
         {

@@ -7,6 +7,13 @@ namespace Actors.Hosting.Configuration;
 /// <summary>The HOCON block of one broadcast group, <c>actors.broadcast.NAME</c>.</summary>
 internal static class BroadcastBlock
 {
+    internal static readonly string[] Settings =
+    [
+        "reliability", "ordering", "faults", "dissemination", "children", "acknowledgement", "ordered-by", "members", "views", "keys",
+        "max-message-bytes", "window", "max-buffered-bytes", "digest-interval", "stability-timeout", "batch-delay", "heartbeat-interval",
+        "election-timeout", "min-retransmit", "delivered-kept",
+    ];
+
     private static readonly Dictionary<string, Reliability> Reliabilities = new()
     {
         ["reliable"] = Reliability.Reliable,
@@ -60,9 +67,7 @@ internal static class BroadcastBlock
 
     public static void Add(ReplicationOptions options, string name, SettingsBlock groups, ICollection<string> notes)
     {
-        var block = groups.Block(
-            name, "reliability", "ordering", "faults", "dissemination", "children", "acknowledgement", "ordered-by", "members", "views", "keys", "max-message-bytes", "window", "max-buffered-bytes",
-            "digest-interval", "stability-timeout", "batch-delay", "heartbeat-interval", "election-timeout", "min-retransmit", "delivered-kept");
+        var block = groups.Block(name, Settings);
         var spec = Spec(block);
         var viewsChange = block.Word("views", Views) == "agreed";
         var members = block.Has("members") ? block.List("members").Select(m => new NodeId(m)).ToList() : null;

@@ -17,12 +17,16 @@ public static class ConfigFile
     /// A file does not exist, cannot be read or has an error. The message is one line that begins with the file and, if known, the line number:
     /// <c>config/n1.conf:7: '{' is never closed</c>.
     /// </exception>
-    public static Config Read(string path, Action<string> notice)
+    public static Config Read(string path, Action<string> notice) => Resolve(Parse(path, notice));
+
+    internal static BlockNode Parse(string path, Action<string> notice)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
         ArgumentNullException.ThrowIfNull(notice);
         if (!Path.Exists(path))
             throw new ConfigurationException($"{path}: no such file");
-        return AkkaTree.Of(HoconResolver.Resolve(new HoconFiles(notice).Read(path), Environment.GetEnvironmentVariable));
+        return new HoconFiles(notice).Read(path);
     }
+
+    internal static Config Resolve(BlockNode root) => AkkaTree.Of(HoconResolver.Resolve(root, Environment.GetEnvironmentVariable));
 }

@@ -9,7 +9,7 @@ namespace Actors.Hosting.Configuration;
 internal static class KeyspaceBlock
 {
     // The map of a keyspace decides on the members of its groups, and the groups are all of one kind.
-    private static readonly string[] Keys =
+    internal static readonly string[] Keys =
     [
         "by", "shard-key", "shards", "copies", "on", "home", "survive", "near-copies", "split-above", "split-above-writes",
         .. ActorsBlock.GroupKeys.Except(["members", "copies", "protocol", "authority", "durability"]),

@@ -7,7 +7,7 @@ namespace Actors.Hosting.Configuration;
 /// <summary>The HOCON block of one reliable link, <c>actors.links.NAME</c>.</summary>
 internal static partial class LinksBlock
 {
-    private static readonly string[] Keys =
+    internal static readonly string[] Keys =
     [
         "to", "guarantee", "level", "overflow", "window-messages", "window-bytes", "max-buffered", "max-buffered-bytes", "max-message-bytes", "chunk-bytes", "min-retransmit",
         "max-retransmit", "initial-retransmit", "consumer-window", "consumer-timeout", "max-deliveries", "max-senders", "forget-after", "max-receiver-bytes",

@@ -175,6 +175,8 @@ internal sealed class SettingsBlock
         var value = _values[key];
         if (value.GetObject() is { Items: { Count: > 0 } items } && items.Keys.All(name => int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out _)))
             return [.. items.OrderBy(item => int.Parse(item.Key, CultureInfo.InvariantCulture)).Select(item => TextOf(key, item.Value))];
+        if (Written(key) is { Origin: { Line: 0, File: var sectionKey } })
+            throw Fault(key, $"is not a list: number its items, as {sectionKey}:0 and {sectionKey}:1");
         if (value.IsString() || value.IsObject())
             throw Fault(key, "is not a list: write [n1, n2]");
         return [.. value.GetArray().Where(v => !v.IsEmpty).Select(v => TextOf(key, v))];

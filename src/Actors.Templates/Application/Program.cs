@@ -18,9 +18,10 @@ builder.Services.AddReplication().AddAkka("app", (akka, services) =>
     akka.AddHocon("akka.actor.ask-timeout = 10s", HoconAddMode.Prepend)
         .WithHostLogging(services.GetRequiredService<ILoggerFactory>());
 
-    // The page and the commands get a port of their own. Beyond loopback, it needs TLS and a token.
-    if (builder.Configuration["ACTORS_CONFIG"] is { } file)
-        akka.WithReplicatedNode(ConfigFile.Load(file)).WithReplicationApi();
+    // A node has its settings in the section "Actors", or in the file that ACTORS_CONFIG names.
+    // The dashboard and the commands get a port of their own. Beyond loopback, it needs TLS and a token.
+    if (builder.Configuration.GetActorsConfig() is { } node)
+        akka.WithReplicatedNode(node).WithReplicationApi();
     else
         akka.WithDevelopmentNode().WithReplicationApi(port: 8081);
 

@@ -19,7 +19,7 @@ internal static class WebProgram
         builder.Services.AddHealthChecks();
         builder.Services.AddReplication().AddAkka("shop", (akka, services) => akka
             .WithHostLogging(services.GetRequiredService<ILoggerFactory>())
-            .WithReplicatedNode(ConfigFile.Load(builder.Configuration["ACTORS_CONFIG"]!), addGroups)
+            .WithReplicatedNode(builder.Configuration.GetActorsConfig()!, addGroups)
             .WithReplicationApi());
         var app = builder.Build();
         app.MapHealthChecks("/healthz");

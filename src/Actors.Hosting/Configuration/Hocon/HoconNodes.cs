@@ -3,14 +3,14 @@ using Akka.Configuration;
 
 namespace Actors.Hosting.Configuration.Hocon;
 
-/// <summary>A line of a file.</summary>
+/// <summary>A line of a file. With line 0, it is a key in the configuration of .NET.</summary>
 internal readonly record struct Origin(string File, int Line)
 {
     /// <summary>An error about this line.</summary>
     public ConfigurationException Fault(string what) => new($"{this}: {what}");
 
     /// <summary>As <c>config/n1.conf:7</c>.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{File}:{Line}");
+    public override string ToString() => Line == 0 ? File : string.Create(CultureInfo.InvariantCulture, $"{File}:{Line}");
 }
 
 /// <summary>A value of a HOCON file, as it is written or with its substitutions resolved.</summary>

@@ -90,7 +90,7 @@ internal sealed record NodeSettings(
         ImmutableDictionary<string, Func<IStateMachine>>.Empty;
 
     /// <summary>Null in production.</summary>
-    public IFaults? Faults { get; init; }
+    public FaultSwitch? Faults { get; init; }
 
     public DirectConnectionSettings Direct { get; init; } = new();
 

@@ -112,7 +112,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     }
 
     /// <summary>Null unless a person may cut this node off.</summary>
-    public IFaults? Faults { get; init; }
+    public FaultSwitch? Faults { get; init; }
 
     /// <summary>This node. None when the system listens on another address than the node's.</summary>
     public NodeId Self => NodeAt(_provider.DefaultAddress);

@@ -26,16 +26,7 @@ namespace Actors.Hosting;
 /// <example>
 /// <code>
 /// services.AddAkka("shop", akka => akka
-///     .WithRemoting("127.0.0.1", 4051)
-///     .WithClustering()
-///     .WithReplication(options =>
-///     {
-///         options.Cluster = "shop";
-///         options.Node = "n1";
-///         options.DataDirectory = "data/n1";
-///         options.Nodes["n1"] = "127.0.0.1:4051";
-///         options.AddGroup("stock", () => new Inventory());
-///     }));
+///     .WithReplicatedNode(configuration.GetActorsConfig()!, options => options.AddGroup("stock", () => new Inventory())));
 /// services.AddReplication();    // IReplication for the constructors of the application's services
 /// </code>
 /// </example>
@@ -200,7 +191,7 @@ public static class ReplicationHosting
     /// </summary>
     /// <remarks>The host stops with exit code 1 when the cluster refuses the node, or most nodes are in another Akka cluster.</remarks>
     /// <param name="builder">The builder.</param>
-    /// <param name="config">The node's settings, usually from <see cref="ConfigFile.Load"/>. They win over the HOCON added so far.</param>
+    /// <param name="config">The settings, as from <see cref="NodeConfiguration.GetActorsConfig"/>. They win over earlier HOCON.</param>
     /// <param name="configure">Changes the options that were read, for example to add groups.</param>
     /// <inheritdoc cref="WithReplication(AkkaConfigurationBuilder, ReplicationOptions)" path="/exception"/>
     public static AkkaConfigurationBuilder WithReplicatedNode(
@@ -210,7 +201,7 @@ public static class ReplicationHosting
         ArgumentNullException.ThrowIfNull(config);
         var options = ReplicationOptions.ReadUnchecked(builder.AddHocon(config, HoconAddMode.Prepend).Configuration.Value, null);
         configure?.Invoke(options);
-        var node = options.Validated();
+        var node = options.Validated() with { Faults = Supervisor.RunsThisProcess ? new FaultSwitch() : null };
         RequireAddresses(node);
         return builder.AddHocon(ClusterJoin.Defaults, HoconAddMode.Append).WithOwnCluster(node).WithActors((system, _, services) =>
         {
@@ -223,7 +214,7 @@ public static class ReplicationHosting
                 Console.Error.WriteLine(why);
                 Environment.ExitCode = 1;
             });
-            if (Environment.GetEnvironmentVariable(Supervisor.Variable) == "1")
+            if (Supervisor.RunsThisProcess)
                 Supervisor.Follow(host);
             JoinCluster(system, restart);
         });

@@ -15,6 +15,9 @@ internal static class Supervisor
 
     private static readonly TimeSpan KillAfter = TimeSpan.FromSeconds(16);
 
+    /// <summary>True in an application that <c>actors up</c> has started.</summary>
+    public static bool RunsThisProcess => Environment.GetEnvironmentVariable(Variable) == "1";
+
     public static void Follow(IHostApplicationLifetime host) =>
         new Thread(() => StopWhenInputEnds(host)) { IsBackground = true, Name = "supervisor" }.Start();
 

@@ -8,7 +8,6 @@ using Actors.Hosting.Http.Page;
 using Actors.Hosting.Http.Platform;
 using Actors.Hosting.Http.Recording;
 using Actors.Node.Network;
-using Actors.Node.Trials;
 using Actors.Persistence;
 using Akka.Configuration;
 using Microsoft.AspNetCore.Builder;
@@ -101,13 +100,10 @@ internal static class NodeHost
         return app;
     }
 
-    /// <summary>Adds what only this program has: the routes of the delivery network and of <c>actors up</c>.</summary>
+    /// <summary>Adds the routes of the CDN and of <c>actors up</c>.</summary>
     /// <param name="services">The services of the host.</param>
     /// <param name="node">This node.</param>
     /// <param name="faults">Null unless <c>actors up</c> runs this node.</param>
-    public static void AddToolRoutes(this IServiceCollection services, NodeInfo node, FaultSwitch? faults) => services
-        .AddSingleton<IApiFeature, NetworkFeature>()
-        .AddSingleton(_ => new UpCluster(node, faults))
-        .AddSingleton<IUpCluster>(provider => provider.GetRequiredService<UpCluster>())
-        .AddSingleton<IApiFeature>(provider => provider.GetRequiredService<UpCluster>());
+    public static void AddToolRoutes(this IServiceCollection services, NodeInfo node, FaultSwitch? faults) =>
+        UpCluster.AddTo(services.AddSingleton<IApiFeature, NetworkFeature>(), node, faults);
 }

@@ -84,6 +84,13 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.Equal("""{"carts":2}{"carts":0}""", demand.Output.Trim());
         Assert.Matches(@"Passed: +1,", (await shell.RunAsync("dotnet test --no-build")).Output);
 
+        // These are the requests of the dashboard's buttons. n1 passes those for the disk to the other node.
+        foreach (var (action, shown) in ((string, string)[])[("slow", "\"isSlow\":true"), ("pause", "\"paused\""), ("kill", "\"killed\"")])
+        {
+            await shell.RunAsync($"curl -fs -X POST 'http://127.0.0.1:8081/v1/up/nodes/n3?do={action}'").SucceedsAsync();
+            await shell.RunAsync($"grep -q -m 1 '{shown}' <(curl -sN -m 30 http://127.0.0.1:8081/v1/live)").SucceedsAsync();
+        }
+
         var production = await shell.RunAsync("ulimit -c 0; dotnet bin/Debug/*/My.Shop.dll");
         Assert.NotEqual(0, production.ExitCode);
         Assert.Contains("is refused in the environment 'Production'", production.Output, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using System.Net;
-using Actors.Hosting.Http.Page;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http;
@@ -9,7 +8,7 @@ namespace Actors.Hosting.Http;
 /// Allowed are the node's own page, the pages of <c>actors.http.origins</c>, and those of the other nodes of <c>actors up</c>, which
 /// continue here when their own node is killed. Others could use a form, a script element, or a host name that resolves to this node.
 /// </remarks>
-internal sealed class ForeignPages(NodeInfo node, IUpCluster? up = null)
+internal sealed class ForeignPages(NodeInfo node, UpCluster? up = null)
 {
     private readonly Uri _own = new(node.Http);
 

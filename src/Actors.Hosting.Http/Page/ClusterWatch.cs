@@ -21,7 +21,7 @@ internal sealed record ClusterPicture(
 /// Looks at the whole cluster for the pages that are open at this node. All of them share what it sees. Without a page it does nothing.
 /// </summary>
 internal sealed class ClusterWatch(
-    StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others, IUpCluster? up = null)
+    StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others, UpCluster? up = null)
     : IDisposable
 {
     private static readonly TimeSpan BroadcastPatience = TimeSpan.FromMilliseconds(200);

@@ -8,7 +8,7 @@ namespace Actors.Hosting.Http.Page;
 /// <c>GET /</c> and <c>GET /page/{file}</c>: the page that shows the cluster. Its files are part of the program and contain no data, so
 /// they need no token.
 /// </summary>
-internal sealed class PageFiles(IUpCluster? up = null)
+internal sealed class PageFiles(UpCluster? up = null)
 {
     private const string Folder = "Actors.Hosting.Http.Page.";
 

@@ -1,4 +1,3 @@
-using Actors.Hosting.Http.Page;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Hosting.Http.Recording;
@@ -15,7 +14,7 @@ internal sealed record NodeRecording(IReadOnlyList<Sample> Samples, IReadOnlyLis
 /// <c>GET /v1/recording?after=SECOND</c>: the samples and changes of roles of this node after a second since 1970, from the last 15
 /// minutes.
 /// </summary>
-internal sealed class RecordingEndpoint(Recorder recorder, IUpCluster? up = null)
+internal sealed class RecordingEndpoint(Recorder recorder, UpCluster? up = null)
 {
     public NodeRecording After(long second) =>
         new(SampleFile.Read(recorder.FilePath, second, DateTimeOffset.UtcNow.ToUnixTimeSeconds()), recorder.MomentsAfter(1000 * second), up?.Trial);

@@ -40,6 +40,8 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
             .AddAsyncCheck("ready", () => ReplicationHealth.Ready(system), ["replication", "ready"])
             .AddAsyncCheck("live", () => ReplicationHealth.Live(system), ["replication", "live"]);
         builder.AddHttpApi(node, address.EndPoint, settings.Tls);
+        if (settings.Faults is not null)
+            UpCluster.AddTo(builder.Services, node, settings.Faults);
         var app = _app = builder.Build();
         var stop = new Lazy<Task<Done>>(() => StopAsync(app));
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceUnbind, "replication-api", () => stop.Value);

@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace Actors.Hosting.Connections;
 
 /// <summary>Gives the messages of other processes to the actors of this one, in the order in which they were sent. Thread-safe.</summary>
-internal sealed class Senders(ExtendedActorSystem system, IFaults? faults)
+internal sealed class Senders(ExtendedActorSystem system, FaultSwitch? faults)
 {
     private const int MaxKnown = 10_000;    // routes and actors that are remembered; with more, the memory is cleared
 

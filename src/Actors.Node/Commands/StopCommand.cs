@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Actors.Hosting.Http;
 using Actors.Node.Up;
 
 namespace Actors.Node.Commands;

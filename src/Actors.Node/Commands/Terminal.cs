@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Actors.Hosting.Http;
 using Actors.Node.Platform;
 using Actors.Node.Up;
 using Spectre.Console;

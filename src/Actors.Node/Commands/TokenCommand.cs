@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Actors.Hosting;
 using Actors.Hosting.Http;
+using Actors.Hosting.Http.Platform;
 using Actors.Node.Platform;
 using Actors.Storage;
 

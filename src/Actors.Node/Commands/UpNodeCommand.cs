@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Actors.Hosting.Http;
 using Actors.Node.Platform;
 using Actors.Node.Up;
 

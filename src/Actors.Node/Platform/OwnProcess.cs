@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Actors.Hosting.Http.Platform;
 
 namespace Actors.Node.Platform;
 

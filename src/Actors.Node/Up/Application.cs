@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Hosting;
+using Actors.Hosting.Configuration;
 using Actors.Node.Commands;
 
 namespace Actors.Node.Up;
@@ -35,7 +36,7 @@ internal sealed record Application(string Assembly, string Folder, int? WebPort)
     public ProcessStartInfo StartOf(PlannedNode node)
     {
         var start = new ProcessStartInfo("dotnet", ["exec", Assembly]);
-        start.Environment["ACTORS_CONFIG"] = node.ConfigFile;
+        start.Environment[NodeConfiguration.FileKey] = node.ConfigFile;
         start.Environment[Supervisor.Variable] = "1";
         start.Environment["DOTNET_CONTENTROOT"] = Folder;
         start.Environment["ASPNETCORE_URLS"] = node.WebUrl;

@@ -3,9 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Edge.Peers;
 using Actors.Hosting.Http;
+using Actors.Hosting.Http.Platform;
 using Actors.Node.Commands;
 using Actors.Node.Platform;
-using Actors.Node.Trials;
 
 namespace Actors.Node.Up;
 

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using Actors.Hosting.Http;
+using Actors.Hosting.Http.Platform;
 using Actors.Node.Platform;
 
 namespace Actors.Node.Up;

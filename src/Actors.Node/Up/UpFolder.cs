@@ -1,3 +1,4 @@
+using Actors.Hosting.Http.Platform;
 using Actors.Node.Commands;
 using Actors.Node.Platform;
 

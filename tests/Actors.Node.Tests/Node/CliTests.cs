@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Node.Commands;
 using Actors.Node.Up;

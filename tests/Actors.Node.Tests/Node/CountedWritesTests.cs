@@ -1,4 +1,4 @@
-using Actors.Node.Trials;
+using Actors.Node.Up;
 using CsCheck;
 
 namespace Actors.Tests.NodeTests;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Hosting.Http.Platform;
 using Actors.Node.Commands;
 using Actors.Node.Platform;
 

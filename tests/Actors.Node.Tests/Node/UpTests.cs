@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
+using Actors.Hosting.Http;
 using Actors.Node.Up;
 using Akka.Configuration;
 using ConfigFile = Actors.Hosting.Configuration.ConfigFile;

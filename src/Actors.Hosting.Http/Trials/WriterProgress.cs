@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Actors.Node.Platform;
+using Actors.Hosting.Http.Platform;
 
-namespace Actors.Node.Trials;
+namespace Actors.Hosting.Http;
 
 /// <summary>What the built-in writer of <c>actors up</c> has done. <c>up</c> keeps it in a file beside its own, where the nodes read it.</summary>
 /// <param name="Path">The group or keyspace that it writes to, as a path of the HTTP API.</param>

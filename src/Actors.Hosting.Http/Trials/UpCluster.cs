@@ -1,11 +1,10 @@
-using Actors.Hosting.Http;
-using Actors.Hosting.Http.Page;
-using Actors.Node.Commands;
-using Actors.Node.Platform;
-using Actors.Node.Up;
+using System.Net.Http.Headers;
+using System.Security.Cryptography.X509Certificates;
+using Actors.Hosting.Http.Platform;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Node.Trials;
+namespace Actors.Hosting.Http;
 
 /// <summary>A node of <c>actors up</c>, as the page in the browser shows it.</summary>
 /// <param name="Name">The node.</param>
@@ -20,8 +19,17 @@ internal sealed record UpState(IReadOnlyList<UpNode> Nodes, WriterProgress? Writ
 /// All nodes of such a cluster are processes of the same user on this machine. So each node can end and stop the processes of the others. Process ids come from the file of <c>up</c>, never from
 /// a request.
 /// </remarks>
-internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IUpCluster, IApiFeature
+internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeature
 {
+    private static readonly TimeSpan ForwardTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Adds the routes, and the dashboard's buttons. Without <paramref name="faults"/>, the routes refuse.</summary>
+    public static IServiceCollection AddTo(IServiceCollection services, NodeInfo node, FaultSwitch? faults)
+    {
+        var up = new UpCluster(node, faults);
+        return services.AddSingleton(up).AddSingleton<IApiFeature>(up);
+    }
+
     public IEnumerable<ApiRoute> Routes =>
     [
         new("POST", "/v1/up/nodes/{node}", Right.Operate, "tryOutNode", "Kills, starts, pauses, cuts off or slows a node of 'actors up'.",
@@ -32,12 +40,14 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IUpCluster
             request => StopWriterAsync(request.Context)),
     ];
 
+    /// <summary>The nodes with their base URLs and data folders. Empty for a node that was started in another way.</summary>
     public IReadOnlyList<(string Name, string Http, string Folder)> Nodes =>
         Find() is var (run, _) ? [.. run.Nodes.Select(node => (node.Name, node.Http, node.Folder))] : [];
 
     public object Trial => faults?.Present ?? new Trial(IsCut: false, IsSlow: false);
 
-    public object? State() => Find() is var (run, file)
+    /// <summary>The processes and the writer. Null without <c>up</c>.</summary>
+    public UpState? State() => Find() is var (run, file)
         ? new UpState([.. run.Nodes.Select(node => new UpNode(node.Name, StateOf(node)))], WriterProgress.Read(file))
         : null;
 
@@ -59,7 +69,7 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IUpCluster
             case "resume": RequireReached(Processes.Resume(node.Pid)); break;
             case "cut" or "mend" when name == self.Name.Value: faults!.Cut(action == "cut"); break;
             case "slow" or "fast" when name == self.Name.Value: faults!.Slow(action == "slow"); break;
-            default: await ForwardAsync(node.Http, $"/v1/up/nodes/{name}?do={action}"); break;
+            default: await ForwardAsync(node.Http, $"/v1/up/nodes/{name}?do={action}", context.Response); return;
         }
 
         context.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -87,16 +97,31 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IUpCluster
     /// <summary>The cluster, as its <c>up</c> describes it. Null for a node that was started in another way.</summary>
     private (ClusterRun Run, string File)? Find() => faults is null ? null : ClusterRun.Find(ClusterRun.DefaultFolder, new Uri(self.Http));
 
-    /// <exception cref="ProblemException">The node refused the request or did not answer.</exception>
-    private async Task ForwardAsync(string node, string path)
+    /// <summary>Passes the request to another node, and its answer back.</summary>
+    /// <exception cref="ProblemException">The node did not answer.</exception>
+    private async Task ForwardAsync(string node, string path, HttpResponse response)
     {
-        using var client = new NodeClient([new Uri(node)], TimeSpan.FromSeconds(1), ClientIdentity.Load(self.TlsFolder, ""));
+        using var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
+        if (self.TlsFolder.Length > 0)
+        {
+            var trust = CertificateTrust.Load(self.TlsFolder);
+            handler.SslOptions.CertificateChainPolicy = CertificateTrust.Offline();
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
+                trust.Refusal(certificate as X509Certificate2, chain?.ChainPolicy.ExtraStore ?? []) is null;
+        }
+
+        using var client = new HttpClient(handler) { Timeout = ForwardTimeout };
+        if (self.Token.Length > 0)
+            client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", self.Token);
         try
         {
-            if (await client.SendAsync(path, target => new HttpRequestMessage(HttpMethod.Post, target)) is { IsOk: false } answer)
-                throw new ProblemException(new Problem((int)answer.Status, answer.Code, answer.Member("detail")));
+            using var answer = await client.PostAsync(new Uri(node + path), content: null);
+            response.StatusCode = (int)answer.StatusCode;
+            response.ContentType = answer.Content.Headers.ContentType?.ToString();
+            if (!answer.IsSuccessStatusCode)
+                await answer.Content.CopyToAsync(response.Body);
         }
-        catch (CommandException)
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
             throw new ProblemException(new Problem(503, "unavailable", $"{node} does not answer") { RetryAfter = 1 });
         }

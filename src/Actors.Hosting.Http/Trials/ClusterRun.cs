@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Actors.Node.Platform;
+using Actors.Hosting.Http.Platform;
 
-namespace Actors.Node.Up;
+namespace Actors.Hosting.Http;
 
 /// <summary>One process of a run. While it is not running, its pid is 0.</summary>
 /// <param name="Name">The name of the node.</param>

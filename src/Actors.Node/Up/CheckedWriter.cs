@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using Actors.Hosting.Http;
+using Actors.Hosting.Http.Platform;
 using Actors.Node.Commands;
 using Actors.Node.Platform;
 
-namespace Actors.Node.Trials;
+namespace Actors.Node.Up;
 
 /// <summary>The built-in writer of <c>actors up</c>. It increments a few counters without end, and checks every answer.</summary>
 internal sealed class CheckedWriter(IReadOnlyList<Uri> nodes, ClientIdentity identity, string runFile) : IAsyncDisposable

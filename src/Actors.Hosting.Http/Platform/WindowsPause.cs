@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Actors.Node.Platform;
+namespace Actors.Hosting.Http.Platform;
 
 /// <summary>Pauses a process by suspending its threads.</summary>
 internal static partial class WindowsPause

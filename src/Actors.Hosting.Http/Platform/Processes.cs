@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Actors.Node.Platform;
+namespace Actors.Hosting.Http.Platform;
 
 /// <summary>Kills and pauses processes of this user. Each method returns false when the process has ended.</summary>
 internal static class Processes

@@ -1,4 +1,4 @@
-namespace Actors.Node.Platform;
+namespace Actors.Hosting.Http.Platform;
 
 /// <summary>The folder in which programs keep data for this user.</summary>
 internal static class UserData

@@ -1,4 +1,4 @@
-namespace Actors.Node.Trials;
+namespace Actors.Node.Up;
 
 /// <summary>Checks the answers to increments of one counter that nobody else changes. An answer is the number of all increments so far, so one that is missing or was applied twice shows at once.</summary>
 internal sealed class CountedWrites

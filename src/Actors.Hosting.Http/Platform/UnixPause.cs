@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace Actors.Node.Platform;
+namespace Actors.Hosting.Http.Platform;
 
 /// <summary>Pauses a process with SIGSTOP and SIGCONT.</summary>
 internal static partial class UnixPause

@@ -1,4 +1,4 @@
-namespace Actors.Node.Platform;
+namespace Actors.Hosting.Http.Platform;
 
 /// <summary>Small files that several processes use. Windows refuses a change while another one has the file open, so these wait.</summary>
 internal static class SharedFile

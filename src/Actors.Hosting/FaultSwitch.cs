@@ -1,8 +1,7 @@
-using Actors.Hosting;
 using Actors.Storage;
 using Akka.Actor;
 
-namespace Actors.Node.Trials;
+namespace Actors.Hosting;
 
 /// <summary>What a person does to a running node to see what happens.</summary>
 /// <param name="IsCut">The node loses all messages to and from other nodes.</param>
@@ -10,7 +9,7 @@ namespace Actors.Node.Trials;
 internal sealed record Trial(bool IsCut, bool IsSlow);
 
 /// <summary>Cuts this node off from the others, or slows its disk. Only the nodes of <c>actors up</c> have one.</summary>
-internal sealed class FaultSwitch : IFaults
+internal sealed class FaultSwitch
 {
     private static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(200);
 
@@ -27,6 +26,7 @@ internal sealed class FaultSwitch : IFaults
 
     public IStore Around(IStore store) => new SlowableStore(store, this);
 
+    /// <summary>Wraps the receiver of messages that pass between this process and another one.</summary>
     public IActorRef Around(IActorRef receiver) => new CuttableRef((IInternalActorRef)receiver, this);
 
     private sealed class CuttableRef(IInternalActorRef receiver, FaultSwitch faults) : MinimalActorRef

@@ -80,7 +80,8 @@ public class DamageTests(ITestOutputHelper output)
         Assert.Contains("damaged", node.Log, StringComparison.Ordinal);
         await work.ProgressAsync();
 
-        await RepairAsync(node);
+        await NodeProgram.RunAsync(node.DataFolder, "repair", "--data", node.DataFolder).SucceedsAsync();
+        node.Start();
         await cluster.WholeAsync();
         Assert.True(Directory.Exists(Path.Combine(node.DataFolder, "quarantine-1", "db")), "the damaged data is not kept");
     });
@@ -104,7 +105,8 @@ public class DamageTests(ITestOutputHelper output)
         await node.RepairAsync().FailsAsync(2);      // the node still runs
         await node.TerminateAsync(StopLimit);
         Assert.Contains("default", await File.ReadAllLinesAsync(Path.Combine(node.DataFolder, "store", "damaged")));
-        await RepairAsync(node);
+        await node.RepairAsync().SucceedsAsync();
+        node.Start();
         await cluster.WholeAsync();
         await other.CommandAsync("verify").SucceedsAsync();
     });
@@ -167,12 +169,6 @@ public class DamageTests(ITestOutputHelper output)
 
     private static async Task<string?> RoleAsync(RealNode asked, RealNode of) =>
         (await asked.Http.StatusAsync())?.Groups.Single().Members.FirstOrDefault(member => member.Node == of.Name)?.Role;
-
-    private static async Task RepairAsync(RealNode node)
-    {
-        await node.RepairAsync().SucceedsAsync();
-        node.Start();
-    }
 
     private static int Fetches(RealNode node) => node.Log.Split("fetches the state").Length - 1;
 

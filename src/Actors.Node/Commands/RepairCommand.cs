@@ -18,25 +18,34 @@ internal static class RepairCommand
     {
         var node = new Argument<string?>("NODE") { Description = "The name of a node of 'actors up', such as n2", Arity = ArgumentArity.ZeroOrOne };
         var config = new Option<string?>("--config") { Description = "Instead of NODE: the HOCON file of a stopped node on this machine", HelpName = "FILE" };
+        var data = new Option<string?>("--data")
+        {
+            Description = "Instead of NODE: the data folder of a stopped node on this machine",
+            HelpName = "DIR",
+        };
         var at = UpNodeCommand.AtOption();
         var command = new Command("repair", "Brings a node back that is out of service. "
             + "Sets its data aside, so that it joins as an empty node and gets the state from the others")
-        { node, config, at };
+        { node, config, data, at };
         command.SetAction(async parsed =>
         {
-            var (name, file) = (parsed.GetValue(node), parsed.GetValue(config));
-            if (name is not null == file is not null)
-                throw new CommandException(ExitCode.Usage, "give either the name of a node of 'actors up', or --config FILE of a stopped node");
-            if (file is not null)
+            var (name, file, path) = (parsed.GetValue(node), parsed.GetValue(config), parsed.GetValue(data));
+            if (((string?[])[name, file, path]).Count(given => given is not null) != 1)
             {
-                var folder = NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Node.DataDirectory;
+                throw new CommandException(
+                    ExitCode.Usage, "give either the name of a node of 'actors up', or --config FILE or --data DIR of a stopped node");
+            }
+
+            if (name is null)
+            {
+                var folder = file is null ? UserPath.Folder(path!) : NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Node.DataDirectory;
                 var aside = RocksDbStore.Quarantine(folder);
                 await terminal.Error.WriteLineAsync($"the data of {folder} is now in {aside}; start the node: it joins as an empty node");
                 return ExitCode.Ok;
             }
 
             var (run, runFile) = UpNodeCommand.Find(terminal, parsed.GetValue(at));
-            await RepairAsync(terminal, runFile, run, UpNodeCommand.Find(run, name!));
+            await RepairAsync(terminal, runFile, run, UpNodeCommand.Find(run, name));
             return ExitCode.Ok;
         });
         return command;

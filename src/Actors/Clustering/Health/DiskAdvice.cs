@@ -52,7 +52,7 @@ internal static class DiskAdvice
                 ? "; but if a group is stuck without it, delete store/damaged in its data folder and restart it"
                 : "";
             yield return replicas.TrueForAll(replica => replica.Role is ReplicaRole.Outside or ReplicaRole.OutOfService)
-                ? $"{disk} has a damaged file: stop {node}, run 'actors repair --config FILE' there, and start it{wayBack}"
+                ? $"{disk} has a damaged file: stop {node}, run 'actors repair --data DIR' there, and start it{wayBack}"
                 : $"{disk} has a damaged file, and {node} serves until its groups can do without it: start missing nodes, or {replace}"
                     + wayBack;
             yield break;

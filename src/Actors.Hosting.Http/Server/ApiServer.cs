@@ -60,7 +60,7 @@ internal sealed class ApiServer(int? port, string? host, ReplicationApiOptions o
         _app.Services.GetRequiredService<RecordingExchange>().Start();
         await _app.StartAsync().ConfigureAwait(false);
         replication.HttpUrl = _app.Services.GetRequiredService<NodeInfo>().Http;
-        _app.Logger.LogInformation("The page and the HTTP API are at {Url}", replication.HttpUrl);
+        _app.Logger.LogInformation("The dashboard and the HTTP API are at {Url}", replication.HttpUrl);
     }
 
     private static async Task<Done> StopAsync(WebApplication app)

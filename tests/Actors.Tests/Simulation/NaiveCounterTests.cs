@@ -6,7 +6,7 @@ using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.SimulationTests;
 
-/// <summary>Shows how to test your own actor: a counter on three nodes, first with a bug and then without. <c>docs/develop/simulator.md</c> explains this file.</summary>
+/// <summary>Shows how to test your own actor: a counter on three nodes, first with a bug and then without.</summary>
 public class NaiveCounterTests
 {
     private static readonly string[] Nodes = ["n1", "n2", "n3"];

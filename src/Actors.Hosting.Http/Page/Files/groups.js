@@ -11,7 +11,7 @@ export function spaces() {
   const keyspaces = new Set(cluster.all.map(group => group.keyspace).filter(name => name));
   const control = cluster.network?.control;
   return [
-    ...control ? [{ kind: "network", name: "delivery network" }] : [],
+    ...control ? [{ kind: "network", name: "CDN" }] : [],
     ...cluster.all.filter(group => !group.keyspace).map(group => ({
       kind: "group", name: group.name, hasKeys: group.keyValue && group.name !== control, isTyped: group.typed,
     })),

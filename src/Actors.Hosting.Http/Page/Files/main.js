@@ -29,7 +29,7 @@ function show() {
 function showChosen(chosen) {
   const group = cluster.groups.get(chosen.name);
   const shards = chosen.kind === "keyspace" ? shardsOf(chosen.name) : [];
-  say(byId("cluster-title"), { group: `Group ${chosen.name}`, keyspace: `Keyspace ${chosen.name}`, broadcast: `Broadcast group ${chosen.name}`, network: "Delivery network" }[chosen.kind]);
+  say(byId("cluster-title"), { group: `Group ${chosen.name}`, keyspace: `Keyspace ${chosen.name}`, broadcast: `Broadcast group ${chosen.name}`, network: "CDN" }[chosen.kind]);
   if (chosen.kind === "group") {
     picture.show(group);
     say(byId("group-facts"), `${group.protocol} · ${rate(group.entriesPerSecond)} writes/s · ${healthOf(group)[1]}`);

@@ -49,7 +49,7 @@ tests() {
 
 # museum ARGUMENT...: each known mistake counts as a test.
 museum() {
-  dotnet run -c Release --project tests/Actors.Museum -- "$@" 2>&1 | awk '
+  dotnet run -c Release --project tests/Museum/Actors.Museum -- "$@" 2>&1 | awk '
     { print; fflush() }
     /^[0-9]+ mistakes caught, [0-9]+ not caught/ { print "Failed: " $4 ", Passed: " $1 ", Total: " $1 + $4 }'
 }

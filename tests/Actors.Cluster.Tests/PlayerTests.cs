@@ -41,7 +41,7 @@ public sealed class PlayerTests(ITestOutputHelper output)
         using var folder = new Scratch();
         var source = folder.File("source");
         SystemTool.Run("git", "clone", "--quiet", "--no-hardlinks", SourceTree.Root, source);
-        var mistake = Museum.Exhibit.Read(Path.Combine(source, "tests/Museum/acknowledge-before-sync.txt"));
+        var mistake = Museum.Exhibit.Read(Path.Combine(source, "tests/Museum/Mistakes/acknowledge-before-sync.txt"));
         foreach (var (path, text) in Museum.Sources.In(Path.Combine(source, "src")).With(mistake))
             await File.WriteAllTextAsync(path, text);
         SystemTool.Run("dotnet", "build", Path.Combine(source, "src/Actors.Node"), "-c", "Release", "-o", folder.File("out"), "-v", "q", "-nologo", "-nodeReuse:false", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false");

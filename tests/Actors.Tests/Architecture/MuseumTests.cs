@@ -31,7 +31,7 @@ public sealed class MuseumTests
     [Fact]
     public void Every_mistake_fits_the_source_and_has_a_seed()
     {
-        var (sources, exhibits) = (Sources.In(ManualPage.FileOf("src")), Exhibit.In(ManualPage.FileOf("tests/Museum")));
+        var (sources, exhibits) = (Sources.In(ManualPage.FileOf("src")), Exhibit.In(ManualPage.FileOf("tests/Museum/Mistakes")));
 
         Assert.All(exhibits, exhibit => Assert.NotEmpty(SwitchedFile.Of(sources, [exhibit])));
         var recorded = Catalogue.FindingsIn(ManualPage.FileOf("tests/Museum/README.md"));

@@ -21,6 +21,15 @@ public sealed partial class ManualTests
         RequireAll("docs/README.md", ManualPage.InParts().Select(page => $"]({page["docs/".Length..]})"));
 
     [Fact]
+    public void The_index_of_the_example_settings_lists_every_file()
+    {
+        var folder = ManualPage.FileOf("config");
+        var files = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(folder, file).Replace('\\', '/'));
+        RequireAll("config/README.md", files.Where(file => file != "README.md").Select(file => $"]({file})"));
+    }
+
+    [Fact]
     public void The_manual_names_every_setting() =>
         RequireAll("docs/reference/settings.md", Approved("HoconSettings").Select(line => $"`{Block().Replace(line.Split(" = ")[0], "")}`"));
 

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.IO.Compression;
+using System.Reflection;
 using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
@@ -50,6 +52,25 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     }
 
     [Fact]
+    public async Task The_package_of_the_tool_its_assemblies_and_the_command_line_have_one_version()
+    {
+        ZipFile.ExtractToDirectory(packages.FileOf("Actors.Node"), _scratch.Path);
+        var tool = new NodeBuild(_scratch.File("tools/net10.0/any"));
+
+        var printed = await RequireAsync([.. tool.CommandLine, "--version"], _scratch.Path);
+
+        Assert.Equal(packages.Version, printed.Output.Trim().Split('+')[0]);
+        var number = $"{packages.Version.Split('-')[0]}.0";
+        Assert.All(Directory.GetFiles(tool.Folder, "Actors*.dll"), file =>
+        {
+            var declared = FileVersionInfo.GetVersionInfo(file);
+            Assert.Equal(printed.Output.Trim(), declared.ProductVersion);
+            Assert.Equal(number, declared.FileVersion);
+            Assert.Equal(number, AssemblyName.GetAssemblyName(file).Version!.ToString());
+        });
+    }
+
+    [Fact]
     public async Task The_template_takes_any_name_and_references_the_packages_of_its_own_version()
     {
         await CreateFromTemplateAsync();
@@ -71,7 +92,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
 
         // The reader has a new home folder. The cache of this build stands in for nuget.org.
         using var shell = new ReaderShell($$"""
-            export HOME=$PWD DOTNET_CLI_HOME=$PWD NUGET_PACKAGES=$PWD/cache NUGET_FALLBACK_PACKAGES='{{Packages.Cache}}'
+            export HOME=$PWD DOTNET_CLI_HOME=$PWD NUGET_PACKAGES=$PWD/cache NUGET_FALLBACK_PACKAGES='{{packages.OfOthers}}'
             export PATH=$PWD/.dotnet/tools:$DOTNET_ROOT:$PATH MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
             dotnet nuget update source nuget.org --source "$NUGET_FALLBACK_PACKAGES" >/dev/null
             ln -s '{{packages.Folder}}' actors-packages
@@ -154,7 +175,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     private async Task BuildAsync(params string[] arguments)
     {
         // Packages of others come from the cache of this build. The project's own packages must be those made for this test, not installed ones.
-        string[] restore = [$"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}", $"-p:RestoreFallbackFolders={Packages.Cache}"];
+        string[] restore = [$"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}", $"-p:RestoreFallbackFolders={packages.OfOthers}"];
         await RequireAsync([NodeProgram.DotNet, "build", .. arguments, .. restore, .. NothingStays], _scratch.Path);
     }
 
@@ -173,12 +194,16 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     public sealed class Packages : IAsyncLifetime, IDisposable
     {
         private readonly Scratch _scratch = new();
+        private readonly Scratch _links = new();
 
         /// <summary>Where this user's packages are kept once they have been restored.</summary>
-        public static string Cache { get; } =
+        private static string Cache { get; } =
             Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
         public string Folder => _scratch.Path;
+
+        /// <summary>The cache without this project's packages. NuGet would prefer an older build with the same version.</summary>
+        public string OfOthers => field ??= LinkPackagesOfOthers();
 
         public string Version { get; private set; } = "";
 
@@ -198,6 +223,17 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
 
         public Task DisposeAsync() => Task.CompletedTask;
 
-        public void Dispose() => _scratch.Dispose();
+        public void Dispose()
+        {
+            _scratch.Dispose();
+            _links.Dispose();
+        }
+
+        private string LinkPackagesOfOthers()
+        {
+            foreach (var package in new DirectoryInfo(Cache).EnumerateDirectories().Where(each => each.Name.Split('.')[0] != "actors"))
+                Directory.CreateSymbolicLink(_links.File(package.Name), package.FullName);
+            return _links.Path;
+        }
     }
 }

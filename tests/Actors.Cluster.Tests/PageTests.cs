@@ -26,8 +26,9 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     {
         var page = await OpenAsync("orders");
         var versions = page.Locator("#node-list .versions").First;
-        await Expect(versions).ToContainTextAsync("library 0.1.");
-        await Expect(versions).ToContainTextAsync("application 0.1.");
+        var release = typeof(ActorsConfig).Assembly.GetName().Version!.ToString(3);
+        await Expect(versions).ToContainTextAsync($"library {release}");
+        await Expect(versions).ToContainTextAsync($"application {release}");
         await Expect(page.Locator("#node-list .disk").First).ToContainTextAsync("B free · sync ");
         await Expect(page.Locator("#level-waits")).ToBeEmptyAsync();
     }

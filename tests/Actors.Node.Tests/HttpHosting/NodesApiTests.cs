@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Actors.Cluster.Tests;
 using Actors.Hosting.Http;
 using Actors.Tests.NodeTests;
@@ -12,9 +13,10 @@ public sealed class NodesApiTests
     {
         await using var node = new WebNode();
         await StartAsync(node);
+        var version = Regex.Escape(typeof(ActorsConfig).Assembly.GetName().Version!.ToString(3)) + @"(-[\w.]+)?(\+\w{7})?";
 
         Assert.Matches(
-            @"\nn1 +active +yes +\S*127\.0\.0\.1:\d+ +- +\d +- +0\.1\.\d+(\+\w{7})? +\d\S+$",
+            $@"\nn1 +active +yes +\S*127\.0\.0\.1:\d+ +- +\d +- +{version} +\d\S+$",
             await WebNode.RunAsync("nodes", "--at", node.Url));
         Assert.Contains("start a new node first", await RunAsync(node, "nodes decommission n1", exitCode: 1));
         Assert.Contains("leave out --dead", await RunAsync(node, "nodes decommission n1 --dead", exitCode: 1));
@@ -23,7 +25,7 @@ public sealed class NodesApiTests
             await RunAsync(node, line);
         Assert.Matches(
             @"^n1: [\d.]+ .B of [\d.]+ .B free, a sync takes [\d.]+ ms\n(the disk of n1 .*\n)*"
-                + @"n1: library 0\.1\.\S+, application \d\S+\nthe weakest group, carts, survives 0 more failures\n$",
+                + $@"n1: library {version}, application \d\S+\nthe weakest group, carts, survives 0 more failures\n$",
             await RunAsync(node, "status"));
         Assert.Equal("no group is stuck\n", await RunAsync(node, "accept-loss --all"));
         Assert.Contains("leave out --group", await RunAsync(node, "accept-loss --all --group stock", exitCode: 2));

@@ -41,6 +41,16 @@ public sealed partial class ManualTests
     public void The_manual_names_every_route() =>
         RequireAll("docs/reference/http-api.md", Approved("HttpRoutes").Select(line => line.Split(' ')[1]));
 
+    [Fact]
+    public void The_library_has_the_version_of_the_latest_release_in_the_manual()
+    {
+        var rows = ReleaseRow().Matches(ManualPage.Read("docs/reference/versions.md"));
+
+        var latest = rows.Max(row => Version.Parse(row.Groups[1].Value));
+
+        Assert.Equal(latest?.ToString(), typeof(ActorsConfig).Assembly.GetName().Version!.ToString(3));
+    }
+
     private static void RequireAll(string page, IEnumerable<string> texts)
     {
         Assert.NotEmpty(texts);
@@ -80,4 +90,7 @@ public sealed partial class ManualTests
 
     [GeneratedRegex("^actors ([a-z][a-z-]*)")]
     private static partial Regex Command();
+
+    [GeneratedRegex(@"(?m)^\| (\d+\.\d+\.\d+) \|")]
+    private static partial Regex ReleaseRow();
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Compression;
 using System.Reflection;
 using System.Reflection.PortableExecutable;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -71,6 +72,31 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     }
 
     [Fact]
+    public void The_package_of_the_tool_has_a_notice_for_each_library_of_others()
+    {
+        using var package = ZipFile.OpenRead(packages.FileOf("Actors.Node"));
+        var notices = Read("THIRD-PARTY-NOTICES.txt").Split('\n');
+
+        var noticed = from target in JsonNode.Parse(Read("Actors.Node.deps.json"))!["targets"]!.AsObject()
+                      from library in target.Value!.AsObject()
+                      where notices.Contains(library.Key.Replace('/', ' '))
+                      from kind in library.Value!.AsObject()
+                      where kind.Key != "dependencies"
+                      from file in kind.Value!.AsObject()
+                      select Path.GetFileName(file.Key);
+
+        var shipped = package.Entries.Select(entry => entry.Name).Where(name => Path.GetExtension(name) is ".dll" or ".so" or ".dylib");
+        Assert.Contains("Akka.dll", shipped);
+        Assert.Empty(shipped.Where(name => name.Split('.')[0] != "Actors").Except(noticed));
+
+        string Read(string file)
+        {
+            using var reader = new StreamReader(package.GetEntry($"tools/net10.0/any/{file}")!.Open());
+            return reader.ReadToEnd();
+        }
+    }
+
+    [Fact]
     public async Task The_template_takes_any_name_and_references_the_packages_of_its_own_version()
     {
         await CreateFromTemplateAsync();
@@ -122,6 +148,7 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         // The package brings all that it needs: no other source is asked.
         await RequireAsync([NodeProgram.DotNet, "tool", "install", "Actors.Node", "--tool-path", tools, "--source", source], _scratch.Path);
         var libraries = Directory.GetFiles(tools, "*", SearchOption.AllDirectories).Select(Path.GetFileName);
+        Assert.Contains("THIRD-PARTY-NOTICES.txt", libraries);
         Assert.Single(libraries, name => name is "librocksdb.so" or "librocksdb-musl.so" or "librocksdb.dylib" or "rocksdb.dll");
         foreach (var name in (string[])["Actors.Node.dll", "Actors.dll", "Akka.dll"])
         {
@@ -175,7 +202,11 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
     private async Task BuildAsync(params string[] arguments)
     {
         // Packages of others come from the cache of this build. The project's own packages must be those made for this test, not installed ones.
-        string[] restore = [$"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}", $"-p:RestoreFallbackFolders={packages.OfOthers}"];
+        string[] restore =
+        [
+            $"-p:RestoreAdditionalProjectSources={packages.Folder}", $"-p:RestorePackagesPath={_scratch.File("packages")}",
+            $"-p:RestoreFallbackFolders={packages.OfOthers}",
+        ];
         await RequireAsync([NodeProgram.DotNet, "build", .. arguments, .. restore, .. NothingStays], _scratch.Path);
     }
 

@@ -21,6 +21,15 @@ public sealed partial class ManualTests
         RequireAll("docs/README.md", ManualPage.InParts().Select(page => $"]({page["docs/".Length..]})"));
 
     [Fact]
+    public void The_index_of_the_example_settings_lists_every_file()
+    {
+        var folder = ManualPage.FileOf("config");
+        var files = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(folder, file).Replace('\\', '/'));
+        RequireAll("config/README.md", files.Where(file => file != "README.md").Select(file => $"]({file})"));
+    }
+
+    [Fact]
     public void The_manual_names_every_setting() =>
         RequireAll("docs/reference/settings.md", Approved("HoconSettings").Select(line => $"`{Block().Replace(line.Split(" = ")[0], "")}`"));
 
@@ -31,6 +40,16 @@ public sealed partial class ManualTests
     [Fact]
     public void The_manual_names_every_route() =>
         RequireAll("docs/reference/http-api.md", Approved("HttpRoutes").Select(line => line.Split(' ')[1]));
+
+    [Fact]
+    public void The_library_has_the_version_of_the_latest_release_in_the_manual()
+    {
+        var rows = ReleaseRow().Matches(ManualPage.Read("docs/reference/versions.md"));
+
+        var latest = rows.Max(row => Version.Parse(row.Groups[1].Value));
+
+        Assert.Equal(latest?.ToString(), typeof(ActorsConfig).Assembly.GetName().Version!.ToString(3));
+    }
 
     private static void RequireAll(string page, IEnumerable<string> texts)
     {
@@ -71,4 +90,7 @@ public sealed partial class ManualTests
 
     [GeneratedRegex("^actors ([a-z][a-z-]*)")]
     private static partial Regex Command();
+
+    [GeneratedRegex(@"(?m)^\| (\d+\.\d+\.\d+) \|")]
+    private static partial Regex ReleaseRow();
 }

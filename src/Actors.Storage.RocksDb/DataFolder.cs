@@ -44,6 +44,13 @@ internal sealed class DataFolder : IDisposable
     /// <summary>True when the folder at <paramref name="path"/> has or had the data of a node.</summary>
     public static bool IsUsed(string path) => Directory.Exists(Path.Combine(path, "store")) || (Directory.Exists(path) && Directory.EnumerateDirectories(path, "quarantine-*").Any());
 
+    /// <summary>True when the folder at <paramref name="path"/> has a part of a store, even a damaged one. Changes nothing.</summary>
+    public static bool HasStore(string path)
+    {
+        var store = Path.Combine(path, "store");
+        return File.Exists(IdentityIn(store)) || Directory.Exists(DatabaseIn(store));
+    }
+
     /// <summary>Locks the folder, and creates it if it does not exist.</summary>
     /// <exception cref="DataFolderException">The folder is in use or cannot be reached.</exception>
     public static DataFolder Lock(string path)

@@ -106,6 +106,7 @@ internal sealed class UpCluster(NodeInfo self, FaultSwitch? faults) : IApiFeatur
         {
             var trust = CertificateTrust.Load(self.TlsFolder);
             handler.SslOptions.CertificateChainPolicy = CertificateTrust.Offline();
+            handler.SslOptions.AllowTlsResume = false;      // a resumed session shows no intermediate certificates
             handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 trust.Refusal(certificate as X509Certificate2, chain?.ChainPolicy.ExtraStore ?? []) is null;
         }

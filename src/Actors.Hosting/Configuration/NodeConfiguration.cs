@@ -34,28 +34,23 @@ public static class NodeConfiguration
     /// <c>Actors:DataDirectory</c> is <c>actors.data-directory</c>. An empty value counts as not set.
     /// </summary>
     /// <remarks>
-    /// If the value <c>ACTORS_CONFIG</c> names a HOCON file, the section overrides that file. Only under <c>actors up</c> does the file
-    /// win, because it has the names, ports and folders of the local nodes.
+    /// If the value <c>ACTORS_CONFIG</c> names a HOCON file, the section overrides that file. Under <c>actors up</c>, only the file is
+    /// read, so that a trial never gets the seeds or the backups of production.
     /// </remarks>
     /// <returns>The settings for <see cref="ReplicationHosting.WithReplicatedNode"/>. Null without the section and the file.</returns>
     /// <exception cref="ConfigurationException">The file cannot be read, or a setting is written in two ways.</exception>
     public static Config? GetActorsConfig(this IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        var layers = new List<BlockNode>();
-        if (configuration[FileKey] is { Length: > 0 } file)
-            layers.Add(ConfigFile.Parse(file, _ => { }));
-        if (Read(configuration.GetSection(SectionKey), KeyKind.Setting) is BlockNode section)
+        var root = configuration[FileKey] is { Length: > 0 } file ? ConfigFile.Parse(file, _ => { }) : null;
+        var isTrial = configuration[Supervisor.Variable] == "1";
+        if (!isTrial && Read(configuration.GetSection(SectionKey), KeyKind.Setting) is BlockNode section)
         {
-            var root = new BlockNode(section.Origin);
+            root ??= new BlockNode(section.Origin);
             root.Set(["actors"], section);
-            layers.Insert(configuration[Supervisor.Variable] == "1" ? 0 : layers.Count, root);
         }
 
-        if (layers is not [var merged, .. var later])
-            return null;
-        later.ForEach(merged.Merge);
-        return ConfigFile.Resolve(merged);
+        return root is null ? null : ConfigFile.Resolve(root);
     }
 
     /// <summary>The value of a section. Null when nothing is set in it.</summary>
@@ -75,8 +70,8 @@ public static class NodeConfiguration
         foreach (var child in children)
         {
             var name = kind is KeyKind.Setting ? SettingOf(child.Key) : child.Key;
-            var isEmptyBlock = kind is KeyKind.Name && !child.Exists();     // "stock": {} is a group with default settings
-            var value = isEmptyBlock ? new BlockNode(origin) : Read(child, KindWithin(name, kind));
+            var isNamedBlock = kind is KeyKind.Name && child.Value is null;     // "stock": {} is a group with default settings
+            var value = Read(child, KindWithin(name, kind)) ?? (isNamedBlock ? new BlockNode(origin) : null);
             if (value is null)
                 continue;
             if (block.Fields.TryGetValue(name, out var other))

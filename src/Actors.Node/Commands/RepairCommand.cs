@@ -38,7 +38,7 @@ internal static class RepairCommand
 
             if (name is null)
             {
-                var folder = file is null ? UserPath.Folder(path!) : NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Node.DataDirectory;
+                var folder = file is null ? DataFolderAt(path!) : NodeHost.Read(ConfigFile.Load(UserPath.File(file))).Node.DataDirectory;
                 var aside = RocksDbStore.Quarantine(folder);
                 await terminal.Error.WriteLineAsync($"the data of {folder} is now in {aside}; start the node: it joins as an empty node");
                 return ExitCode.Ok;
@@ -50,6 +50,11 @@ internal static class RepairCommand
         });
         return command;
     }
+
+    // A mistyped path must stay as it is, even if it has another program's folder with the name of our store.
+    private static string DataFolderAt(string path) => DataFolder.HasStore(UserPath.Folder(path))
+        ? path
+        : throw new CommandException(ExitCode.Usage, $"{path} has no data of a node: name the node's actors.data-directory");
 
     private static async Task RepairAsync(Terminal terminal, string file, ClusterRun run, RunNode node)
     {

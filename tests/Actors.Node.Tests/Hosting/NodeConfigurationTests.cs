@@ -56,18 +56,20 @@ public sealed class NodeConfigurationTests : IDisposable
     public void Names_that_the_user_chooses_stay_as_they_are_written()
     {
         var config = Read("""
-            { "Actors": { "Groups": { "clusterid": { "MinInView": 1 }, "plain": {} }, "Regions": { "euWest": { "zone_a": ["n1"] } } } }
+            { "Actors": {
+                "Groups": { "clusterid": { "MinInView": 1 }, "plain": {}, "unset": { "Copies": "" } },
+                "Regions": { "euWest": { "zone_a": ["n1"] } } } }
             """)!;
 
-        Assert.Equal(["clusterid", "plain"], config.GetValue("actors.groups").GetObject().Items.Keys);
+        Assert.Equal(["clusterid", "plain", "unset"], config.GetValue("actors.groups").GetObject().Items.Keys);
         Assert.Equal(1, config.GetInt("actors.groups.clusterid.min-in-view"));
         Assert.Equal(["n1"], config.GetStringList("actors.regions.euWest.zone_a"));
     }
 
     [Theory]
-    [InlineData("0", "n2", "a:3")]
-    [InlineData("1", "n1", "a:1 a:2")]
-    public void The_section_overrides_the_file_except_under_actors_up(string supervised, string node, string seeds)
+    [InlineData("0", "n2", "a:3", "::1")]
+    [InlineData("1", "n1", "a:1 a:2", null)]
+    public void The_section_overrides_the_file_and_actors_up_leaves_it_out(string supervised, string node, string seeds, string? host)
     {
         var file = Path.Combine(_folder.Root, "node.conf");
         File.WriteAllText(file, """actors { node = n1, seeds = ["a:1", "a:2"], http.port = 8081 }, akka.loglevel = DEBUG""");
@@ -77,7 +79,7 @@ public sealed class NodeConfigurationTests : IDisposable
             $"ACTORS_CONFIG={file}", $"{Supervisor.Variable}={supervised}")!;
 
         Assert.Equal((node, seeds), (config.GetString("actors.node"), string.Join(' ', config.GetStringList("actors.seeds"))));
-        Assert.Equal((8081, "::1"), (config.GetInt("actors.http.port"), config.GetString("actors.http.host")));
+        Assert.Equal((8081, host), (config.GetInt("actors.http.port"), config.GetString("actors.http.host")));
         Assert.Equal("DEBUG", config.GetString("akka.loglevel"));
     }
 

@@ -345,6 +345,7 @@ public sealed class CliTests : CommandTest
     [InlineData("up --config /tmp", "/tmp is a folder: name a file")]
     [InlineData("node --config /tmp", "/tmp is a folder: name a file")]
     [InlineData("repair --config /tmp", "/tmp is a folder: name a file")]
+    [InlineData("repair --data /no/such", "/no/such has no data of a node: name the node's actors.data-directory")]
     [InlineData("certs new /etc/passwd", "/etc/passwd is a file: name a folder")]
     [InlineData("up --data /etc/passwd", "/etc/passwd is a file: name a folder")]
     [InlineData("get a --certs /tmp", "/tmp/trusted.pem: the certificates to trust cannot be read: Could not find file '/tmp/trusted.pem'.")]

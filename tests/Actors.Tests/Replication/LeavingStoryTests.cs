@@ -58,6 +58,25 @@ public sealed class LeavingStoryTests
         Assert.Contains(node, status.Nodes);
     }
 
+    // The balancer sees that the node leads nothing now, and would give it a group back.
+    [Theory]
+    [InlineData("all")]
+    [InlineData("majority")]
+    public void A_node_that_is_ready_to_stop_does_not_take_over_again_and_delays_no_write(string kind)
+    {
+        using var story = Begin(3, kind);
+        var (stopping, isReady) = (story.Primary, false);
+        story.PrepareToStop(stopping, () => isReady = true);
+        story.Simulation.RunUntil(() => isReady, Seconds(5));
+        story.Simulation.RunFor(Seconds(2));
+        var successor = story.Primary;
+
+        ShouldBeQuick(story, UnderLoad(story, () => story.Transfer(successor, stopping)), Ms(100));
+
+        Assert.NotEqual(stopping, successor);
+        Assert.Equal(successor, story.Primary);
+    }
+
     [Theory]
     [InlineData(3, 2, 0)]
     [InlineData(4, 4, 0)]

@@ -76,6 +76,12 @@ internal sealed partial class PrimaryBackupReplica
     {
         if (m.To != Id || !IsVoter || DiskStalls || !MayElect)
             return;
+        if (_isStopping && MayAskToLeave)
+        {
+            AskToLeave();       // its node would end while it leads
+            return;
+        }
+
         _logger.Info("[{0}] {1} hands over to {2}", _settings.Id, m.From.Node, _environment.Node);
         _primary.HandedOver();
         _candidacy.Begin(Now, ElectionTimeout);     // the voters get time to answer before clients hear that there is no quorum

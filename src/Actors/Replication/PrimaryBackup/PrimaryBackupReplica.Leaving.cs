@@ -17,8 +17,10 @@ internal sealed partial class PrimaryBackupReplica
 
     // ---- The replica that stops ----
 
+    private bool MayAskToLeave => !_settings.IsLossy && !HasRivals && _views.Everyone.Contains(Id);
+
     private bool WantsToLeave =>
-        !_settings.IsLossy && !HasRivals && _views.Everyone.Contains(Id)
+        MayAskToLeave
         && ((_leaveDecidedIn is null && (!IsVoter || !_views.MembersSettled || _views.Newest.Members.Count > FewestAfterStop))
             || (_leaveDecidedIn != Epoch && WouldDelayWrites));
 
@@ -70,6 +72,8 @@ internal sealed partial class PrimaryBackupReplica
     {
         _leaves.RemoveAll(other => other.Leaving.Node == m.Leaving.Node);
         _leaves.Add(m);
+        if (m.Leaving == _successor)
+            _successor = default;       // it declines, so the writes need not wait for the end of the hand-over
         DecideLeaves();
     }
 

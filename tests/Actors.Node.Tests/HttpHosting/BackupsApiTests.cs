@@ -134,7 +134,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         foreach (var (name, source) in new[] { ("own", ""), ("lent", $" --from {Root}/own --key-file {key}") })
         {
             var line = await RunAsync($"restore --group default --as {name} --backup {earlier}{source}");
-            Assert.Matches($@"from {earlier}, of cluster '.+' \(\w{{32}}\), as of 2", line);
+            Assert.Matches($@"from {earlier}, of cluster 'staging' \(\w{{32}}\), as of 2", line);
             Assert.Equal("old", (await RunAsync($"get a --group {name}")).TrimEnd());
         }
     }
@@ -221,6 +221,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         {
             Replication = options =>
             {
+                options.Cluster = "staging";        // a backup has this name, and not that of the actor system
                 options.Backup = new() { To = $"{Root}/own", KeyFile = keyFile };
                 options.AddKeyspace("k", () => new KeyValueMachine(), keyspace => keyspace with { Shards = 8 });
             },

@@ -95,7 +95,7 @@ internal sealed class BackupRun(
             var id = $"{Manifest.IdOf(time, (int)(cut.Id & 0xffff))}-{_ledger.NextOf(process)}";
             var begun = new Manifest(id, cluster, time, _generation, repository.Cipher.KeyId)
             {
-                ClusterName = self.Replicas.Path.Address.System,
+                ClusterName = parts.Disk?.Cluster ?? "",
                 TwinBackup = _twins.Newest,
                 Retired = cut.Retired.Any() ? [.. cut.Retired] : null,
             };

@@ -49,7 +49,8 @@ internal static class DiskAdvice
         if (Has(ReplicaCondition.DiskDamaged))
         {
             var wayBack = replicas.Exists(replica => replica.Role is ReplicaRole.OutOfService)
-                ? "; but if a group is stuck without it, delete store/damaged in its data folder and restart it"
+                ? "; but if a group is stuck without it, read store/damaged in its data folder: "
+                    + "unless that names the write-ahead log, delete it and restart the node"
                 : "";
             yield return replicas.TrueForAll(replica => replica.Role is ReplicaRole.Outside or ReplicaRole.OutOfService)
                 ? $"{disk} has a damaged file: stop {node}, run 'actors repair --data DIR' there, and start it{wayBack}"

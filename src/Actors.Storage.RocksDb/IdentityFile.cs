@@ -8,7 +8,10 @@ internal static class IdentityFile
 {
     private const string Title = "actors data folder, format ";
 
-    /// <summary>The format of version 0.1.0. The number covers the layout of everything in the folder. <c>docs/internals/storage.md</c>, Stored records, says when a new number is needed.</summary>
+    /// <summary>
+    /// The format of version 0.1.0. The number covers the layout of everything in the folder. <c>docs/internals/storage.md</c>, Stored
+    /// records, says when a new number is needed.
+    /// </summary>
     public const int FirstFormat = 3;
 
     /// <summary>In this format, groups may be above the first level. Version 0.1.0 does not know levels.</summary>

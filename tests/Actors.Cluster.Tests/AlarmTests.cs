@@ -48,7 +48,8 @@ public partial class AlarmTests(ITestOutputHelper output)
             }
 
             Assert.Matches("""(?m)^actors_broadcast_missed_total\{[^}]*group="news"[^}]*\} 0""", scrape);
-            var problems = ProblemCode().Matches(await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "docs", "reference", "http-api.md")));
+            var manual = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "docs", "reference", "http-api.md"));
+            var problems = ProblemCode().Matches(manual);
             Assert.True(problems.Count > 20, $"the manual lists {problems.Count} codes of problems");
             Assert.All(problems, problem => Assert.Matches($$"""(?m)^actors_http_problems_total\{[^}]*code="{{problem.Groups[1].Value}}"[^}]*\} \d""", scrape));
         },

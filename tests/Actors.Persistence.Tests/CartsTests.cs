@@ -16,6 +16,7 @@ public sealed class CartsTests
         await Story.TellAsync(Ports.Free(3), folder, output);
         Directory.Delete(folder, recursive: true);
 
-        Assert.Contains($"$ dotnet run --project docs/samples/Actors.Carts\n{output}```", ManualPage.Read("docs/develop/persistence.md"), StringComparison.Ordinal);
+        var page = ManualPage.Read("docs/develop/persistence.md");
+        Assert.Contains($"$ dotnet run --project docs/samples/Actors.Carts\n{output}```", page, StringComparison.Ordinal);
     }
 }

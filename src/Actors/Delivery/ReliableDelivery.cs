@@ -8,7 +8,10 @@ using Akka.Actor;
 namespace Actors.Delivery;
 
 /// <summary>Creates the reliable links of one actor system: senders for producers, and receivers for consumers.</summary>
-/// <remarks>The system's configuration must include <see cref="ActorsConfig.Default"/>. <c>docs/messaging/reliable-links.md</c> says what a link promises and assumes.</remarks>
+/// <remarks>
+/// The system's configuration must include <see cref="ActorsConfig.Default"/>. <c>docs/messaging/reliable-links.md</c> says what a link
+/// promises and assumes.
+/// </remarks>
 public sealed class ReliableDelivery
 {
     private readonly ActorSystem _system;

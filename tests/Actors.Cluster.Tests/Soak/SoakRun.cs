@@ -3,7 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Actors.Cluster.Tests.Soak;
 
-/// <summary>Runs all features together under random faults, and upgrades the nodes from the first release on the way. See docs/internals/tests.md.</summary>
+/// <summary>
+/// Runs all features together under random faults, and upgrades the nodes from the first release on the way. See docs/internals/tests.md.
+/// </summary>
 internal sealed class SoakRun(Deployment machines, Prometheus prometheus, ChangingSite site, int seed, CancellationToken cancel)
 {
     /// <summary>In a shorter run, there is no time for faults between the steps of the upgrade and the maintenance.</summary>

@@ -8,7 +8,8 @@ internal static class StoredBytes
     public static void Require(string name, IEnumerable<string> lines) => Approved.Require(
         name,
         lines,
-        "These bytes are on the disks and in the backups of users. Give the new layout a new format number and a migration, or read both layouts: see 'Stored records' in docs/internals/storage.md.");
+        "These bytes are on the disks and in the backups of users. Give the new layout a new format number and a migration, "
+        + "or read both layouts: see 'Stored records' in docs/internals/storage.md.");
 
     public static string Pair(string name, KeyValuePair<byte[], byte[]> pair) => $"{name}: {Text(pair.Key)} = {Text(pair.Value)}";
 

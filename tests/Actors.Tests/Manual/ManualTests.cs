@@ -31,11 +31,13 @@ public sealed partial class ManualTests
 
     [Fact]
     public void The_manual_names_every_setting() =>
-        RequireAll("docs/reference/settings.md", Approved("HoconSettings").Select(line => $"`{Block().Replace(line.Split(" = ")[0], "")}`"));
+        RequireAll(
+            "docs/reference/settings.md", Approved("HoconSettings").Select(line => $"`{Block().Replace(line.Split(" = ")[0], "")}`"));
 
     [Fact]
     public void The_manual_names_every_command() =>
-        RequireAll("docs/reference/commands.md", Approved("CommandLine").Select(line => Command().Match(line)).Where(match => match.Success).Select(match => $"`{match.Groups[1].Value}"));
+        RequireAll("docs/reference/commands.md", Approved("CommandLine")
+            .Select(line => Command().Match(line)).Where(match => match.Success).Select(match => $"`{match.Groups[1].Value}"));
 
     [Fact]
     public void The_manual_names_every_route() =>

@@ -6,7 +6,9 @@ using Akka.Event;
 
 namespace Actors.TestKit;
 
-/// <summary>Checks that replicas act only in the view that the directory has given them, as <c>docs/internals/chain.md</c> describes.</summary>
+/// <summary>
+/// Checks that replicas act only in the view that the directory has given them, as <c>docs/internals/chain.md</c> describes.
+/// </summary>
 /// <remarks>
 /// It sees each step of a replica: the message, the role, the writes, and what is sent, even if the network drops it. So a broken rule is
 /// found when it is broken, and not only when a crash and a client happen to show the damage.

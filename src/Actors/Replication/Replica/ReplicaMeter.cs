@@ -5,7 +5,10 @@ using Actors.Timing;
 
 namespace Actors.Replication;
 
-/// <summary>The metrics of one replica, under the meter <c>Actors</c>. <c>docs/operate/telemetry.md</c> lists them for operators, with units and alarms.</summary>
+/// <summary>
+/// The metrics of one replica, under the meter <c>Actors</c>. <c>docs/operate/telemetry.md</c> lists them for operators, with units and
+/// alarms.
+/// </summary>
 /// <remarks>The replica writes them on its own thread, and a collector reads them on another one. Without a listener a histogram or counter costs one branch.</remarks>
 internal sealed class ReplicaMeter
 {

@@ -4,7 +4,6 @@ using Actors.Edge.Settings;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
-using Actors.Hosting.Http.Page;
 using Actors.Hosting.Http.Platform;
 using Actors.Hosting.Http.Recording;
 using Actors.Node.Network;

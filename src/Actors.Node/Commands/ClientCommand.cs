@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Actors.Hosting.Http;
-using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Actors.Hosting.Http.Platform;
-using Actors.Node.Platform;
 using Actors.Node.Up;
 
 namespace Actors.Node.Commands;

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
-using Actors.Node.Up;
 using Actors.Storage;
 
 namespace Actors.Node.Commands;

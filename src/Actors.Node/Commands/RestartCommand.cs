@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting.Http;
-using Actors.Node.Up;
 
 namespace Actors.Node.Commands;
 

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Actors.Hosting.Http;
 using Actors.Node.Platform;
-using Actors.Node.Up;
 using Spectre.Console;
 
 namespace Actors.Node.Commands;

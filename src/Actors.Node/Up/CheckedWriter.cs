@@ -4,7 +4,6 @@ using System.Net;
 using Actors.Hosting.Http;
 using Actors.Hosting.Http.Platform;
 using Actors.Node.Commands;
-using Actors.Node.Platform;
 
 namespace Actors.Node.Up;
 

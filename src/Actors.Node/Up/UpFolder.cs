@@ -1,6 +1,5 @@
 using Actors.Hosting.Http.Platform;
 using Actors.Node.Commands;
-using Actors.Node.Platform;
 
 namespace Actors.Node.Up;
 

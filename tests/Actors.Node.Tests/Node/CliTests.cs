@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Node.Commands;
-using Actors.Node.Up;
 using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;

@@ -78,11 +78,12 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/named-types.md")]
     [InlineData(
         "docs/develop/persistence.md",
-        "Actors.Hosting.Http Actors.TestKit Akka.Cluster.Sharding Akka.Persistence Akka.Persistence.Journal Xunit")]
+        "Actors.Hosting.Http Actors.TestKit Akka.Cluster.Sharding Akka.Persistence "
+        + "Akka.Persistence.Hosting Akka.Persistence.Journal Xunit")]
     [InlineData("docs/develop/projections.md", "Actors.Persistence.Projections Npgsql System.Data.Common")]
     [InlineData("docs/develop/requests.md", "Akka.Persistence")]
     [InlineData("docs/develop/simulator.md", "Actors.TestKit")]
-    [InlineData("docs/develop/state-machines.md", "Actors.Replication.Operations Actors.TestKit Xunit")]
+    [InlineData("docs/develop/state-machines.md", "Actors.Hosting.Http Actors.Replication.Operations Actors.TestKit Xunit")]
     [InlineData("docs/operate/changing-protocols.md", "Actors.Clustering")]
     [InlineData("docs/operate/creating.md")]
     [InlineData("docs/operate/failover.md")]

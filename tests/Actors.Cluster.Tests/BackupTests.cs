@@ -43,7 +43,13 @@ public class BackupTests(ITestOutputHelper output)
             await up.CommandAsync("delete", "before").SucceedsAsync();
 
             var restoring = up.CommandAsync("restore", backup);
-            await RealCluster.UntilAsync("a part of the backup", async () => (await up.CommandAsync("status")).Output is var text && text.Contains("part of a backup", StringComparison.Ordinal) ? text : null);
+
+            // The start of a command can take as long as the whole restore, so this asks by HTTP.
+            await RealCluster.UntilAsync("a part of the backup", async () =>
+            {
+                var answer = await up.Nodes[0].SendAsync(HttpMethod.Get, "/v1/status");
+                return answer.Body.Contains("part of a backup", StringComparison.Ordinal) ? answer.Body : null;
+            });
             var primary = status.Nodes.Single(node => node.Name == status.Groups.Single().Primary);
             Process.GetProcessById(primary.Pid).Kill();
             var broken = await restoring;

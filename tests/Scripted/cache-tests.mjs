@@ -37,8 +37,8 @@ const program = fileURLToPath(new URL('../../src/Actors.Node/bin/Debug/net10.0/A
 const edge = spawn('dotnet', [program, ...command], { cwd: folder, stdio: ['ignore', 2, 2] })
 process.on('exit', () => { edge.kill('SIGKILL'); rmSync(folder, { recursive: true, maxRetries: 3 }) })
 
-// An edge of a network answers 421 until it has the distribution.
-const serves = () => fetch(`http://127.0.0.1:${port + 1}/state/none`).then(answer => answer.status !== 421, () => false)
+// An edge of a network answers 503 until it has settings, and 421 until it has the distribution.
+const serves = () => fetch(`http://127.0.0.1:${port + 1}/state/none`).then(answer => ![421, 503].includes(answer.status), () => false)
 for (const end = Date.now() + 60_000; !await serves(); await setTimeout(100)) {
   if (edge.exitCode !== null || Date.now() > end) throw new Error('The edge does not serve.')
 }

@@ -107,6 +107,9 @@ internal sealed class GroupInvariants
     /// <summary>The target of faults that hit the leader: the primary, or for a chain the head in some runs and the tail in others.</summary>
     public NodeId Target => _hitsReader ? Reader : Primary;
 
+    /// <summary>The size of the smallest view so far. Only for a durable group that decides on its views itself.</summary>
+    public int FewestMembers => Math.Min(_settings.InitialMembers.Count, _quorums!.FewestMembers);
+
     /// <summary>The highest index that was answered to a client.</summary>
     public long LastAnswered { get; private set; }
 
@@ -200,7 +203,7 @@ internal sealed class GroupInvariants
                 cut++;
         }
 
-        var needed = _changes is not null ? _changes.Copies(reply.Index) : _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, _settings.InitialMembers.Count) : Quorum.Majority(Math.Min(_settings.InitialMembers.Count, _quorums!.FewestMembers));
+        var needed = _changes is not null ? _changes.Copies(reply.Index) : _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, _settings.InitialMembers.Count) : Quorum.Majority(FewestMembers);
         needed -= _nodes.Count(node => _simulation.Node(node).Disk.WasDamaged);
         var held = cut + (holders.Count == 0 ? 0 : holders.Values.Max());
         Require(held >= needed, "Durability", $"entry {reply.Index} was answered while only {held} disks have it; {needed} are needed");

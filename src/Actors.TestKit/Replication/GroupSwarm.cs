@@ -71,7 +71,7 @@ public static class GroupSwarm
             group.Hesitations = 0;      // a primary that stops is replaced, and the view becomes smaller
             operators.Stop();
             var mayLoseMore = options.Down == 0 && !plan.Events.Any(e => e.Kind is FaultKind.BitRot);      // a remaining replica could find an entry damaged that was not read before
-            var hasConverged = SwarmScenarios.GoesOnByItself(plan, group.Settings) || GoesOn();
+            var hasConverged = SwarmScenarios.GoesOnByItself(plan, group) || GoesOn();
             if (hasConverged)
             {
                 simulation.RunFor(plan.Link.SlowDelay);     // a message that is still late can make a member look silent

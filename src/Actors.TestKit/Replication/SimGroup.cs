@@ -118,6 +118,9 @@ public sealed class SimGroup
     /// <summary>The views that the directory has decided on. Null unless the group always gets its views from there.</summary>
     internal ViewHistory? Views => _invariants.Views?.History;
 
+    /// <inheritdoc cref="GroupInvariants.FewestMembers"/>
+    internal int FewestMembers => _invariants.FewestMembers;
+
     /// <summary>The highest index that was answered to a client.</summary>
     internal long LastAnswered => _invariants.LastAnswered;
 

@@ -114,7 +114,16 @@ internal static class SwarmScenarios
     /// True when the group must continue after <paramref name="plan"/> without an operator. With the commit rule <c>all</c>, the view may have only two members left, and the
     /// group stops when one of them loses its disk.
     /// </summary>
-    public static bool GoesOnByItself(FaultPlan plan, GroupSettings settings) => Damaged(plan) <= (settings.Commit is CommitRule.Majority ? Survivable(settings) : 0);
+    public static bool GoesOnByItself(FaultPlan plan, SimGroup group)
+    {
+        if (group.Settings.Commit is not CommitRule.Majority)
+            return Damaged(plan) == 0;
+
+        // A node that stops in order leaves the view. Until it is back, only a minority of the smaller view may lose its data.
+        var stopsNodes = plan.Events.Any(e => e.Kind is FaultKind.RollingRestart);
+        var members = stopsNodes ? group.FewestMembers : group.Settings.InitialMembers.Count;
+        return Damaged(plan) <= SwarmOptions.MostDown(members);
+    }
 
     private static int Damaged(FaultPlan plan) => plan.Events.Where(e => e.Kind is FaultKind.Wipe or FaultKind.BitRot).SelectMany(e => e.Targets).Distinct().Count();
 

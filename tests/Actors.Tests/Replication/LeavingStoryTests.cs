@@ -58,6 +58,31 @@ public sealed class LeavingStoryTests
         Assert.Contains(node, status.Nodes);
     }
 
+    [Fact]
+    public void Five_nodes_that_lose_two_disks_while_a_third_node_is_stopped_wait_for_an_operator_and_keep_their_writes()
+    {
+        using var story = Begin(5, "majority");
+        var line = Line(story);
+        var (survivor, stopped) = (line[0], line[4]);
+        Stop(story, [stopped]);
+        Assert.Equal(Outcome.Ok, story.Ended(story.Put(survivor, "k", "1")).Outcome);
+
+        foreach (var lost in line.GetRange(1, 2).Select(story.Node))
+        {
+            lost.Crash();
+            lost.Disk.Wipe();
+            lost.Restart();
+        }
+
+        story.Node(stopped).Restart();
+        story.Simulation.RunFor(Seconds(30));
+        Assert.Equal(Outcome.Unavailable, story.Ended(story.Put(survivor, "k", "2")).Outcome);
+
+        story.GoOnFrom(survivor);
+        story.Whole();
+        Assert.Equal("1", story.Value(story.Get(stopped, "k")));
+    }
+
     // The balancer sees that the node leads nothing now, and would give it a group back.
     [Theory]
     [InlineData("all")]

@@ -3,6 +3,7 @@ using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
 using Actors.Persistence;
 using Actors.Persistence.Projections;
+using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Actor;
@@ -38,7 +39,12 @@ builder.Services.AddReplication().AddAkka("app", (akka, services) =>
 var app = builder.Build();
 app.UseExceptionHandler(new ExceptionHandlerOptions
 {
-    StatusCodeSelector = error => error is AskTimeoutException or OperationFailedException ? 503 : 500,     // 503: try again
+    StatusCodeSelector = error => error switch
+    {
+        OperationFailedException { Outcome: Outcome.Failed or Outcome.TokenReused or Outcome.TooLarge } => 422,     // a retry fails too
+        OperationFailedException or AskTimeoutException => 503,                                                     // try again
+        _ => 500,
+    },
 });
 app.MapHealthChecks("/healthz");
 app.MapGet("/", () => "Try PUT /carts/ann/apples, GET /carts/ann and GET /demand/apples\n");

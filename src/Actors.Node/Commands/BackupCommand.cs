@@ -76,6 +76,10 @@ internal static class BackupCommand
         {
             throw new CommandException(ExitCode.Usage, $"{path}: {e.Message}");
         }
+        catch (HttpIOException e) when (e.HttpRequestError is HttpRequestError.ResponseEnded)
+        {
+            throw new CommandException(ExitCode.Unavailable, "the backup was not written: the node ended its answer early; see its log");
+        }
         catch (Exception e) when (e is IOException or HttpRequestException or InvalidDataException)
         {
             throw new CommandException(ExitCode.Unavailable, $"the backup was not written: {e.Message}");

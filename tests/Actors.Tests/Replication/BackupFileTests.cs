@@ -1,6 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Replication.StateTransfer;
 using Actors.Storage;
 
 namespace Actors.Tests.ReplicationTests;
@@ -79,6 +80,32 @@ public sealed class BackupFileTests
         await Assert.ThrowsAsync<InvalidDataException>(() => BackupFile.CheckAsync(new MemoryStream(swapped), default));
         byte[] without = [.. file[..17], .. frames[0], .. frames[1], .. frames[3]];
         await Assert.ThrowsAsync<InvalidDataException>(() => BackupFile.CheckAsync(new MemoryStream(without), default));
+    }
+
+    [Fact]
+    public async Task A_backup_takes_the_longest_value_that_can_be_restored_and_refuses_a_longer_one()
+    {
+        byte[] key = [StateSpace.MachineSpace, 1];
+        var (file, written) = await WriteAsync([(key, new byte[StateRange.MaxValueBytes])]);
+        Assert.Equal(written, await BackupFile.CheckAsync(new MemoryStream(file), default));
+
+        var error = await Assert.ThrowsAsync<OperationFailedException>(() => WriteAsync([(key, new byte[StateRange.MaxValueBytes + 1])]));
+
+        Assert.Equal("group 'stock' cannot be saved: a stored value is over the limit of 32 MiB; shorten or remove it", error.Message);
+    }
+
+    [Fact]
+    public async Task The_check_of_a_file_finds_a_value_that_is_too_long_to_restore()
+    {
+        var piece = new StatePiece(new byte[] { StateSpace.MachineSpace, 1 }, 0, StateRange.MaxValueBytes + 1, new byte[1]);
+        var chunks = new Queue<IReadOnlyList<StatePiece>>([[piece], []]);
+        using var file = new MemoryStream();
+        await BackupFile.WriteAsync(Info, () => Task.FromResult(chunks.Dequeue()), file, default);
+        file.Position = 0;
+
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => BackupFile.CheckAsync(file, default));
+
+        Assert.Equal("the backup cannot be restored: a stored value is over the limit of 32 MiB", error.Message);
     }
 
     private static (byte[], byte[])[] Few() => [.. Enumerable.Range(0, 3).Select(i => (new byte[] { StateSpace.MachineSpace, (byte)i }, new byte[] { 1, 2, 3 }))];

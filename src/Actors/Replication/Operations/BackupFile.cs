@@ -51,6 +51,7 @@ public static class BackupFile
     /// <param name="state">The state at <see cref="BackupInfo.Index"/>.</param>
     /// <param name="to">The stream, which is only written.</param>
     /// <param name="cancellation">Stops the backup. The part that was written by then is no backup.</param>
+    /// <exception cref="OperationFailedException">The state has a value that no restore would accept.</exception>
     internal static async Task<BackupInfo> WriteAsync(BackupInfo info, FrozenState state, Stream to, CancellationToken cancellation)
     {
         using var pairs = state.Scan([StateSpace.MachineSpace], [StateSpace.MachineSpace + 1]).GetEnumerator();
@@ -62,6 +63,8 @@ public static class BackupFile
             List<StatePiece> pieces = [];
             if (at is { } from)
                 at = StateRange.Take(pairs, from, ChunkBytes, pieces);
+            if (pieces.Exists(piece => piece.Total > StateRange.MaxValueBytes))
+                throw GroupOperator.Refused($"group '{info.Group}' cannot be saved: {StateRange.ValueTooLarge}; shorten or remove it");
             return Task.FromResult<IReadOnlyList<StatePiece>>(pieces);
         }
     }
@@ -126,6 +129,7 @@ public static class BackupFile
 
             if (frame.Span[0] != 'C')
                 throw Altered();
+            RequireRestorable(frame[1..]);
             if (chunk is not null)
                 await chunk(number, frame[1..]).ConfigureAwait(false);
         }
@@ -174,6 +178,20 @@ public static class BackupFile
             {
                 throw Altered();
             }
+        }
+    }
+
+    // A restore that fails at a chunk leaves its group closed. So the check before the restore must find that chunk.
+    private static void RequireRestorable(ReadOnlyMemory<byte> chunk)
+    {
+        try
+        {
+            var reader = new ByteReader(chunk);
+            _ = StateRange.Read(ref reader);
+        }
+        catch (MalformedException e)
+        {
+            throw new InvalidDataException($"the backup cannot be restored: {e.Message}", e);
         }
     }
 

@@ -39,6 +39,8 @@ internal static class StateRange
 
     private const int PieceHeader = 16;     // two lengths, offset and total
 
+    public static string ValueTooLarge => $"a stored value is over the limit of {MaxValueBytes >> 20} MiB";
+
     /// <summary>Takes the next chunk from <paramref name="pairs"/>, whose current pair is the one at <paramref name="from"/>.</summary>
     /// <param name="pairs">The state in order. Afterwards its current pair is the first that is not completely in the chunk.</param>
     /// <param name="from">The place where the chunk begins.</param>
@@ -122,8 +124,10 @@ internal static class StateRange
         for (var i = 0; i < pieces.Length; i++)
         {
             pieces[i] = new StatePiece(reader.Block(), reader.Int32(), reader.Int32(), reader.Block());
-            if (pieces[i].Total > MaxValueBytes || pieces[i].Offset < 0 || pieces[i].Offset > pieces[i].Total - pieces[i].Bytes.Length)
-                throw new MalformedException($"a piece of a value lies outside of it, or the value is over the limit of {MaxValueBytes} bytes");
+            if (pieces[i].Total > MaxValueBytes)
+                throw new MalformedException(ValueTooLarge);
+            if (pieces[i].Offset < 0 || pieces[i].Offset > pieces[i].Total - pieces[i].Bytes.Length)
+                throw new MalformedException("a piece of a value lies outside of it");
         }
 
         return pieces;

@@ -72,6 +72,24 @@ public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
         await cluster.WholeAsync();
     });
 
+    [LongTheory]
+    [InlineData("")]
+    [InlineData("--authority")]
+    public async Task A_button_of_the_dashboard_reaches_another_node_and_needs_the_token(string option)
+    {
+        Needs.RootAndNetworkNamespaces();
+        const string SlowDown = "-X POST -o /dev/null -w '%{http_code}' 'https://127.0.0.1:8081/v1/up/nodes/n3?do=slow'";
+        const string WithToken = "curl -skN -m 30 --oauth2-bearer $(cat certs/token)";
+        using var shell = new ReaderShell();
+        await shell.RunAsync($"actors certs new certs {option}").SucceedsAsync();
+        await shell.RunAsync("actors up --config config/tls.conf").SucceedsAsync();
+
+        Assert.Equal("401", (await shell.RunAsync($"curl -sk {SlowDown}")).Output.Trim());
+        Assert.Equal("204", (await shell.RunAsync($"{WithToken} {SlowDown}")).Output.Trim());
+
+        await shell.RunAsync($"grep -q -m 1 '\"isSlow\":true' <({WithToken} https://127.0.0.1:8081/v1/live)").SucceedsAsync();
+    }
+
     [Fact]
     public Task Plain_text_on_the_ports_does_no_harm() => RunAsync(async cluster =>
     {

@@ -52,8 +52,14 @@ internal sealed class JournalGroups(IReadOnlyList<JournalClient> clients, string
     /// <summary>Fails unless each group commits a command within <paramref name="limit"/>, and the number of groups is right.</summary>
     public async Task ProbeAsync(TimeSpan limit)
     {
-        await Task.WhenAll(clients.Select(client => client.ProbeAsync(limit))).ConfigureAwait(false);
-        await ReaderAsync(0).ConfigureAwait(false);
+        Task[] probes = [.. clients.Select(client => client.ProbeAsync(limit))];
+        var all = Task.WhenAll(probes);
+        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A wrong number is reported first, because it can be the reason why another group does not start.
+        if (probes[0].IsCompletedSuccessfully)
+            await ReaderAsync(0).ConfigureAwait(false);
+        await all.ConfigureAwait(false);
     }
 
     /// <summary>False when the places are of another journal, so that a reader after them would miss new events.</summary>

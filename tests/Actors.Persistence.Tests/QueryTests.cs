@@ -121,6 +121,17 @@ public sealed class QueryTests : JournalNode
         });
     }
 
+    [Fact]
+    public async Task The_health_checks_name_a_wrong_number_of_groups_although_the_extra_group_cannot_start()
+    {
+        await StartAsync();
+        await WriteAsync(Plugins, "cart", 1, 1);
+
+        await StartAsync(groups: 2, group: group => group.Id == Group ? group : group with { InitialMembers = [new("n1"), new("n2")] });
+
+        Assert.All(await HealthAsync(), health => Assert.Contains("groups = 2 is refused", health.Description, StringComparison.Ordinal));
+    }
+
     private Task<PersistenceHealthCheckResult[]> HealthAsync()
     {
         var akka = Akka.Persistence.Persistence.Instance.Apply(Sys);

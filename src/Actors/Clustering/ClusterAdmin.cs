@@ -73,8 +73,13 @@ internal sealed class ClusterAdmin(ClusterNode self) : IClusterAdmin
     public Task ChangeAsync(GroupId group, ModeChange change, CancellationToken cancellation = default) =>
         Groups.ChangeAsync(group, change, ChangeLimit, cancellation);
 
-    public Task<BackupInfo> BackupAsync(GroupId group, Stream destination, CancellationToken cancellation = default) =>
-        Groups.BackupAsync(group, destination, cancellation);
+    public async Task<BackupInfo> BackupAsync(GroupId group, Stream destination, CancellationToken cancellation = default)
+    {
+        // The file of a shard names its range. With the range from before a split, it would not fit the files of the other shards.
+        if (Groups.IsShard(group))
+            await RangeDecision.AwaitAsync(Groups.Find(group), self.Time, cancellation).ConfigureAwait(false);
+        return await Groups.BackupAsync(group, destination, cancellation).ConfigureAwait(false);
+    }
 
     public Task<BackupInfo> RestoreAsync(GroupId group, Stream source, CancellationToken cancellation = default) =>
         Groups.RestoreAsync(group, source, cancellation);

@@ -3,6 +3,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Sharding;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 
@@ -143,6 +144,33 @@ public sealed class BackupStoryTests : BackupStory
         Cluster.Simulation.Network.Drops = null;
 
         Assert.Equal(8, Cluster.Await(backup).Keys);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(15, false)]
+    public void The_file_of_a_shard_waits_a_limited_time_for_the_range_after_a_split(int seconds, bool hasNewRange)
+    {
+        var shard = new GroupId("orders.s1");
+        Begin(SimSettings.Of(3).WithKeyspace("orders", shards: 1));
+        Cluster.Write("saved");
+        Lead(ShardMaps.Group.Value, "n1");
+        Lead(shard.Value, "n2");
+        var before = Cluster.Await(SaveShard());
+        Cluster.Simulation.Network.Drops = (_, message) =>
+            message is Requests m && m.Group == shard && m.Items.Any(request => request.Payload.Span is [(byte)RangeStepKind.Decide, ..]);
+        Cluster.Await(Cluster["n3"].Admin.SplitAsync(shard));
+
+        var backup = SaveShard();
+        Cluster.Wait(seconds);
+        Cluster.Simulation.Network.Drops = null;
+        Cluster.Wait(15);
+
+        var after = Cluster.Await(SaveShard());
+        Assert.NotEqual(before.StateMachine, after.StateMachine);       // this text has the range
+        Assert.Equal((hasNewRange ? after : before).StateMachine, Cluster.Await(backup).StateMachine);
+
+        Task<BackupInfo> SaveShard() => Cluster["n3"].Admin.BackupAsync(shard, Stream.Null);
     }
 
     [Fact]

@@ -24,6 +24,7 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(4);
 
     private readonly Lock _gate = new();
+    private readonly Socket _socket;
     private readonly Stream _stream;
     private readonly int _maxMessageBytes;
     private readonly ILoggingAdapter _log;
@@ -36,9 +37,9 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
     private int _answers;
     private TimeSpan _pingedAt;
 
-    private OutgoingConnection(Stream stream, int maxMessageBytes, ILoggingAdapter log)
+    internal OutgoingConnection(Socket socket, Stream stream, int maxMessageBytes, ILoggingAdapter log)
     {
-        (_stream, _maxMessageBytes, _log) = (stream, maxMessageBytes, log);
+        (_socket, _stream, _maxMessageBytes, _log) = (socket, stream, maxMessageBytes, log);
         _ = ReadAnswersAsync();
     }
 
@@ -60,7 +61,7 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
                 stream = await tls.ConnectAsync(stream, host, limit.Token).ConfigureAwait(false);
             await stream.WriteAsync(greeting.ToBytes(), limit.Token).ConfigureAwait(false);
             await stream.ReadExactlyAsync(new byte[1], limit.Token).ConfigureAwait(false);
-            return new OutgoingConnection(stream, maxMessageBytes, log);
+            return new OutgoingConnection(socket, stream, maxMessageBytes, log);
         }
         catch (Exception e)
         {
@@ -118,7 +119,7 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
     {
         if (Volatile.Read(ref _answers) < _pings)
         {
-            if (now - _pingedAt > LongestSilence)
+            if (now - _pingedAt > LongestSilence && !HasUnreadAnswer())
                 Dispose();
             return !_isClosed;
         }
@@ -140,6 +141,19 @@ internal sealed class OutgoingConnection : IDisposable, ICorked
         lock (_gate)
             _isClosed = true;
         _stream.Dispose();
+    }
+
+    // The thread pool reads the answers. While the application blocks the pool, the connection still works, and no new one could open.
+    private bool HasUnreadAnswer()
+    {
+        try
+        {
+            return _socket.Available > 0;
+        }
+        catch (Exception e) when (IsEnd(e))
+        {
+            return false;
+        }
     }
 
     /// <summary>True when the caller must write, because no other thread does. The caller holds the lock.</summary>

@@ -17,6 +17,7 @@ public sealed class FailingDiskTests : IDisposable
     {
         using var disk = Disk.Memory(_folder, megabytes: 24);
         var written = 0;
+        int readable;
         using (var store = disk.OpenStore())
         {
             var failure = Assert.Throws<StoreFailedException>(() =>
@@ -31,11 +32,13 @@ public sealed class FailingDiskTests : IDisposable
             Assert.Contains("takes no more writes", Assert.Throws<StoreFailedException>(() => store.Append(1, 1)).Message, StringComparison.Ordinal);
 
             // The tables may have met the full disk before the log did. The store then refuses scans, but still finds each key.
-            store.AssertHasExactly(written, size: MiB);
+            readable = store.EntriesByKey(size: MiB);
+            Assert.InRange(readable, written, written + 1);
         }
 
+        // A write can fail after its record is synced. Only then may it be readable, so nothing that was read may be missing now.
         using var reopened = disk.OpenStore();
-        Assert.InRange(reopened.Entries(size: MiB), written, written + 1);
+        Assert.InRange(reopened.Entries(size: MiB), readable, written + 1);
     }
 
     [SkippableFact]

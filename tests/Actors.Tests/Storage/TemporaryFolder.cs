@@ -79,12 +79,13 @@ internal static class StoreEntries
         return count;
     }
 
-    /// <summary>Checks without a scan that the log has the entries from 1 to <paramref name="count"/>, and not the next one.</summary>
-    public static void AssertHasExactly(this IStore store, int count, int size)
+    /// <summary>As <see cref="Entries"/>, for the log of a store that refuses scans.</summary>
+    public static int EntriesByKey(this IStore store, int size)
     {
-        for (var i = 1; i <= count; i++)
-            Assert.Equal(Value(i, size), store.Get(Table.Log, Key(i)));
-        Assert.Null(store.Get(Table.Log, Key(count + 1)));
+        var count = 0;
+        for (; store.Get(Table.Log, Key(count + 1)) is { } value; count++)
+            Assert.Equal(Value(count + 1, size), value);
+        return count;
     }
 
     private static byte[] Key(int i)

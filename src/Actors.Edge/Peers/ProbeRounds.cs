@@ -34,7 +34,10 @@ internal sealed class ProbeRounds(NetworkSettings network)
             _turns = edges.ToDictionary(edge => edge.Name, edge => TurnOf(edge) ?? new Turn(edge, LotOf(edge)));
             var waiting = _turns.Values.Where(turn => !turn.IsOpen).OrderByDescending(Urgency).ThenBy(turn => turn.Lot).ToList();
             var due = waiting.Where(turn => turn.IsDoubted).Take(Size / 2).Union(waiting).Take(Size);
-            var chosen = asksAll ? waiting : [.. waiting.Where(turn => turn.AskedIn == 0).Union(due)];
+
+            // An edge becomes an owner when it has its settings. Edges that learn this at different times would choose different owners.
+            var joining = waiting.Where(turn => turn.Edge is { IsLive: true, Report.IsJoining: true });
+            var chosen = asksAll ? waiting : [.. waiting.Where(turn => turn.AskedIn == 0).Union(due).Union(joining)];
             foreach (var turn in chosen)
                 (turn.AskedIn, turn.IsOpen) = (_round, true);
             return chosen.ConvertAll(turn => turn.Edge);

@@ -78,6 +78,14 @@ internal abstract partial class Participant
 
     private void OnStateTick()
     {
+        // A giver that has left the view sends nothing more. The other members that have the state may leave soon too.
+        if (_taking is not null && !Peers.Contains(_taking.From))
+        {
+            EndTaking(isFruitless: false);
+            NeedState(null);
+            return;
+        }
+
         if (_taking is not { } taking || Now - taking.AskedAt < taking.From.RoundTrip.Timeout)
             return;
         taking.From.RoundTrip.Expired();

@@ -15,6 +15,7 @@ public sealed class FailedSeedsTests
     [InlineData("broadcast", 80)]           // a member gave up its state while the givers were only behind
     [InlineData("broadcast", 6610192)]      // each acknowledgement checked all waiting messages, so a busy group got slower and slower
     [InlineData("broadcast", 6610195)]      // a removal ended while the final check asked the nodes for their views
+    [InlineData("broadcast", 306687984)]    // a member asked a removed one for the state, until all members with the state had left
     [InlineData("chain", 820493)]           // a link lent its state before the store had it
     [InlineData("chain", 820890)]           // the check took the time-out of a stop for the effect of an old message
     [InlineData("chain", 1201090)]          // a wait for a time failed because no step came

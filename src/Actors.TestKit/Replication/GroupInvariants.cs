@@ -203,7 +203,11 @@ internal sealed class GroupInvariants
                 cut++;
         }
 
-        var needed = _changes is not null ? _changes.Copies(reply.Index) : _settings.Commit is CommitRule.All ? Math.Min(_settings.MinInView, _settings.InitialMembers.Count) : Quorum.Majority(FewestMembers);
+        var needed = _changes?.Copies(reply.Index) ?? _settings.Commit switch
+        {
+            CommitRule.All => Math.Min(_settings.MinInView, _settings.InitialMembers.Count),
+            _ => Quorum.Majority(FewestMembers),
+        };
         needed -= _nodes.Count(node => _simulation.Node(node).Disk.WasDamaged);
         var held = cut + (holders.Count == 0 ? 0 : holders.Values.Max());
         Require(held >= needed, "Durability", $"entry {reply.Index} was answered while only {held} disks have it; {needed} are needed");

@@ -43,7 +43,7 @@ internal sealed class ControlHistory(TestKit.Simulation simulation, TimeSpan ahe
         _changes.Add((change, simulation.Now));
     }
 
-    private sealed class Machine(ControlHistory history) : IStateMachine
+    private sealed class Machine(ControlHistory history) : IStateMachine, INeedsNoGuard
     {
         private readonly ControlMachine _machine = new();
 

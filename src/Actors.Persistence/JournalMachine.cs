@@ -19,7 +19,7 @@ namespace Actors.Persistence;
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
-internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, IKeepsDeletedData
+internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, IKeepsDeletedData, INeedsNoGuard
 {
     public const int SecondLevel = 2;
     public const int ThirdLevel = 3;

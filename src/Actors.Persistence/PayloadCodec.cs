@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Actors.Hosting.NamedTypes;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Persistence;
@@ -12,6 +13,8 @@ namespace Actors.Persistence;
 /// <param name="serializer">The name of the serializer for types without a binding; null for that of <c>System.Object</c>.</param>
 internal sealed class PayloadCodec(ExtendedActorSystem system, string? serializer)
 {
+    private readonly ValueTrial? _trial = ValueTrial.Of(system);
+
     /// <summary>The timestamp of an event, from the beginning of its bytes.</summary>
     public static long TimestampOf(ReadOnlyMemory<byte> content) => new ByteReader(content).Int64();
 
@@ -64,6 +67,7 @@ internal sealed class PayloadCodec(ExtendedActorSystem system, string? serialize
         writer.Int32(chosen.Identifier);
         writer.Text(Serialization.ManifestFor(chosen, payload));
         writer.Raw(Serialization.WithTransport(system, (chosen, payload), static state => state.chosen.ToBinary(state.payload)));
+        _trial?.Try(payload);
     }
 
     private object Read(ref ByteReader reader)

@@ -75,7 +75,7 @@ public sealed partial class SnippetTests
     [InlineData("docs/develop/key-value.md")]
     [InlineData("docs/develop/keyspaces.md")]
     [InlineData("docs/develop/messages-and-timers.md")]
-    [InlineData("docs/develop/named-types.md")]
+    [InlineData("docs/develop/named-types.md", "NodaTime.Serialization.SystemTextJson")]
     [InlineData(
         "docs/develop/persistence.md",
         "Actors.Hosting.Http Actors.TestKit Akka.Cluster.Sharding Akka.Persistence "

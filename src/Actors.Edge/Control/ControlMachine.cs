@@ -9,7 +9,7 @@ namespace Actors.Edge.Control;
 /// <summary>The state machine of the control group: distributions, signing keys, invalidations, budgets and certificates.</summary>
 /// <remarks>It reads no settings itself. During an upgrade its replicas would not agree on which settings exist.</remarks>
 [StateMachineName("Actors.Edge.Control.ControlMachine")]
-internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware
+internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, INeedsNoGuard
 {
     /// <summary>A refusal begins so when its subject does not exist.</summary>
     public static readonly StoredRefusal Missing = new("there is no ", TextPosition.Start);

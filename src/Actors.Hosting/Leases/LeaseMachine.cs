@@ -46,7 +46,7 @@ internal enum LeaseCommand : byte
 
 /// <summary>All leases, as a state machine. It has no clock: holders and challengers measure time on their own ones.</summary>
 [StateMachineName(MachineNames.Leases)]
-internal sealed class LeaseMachine : IStateMachine, IBackupAware
+internal sealed class LeaseMachine : IStateMachine, IBackupAware, INeedsNoGuard
 {
     /// <summary>The value of the setting <c>state-machine</c>.</summary>
     public const string Name = "leases";

@@ -1,14 +1,13 @@
 using System.Reflection;
 using System.Text.Json.Serialization;
-using Actors.Typed;
+using Actors.Typed.RoundTrips;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using Akka.Serialization;
 
 namespace Actors.Hosting.NamedTypes;
 
 /// <summary>A type with the name under which it is sent and stored.</summary>
-internal sealed record Declaration(string Name, Type Type, JsonCodec Codec);
+internal sealed record Declaration(string Name, Type Type, NamedTypeOptions Options);
 
 /// <summary>What the calls of <see cref="NamedTypesHosting.WithNamedTypes"/> on one builder have declared.</summary>
 internal sealed class Declarations : Setup
@@ -19,29 +18,45 @@ internal sealed class Declarations : Setup
 
     public Dictionary<string, Type> FormerNames { get; } = [];
 
-    /// <summary>What gives the former names to Akka's JSON serializer. Null while there are none.</summary>
-    public NewtonSoftJsonSerializerSetup? FallbackSetup { get; set; }
+    public FallbackSetup Fallback => field ??= new FallbackSetup(this);
+
+    public ValueTrial Trial { get; } = new();
+
+    /// <summary>Akka creates its serializers several times, so they cannot remember what they have logged.</summary>
+    public FindingLog Log { get; } = new();
+
+    /// <summary>What the types show without any value.</summary>
+    public List<Finding> Doubts { get; } = [];
 
     /// <summary>Checks and adds the types that <paramref name="baseType"/> lists, and returns them.</summary>
-    public IEnumerable<Type> Add(Type baseType, JsonCodec codec)
+    public IEnumerable<Type> Add(Type baseType, NamedTypeOptions options)
     {
         var listed = baseType.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).ToList();
         if (listed.Count == 0)
             throw new ConfigurationException($"{baseType} lists no types: give it [JsonDerivedType(typeof(AType), \"a name\")] for each");
-        foreach (var entry in listed)
-        {
-            var declaration = new Declaration(NameOf(entry, baseType), entry.DerivedType, codec);
-            RequireReadable(declaration.Type, codec);
-            Add(declaration);
-        }
-
+        Add([.. listed.Select(entry => (NameOf(entry, baseType), entry.DerivedType))], options);
+        if (options.ReadOnly)
+            Trial.Add(baseType);
         return listed.Select(entry => entry.DerivedType);
     }
 
-    public static void RequireReadable(Type type, JsonCodec codec)
+    /// <exception cref="ConfigurationException">JSON cannot build a type, or the strict mode has a doubt.</exception>
+    public void Add(IEnumerable<(string Name, Type Type)> types, NamedTypeOptions options)
     {
-        if (ActorRefConverter.AddTo(codec, system: null).WhyUnreadable(type) is { } reason)
-            throw new ConfigurationException($"{type} cannot be built from JSON: {reason}");
+        var json = NamedJson.Create(options);
+        List<Finding> doubts = [];
+        foreach (var (name, type) in types)
+        {
+            if (json.WhyUnreadable(type) is { } reason)
+                throw new ConfigurationException($"{type} cannot be built from JSON: {reason}");
+            doubts.AddRange(json.Shapes.OpaqueWithin(type));
+            doubts.AddRange(json.Shapes.Within(type).SelectMany(each => FallbackAttributes.WithoutEffectIn(each.Shape)));
+            Add(new Declaration(name, type, options));
+        }
+
+        if (options.Strict && doubts.Count > 0)
+            throw new ConfigurationException($"WithNamedTypes is strict, and {FindingLog.LineOf(doubts.Distinct())}");
+        Doubts.AddRange(doubts);
     }
 
     private static string NameOf(JsonDerivedTypeAttribute entry, Type baseType)
@@ -58,9 +73,15 @@ internal sealed class Declarations : Setup
 
     private void Add(Declaration added)
     {
-        var (name, type, _) = added;
-        if (_types.Contains(added))
+        var (name, type, options) = added;
+        var same = _types.FindIndex(other => (other.Name, other.Type, other.Options.Codec) == (name, type, options.Codec));
+        if (same >= 0)
+        {
+            if (options.Strict)
+                _types[same] = added;       // a type is strict if one of its lists is
             return;
+        }
+
         if (_types.Find(other => other.Name == name && other.Type != type) is { } namesake)
             throw new ConfigurationException($"{namesake.Type} and {type} both have the name '{name}': give the newer one another name");
         if (_types.Find(other => other.Type == type) is { } earlier)

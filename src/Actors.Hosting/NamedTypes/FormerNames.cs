@@ -1,10 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection.Metadata;
 using System.Runtime.Serialization;
-using Akka.Actor;
 using Akka.Configuration;
-using Akka.Hosting;
-using Akka.Serialization;
 using Newtonsoft.Json.Serialization;
 
 namespace Actors.Hosting.NamedTypes;
@@ -19,7 +16,7 @@ internal sealed class FormerNames(IReadOnlyDictionary<string, Type> renamed, ISe
 
     private readonly ConcurrentDictionary<(string? Assembly, string Name), Type> _found = [];
 
-    public static void AddTo(AkkaConfigurationBuilder builder, Declarations declared, IReadOnlyList<(string Name, Type Type)> added)
+    public static void AddTo(Declarations declared, IReadOnlyList<(string Name, Type Type)> added)
     {
         foreach (var (name, type) in added)
         {
@@ -29,26 +26,6 @@ internal sealed class FormerNames(IReadOnlyDictionary<string, Type> renamed, ISe
             if (!declared.FormerNames.TryAdd(name, type) && declared.FormerNames[name] != type)
                 throw new ConfigurationException($"{declared.FormerNames[name]} and {type} both have the former name '{name}': keep one");
         }
-
-        if (added.Count == 0 || declared.FallbackSetup is not null)
-            return;
-
-        // An actor system has only one setup of each kind, so this one includes that of the application.
-        var own = builder.Setups.OfType<NewtonSoftJsonSerializerSetup>().LastOrDefault();
-        declared.FallbackSetup = NewtonSoftJsonSerializerSetup.Create(settings =>
-        {
-            own?.ApplySettings(settings);
-            var inner = settings.SerializationBinder ?? new DefaultSerializationBinder();
-            settings.SerializationBinder = new FormerNames(declared.FormerNames, inner);
-        });
-        builder.AddSetup(declared.FallbackSetup);
-    }
-
-    /// <exception cref="ConfigurationException">A later setup of the application has replaced the former names.</exception>
-    public static void RequireInUse(ActorSystem system, Declarations declared)
-    {
-        if (declared.FallbackSetup is { } wanted && system.Settings.Setup.Get<NewtonSoftJsonSerializerSetup>().Value != wanted)
-            throw new ConfigurationException("a NewtonSoftJsonSerializerSetup has replaced the former names: add it before WithNamedTypes");
     }
 
     public Type BindToType(string? assemblyName, string typeName) =>

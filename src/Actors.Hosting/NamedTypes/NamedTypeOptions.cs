@@ -1,4 +1,6 @@
 using Actors.Typed;
+using Actors.Typed.RoundTrips;
+using Akka.Configuration;
 
 namespace Actors.Hosting;
 
@@ -6,13 +8,34 @@ namespace Actors.Hosting;
 public sealed class NamedTypeOptions
 {
     /// <summary>True when this node reads the declared names, and still writes as it would without the call.</summary>
-    /// <remarks>It is for the first of two roll-outs, and for the way back from the second.</remarks>
+    /// <remarks>
+    /// It is for the first of two roll-outs, and for the way back from the second. The node tries the new form on the values that it
+    /// writes, and logs each difference.
+    /// </remarks>
     public bool ReadOnly { get; set; }
+
+    /// <summary>True when a possible loss is refused like a certain one, and at the start if the types show it.</summary>
+    /// <remarks>Examples are a private field that is not read back, and an attribute of Newtonsoft.Json. By default they warn.</remarks>
+    public bool Strict { get; set; }
 
     /// <summary>The settings of JSON. They must read all that earlier settings have stored.</summary>
     public JsonCodec Codec { get; set => field = value ?? throw new ArgumentNullException(nameof(value)); } = JsonCodec.Default;
 
     internal List<(string Name, Type Type)> FormerNames { get; } = [];
+
+    internal List<Place> Derived { get; } = [];
+
+    /// <summary>Does the same as <see cref="DerivedAttribute"/>, for a type of another library.</summary>
+    /// <typeparam name="T">The type that declares the member.</typeparam>
+    /// <param name="member">The name of the field or property, as in the warning.</param>
+    public NamedTypeOptions AddDerived<T>(string member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        if (!typeof(T).GetMembers(StateFields.Own).Any(each => StateFields.NameOf(each) == member))
+            throw new ConfigurationException($"{typeof(T)} declares no member '{member}': give AddDerived the names from the warning");
+        Derived.Add(new Place(typeof(T), member));
+        return this;
+    }
 
     /// <summary>Keeps readable what Akka's JSON serializer has stored while <typeparamref name="T"/> had another name.</summary>
     /// <typeparam name="T">An event or snapshot, or a type inside one.</typeparam>

@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
 using System.Runtime.Serialization;
+using Actors.Replication;
 using Actors.Typed;
+using Actors.Typed.RoundTrips;
 using Akka.Actor;
 using Akka.Serialization;
 
@@ -14,16 +16,21 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
 
     private readonly FrozenDictionary<string, NamedType> _byName;
     private readonly FrozenDictionary<Type, NamedType> _byType;
+    private readonly FindingLog _log;
 
-    public NamedTypeSerializer(ExtendedActorSystem system, IEnumerable<Declaration> declarations) : base(system)
+    public NamedTypeSerializer(ExtendedActorSystem system, Declarations declared) : base(system)
     {
+        _log = declared.Log;
         var byType = new Dictionary<Type, NamedType>();
-        foreach (var ofCodec in declarations.GroupBy(declaration => declaration.Codec))
+        foreach (var ofCall in declared.Types.GroupBy(declaration => declaration.Options))
         {
-            var writing = ActorRefConverter.AddTo(ofCodec.Key, system: null);
-            var reading = ActorRefConverter.AddTo(ofCodec.Key, system);
-            foreach (var (name, type, _) in ofCodec)
-                byType[type] = (NamedType)Activator.CreateInstance(typeof(NamedType<>).MakeGenericType(type), name, writing, reading)!;
+            var writing = NamedJson.Create(ofCall.Key, this);
+            var reading = NamedJson.Create(ofCall.Key, this, system);
+            foreach (var declaration in ofCall)
+            {
+                var type = typeof(NamedType<>).MakeGenericType(declaration.Type);
+                byType[declaration.Type] = (NamedType)Activator.CreateInstance(type, declaration, writing, reading)!;
+            }
         }
 
         _byType = byType.ToFrozenDictionary();
@@ -33,18 +40,44 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     /// <summary>Stored events have this number, so it stays.</summary>
     public override int Identifier => 1650;
 
-    public override string Manifest(object o) => TypeOf(o).Name;
+    public override string Manifest(object o) =>
+        _byType.GetValueOrDefault(o.GetType())?.Name ?? throw new SerializationException(Unlisted(o.GetType()).Text);
 
     public override byte[] ToBinary(object obj)
     {
-        var type = TypeOf(obj);
         try
         {
-            return type.Encode(obj);
+            return Write(obj).Json;
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (RefusedValueException e)
         {
-            throw new SerializationException($"'{type.Name}' cannot be written: {e.Message}", e);
+            throw new SerializationException($"'{Manifest(obj)}' cannot be written: {e.Message}", e.InnerException);
+        }
+    }
+
+    /// <summary>Writes and checks a value, and logs the findings that it does not refuse.</summary>
+    public (string Name, byte[] Json) Write(object value)
+    {
+        if (!_byType.TryGetValue(value.GetType(), out var type))
+            throw new RefusedValueException([Unlisted(value.GetType())]);
+        var json = type.Encode(value, out var findings);
+        if (findings.Length == 0)
+            return (type.Name, json);
+        var refused = Array.FindAll(findings, type.Refuses);
+        _log.Warn(system, findings.Except(refused));
+        return refused.Length == 0 ? (type.Name, json) : throw new RefusedValueException(refused);
+    }
+
+    /// <inheritdoc cref="ValueTrial.Try"/>
+    public void Try(object value)
+    {
+        try
+        {
+            Write(value);
+        }
+        catch (RefusedValueException e)
+        {
+            _log.Warn(system, e.Findings, "without ReadOnly, a value would be refused: ");
         }
     }
 
@@ -68,25 +101,46 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         }
     }
 
-    private NamedType TypeOf(object value)
+    private static Finding Unlisted(Type type) => new(
+        Severity.Loss,
+        type,
+        $"{type} has no declared name: add [JsonDerivedType(typeof({type.Name}), \"a name\")] to the base type in WithNamedTypes");
+
+    private sealed class RefusedValueException(Finding[] findings, Exception? cause = null) : Exception(FindingLog.LineOf(findings), cause)
     {
-        var type = value.GetType();
-        return _byType.GetValueOrDefault(type) ?? throw new SerializationException(
-            $"{type} has no declared name: add [JsonDerivedType(typeof({type.Name}), \"a name\")] to the base type in WithNamedTypes");
+        public Finding[] Findings => findings;
     }
 
-    private abstract class NamedType(string name)
+    private abstract class NamedType(Declaration declaration)
     {
-        public string Name => name;
+        public string Name => declaration.Name;
 
-        public abstract byte[] Encode(object value);
+        public bool Refuses(Finding finding) => finding.IsCertain || (declaration.Options.Strict && finding.Severity is Severity.Doubt);
+
+        public abstract byte[] Encode(object value, out Finding[] findings);
 
         public abstract object? Decode(byte[] bytes);
     }
 
-    private sealed class NamedType<T>(string name, LosslessJson writing, LosslessJson reading) : NamedType(name)
+    private sealed class NamedType<T>(Declaration declaration, LosslessJson writing, LosslessJson reading) : NamedType(declaration)
     {
-        public override byte[] Encode(object value) => writing.Encode((T)value);
+        public override byte[] Encode(object value, out Finding[] findings)
+        {
+            try
+            {
+                var json = writing.EncodeUnchecked((T)value);
+                findings = writing.Check((T)value, json);
+                return json;
+            }
+            catch (CommandRejectedException e)
+            {
+                throw new RefusedValueException([new Finding(Severity.Loss, typeof(T), e.Message)]);
+            }
+            catch (Exception e) when (e is not (RefusedValueException or OutOfMemoryException))
+            {
+                throw new RefusedValueException([FailingPart.OfWrite(value, writing.Shapes.Of(typeof(T)), e)], e);
+            }
+        }
 
         public override object? Decode(byte[] bytes) => reading.Decode<T>(bytes);
     }

@@ -19,26 +19,38 @@ public static class NamedTypesHosting
     /// <remarks>
     /// A running application needs a roll-out with <see cref="NamedTypeOptions.ReadOnly"/> first. Further calls add further base types.
     /// </remarks>
-    /// <typeparam name="TBase">An interface or class that names each of its types with <c>[JsonDerivedType]</c>.</typeparam>
+    /// <typeparam name="TBase">An interface or class that names its types, or itself, with <c>[JsonDerivedType]</c>.</typeparam>
     /// <param name="builder">The builder.</param>
     /// <param name="configure">Sets the options.</param>
-    /// <exception cref="ConfigurationException">A name is missing or used twice, or JSON cannot build a type.</exception>
+    /// <exception cref="ConfigurationException">A name is missing or used twice, or JSON cannot keep a type.</exception>
     public static AkkaConfigurationBuilder WithNamedTypes<TBase>(
         this AkkaConfigurationBuilder builder, Action<NamedTypeOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var options = new NamedTypeOptions();
         configure?.Invoke(options);
-        var declared = builder.Setups.OfType<Declarations>().FirstOrDefault() ?? new Declarations();
-        var listed = declared.Add(typeof(TBase), options.Codec);
-        FormerNames.AddTo(builder, declared, options.FormerNames);
+        var declared = builder.Setups.OfType<Declarations>().FirstOrDefault() ?? AddDeclarations(builder);
+        var listed = declared.Add(typeof(TBase), options);
+        FormerNames.AddTo(declared, options.FormerNames);
+        declared.Fallback.AddTo(builder);
 
         // With the binding of the base type, a type that is missing in its list is refused, and does not reach Akka's fallback.
         Type[] bound = options.ReadOnly ? [] : [typeof(TBase), .. listed];
-        return builder.AddSetup(declared).WithCustomSerializer("actors-named-types", bound, system =>
+        return builder.WithCustomSerializer("actors-named-types", bound, system =>
         {
-            FormerNames.RequireInUse(system, declared);
-            return new NamedTypeSerializer(system, declared.Types);
+            declared.Fallback.RequireFormerNames(system);
+            return declared.Trial.Serializer = new NamedTypeSerializer(system, declared);
         });
+    }
+
+    private static Declarations AddDeclarations(AkkaConfigurationBuilder builder)
+    {
+        var declared = new Declarations();
+        builder.AddSetup(declared).AddStartup((system, _) =>
+        {
+            declared.Log.Warn(system, declared.Doubts);
+            declared.Fallback.WarnOfUntriedValues(system);
+        });
+        return declared;
     }
 }

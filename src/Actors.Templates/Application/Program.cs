@@ -27,7 +27,7 @@ builder.Services.AddReplication().AddAkka("app", (akka, services) =>
         akka.WithDevelopmentNode().WithReplicationApi(port: 8081);
 
     var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
-    akka.WithNamedTypes<ICartMessage>()
+    akka.WithNamedTypes<ICartMessage>(names => names.Strict = true)
         .WithBufferedTransport()
         .WithReplicatedPersistence()
         .WithFastFailover()     // a node that stands still for 3 s loses its carts, and needs a restart

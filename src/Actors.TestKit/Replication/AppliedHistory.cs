@@ -119,7 +119,7 @@ internal sealed class AppliedHistory(World world, Func<long, NodeId, LogEntry?> 
             world.Fail("Applied Once", $"token {token} ran at {_tokens[token]} and at {index}");
     }
 
-    private sealed class Machine(AppliedHistory history, NodeId node, IStateMachine machine) : IStateMachine
+    private sealed class Machine(AppliedHistory history, NodeId node, IStateMachine machine) : IStateMachine, INeedsNoGuard
     {
         public NodeId Node => node;
 

@@ -7,7 +7,8 @@ namespace Actors.TestKit;
 /// <param name="machine">The state machine that answers.</param>
 /// <param name="hesitation">Returns the length of the next stop.</param>
 /// <param name="block">Blocks the running actor for this time.</param>
-internal sealed class HesitantMachine(IStateMachine machine, Func<TimeSpan> hesitation, Action<TimeSpan> block) : IStateMachine
+internal sealed class HesitantMachine(IStateMachine machine, Func<TimeSpan> hesitation, Action<TimeSpan> block)
+    : IStateMachine, INeedsNoGuard
 {
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply) => machine.Apply(command, context, reply);
 

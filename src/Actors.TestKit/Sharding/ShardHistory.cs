@@ -126,7 +126,7 @@ internal sealed class ShardHistory(World world, ShardMap founded)
     }
 
     private sealed class Machine(ShardHistory history, GroupId group, ShardMachine shard)
-        : IStateMachine, IShardMachine, IDividedMachine, ILossAware
+        : IStateMachine, IShardMachine, IDividedMachine, ILossAware, INeedsNoGuard
     {
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
         {

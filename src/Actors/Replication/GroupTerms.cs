@@ -23,6 +23,10 @@ namespace Actors.Replication;
 /// Effects are in the backlog, and handlers claim them. Idle channels close. A shard key can be deleted. An entry can carry a trace.
 /// Projections have generations and try failed events again. A rebuild removes timers.
 /// </item>
+/// <item>
+/// 6: a typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
+/// another call has set.
+/// </item>
 /// </list>
 /// </remarks>
 internal static class GroupLevel
@@ -52,8 +56,10 @@ internal static class GroupLevel
     public const int ClosingChannels = 5;
     public const int ShardKeyDeletions = 5;
     public const int StoredTraces = 5;
+    public const int ComparedObjects = 6;
+    public const int IsolatedFields = 6;
 
-    public const int Newest = RestorePlans;
+    public const int Newest = IsolatedFields;
 
     /// <exception cref="InvariantViolation">This program does not know <paramref name="level"/>.</exception>
     public static void Require(int level, int known)

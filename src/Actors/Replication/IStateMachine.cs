@@ -7,6 +7,7 @@ namespace Actors.Replication;
 /// All replicated state is in the <see cref="IStateSpace"/> that comes with each call. So every machine is durable, may be larger than memory, applies each command once and can be
 /// transferred, without code of its own. An implementation must be deterministic. It uses no clock, no random source and no I/O, and keeps no state in fields between calls.
 /// A field may cache data that is also in the space. One instance serves one replica, and is called from one thread at a time.
+/// In a keyspace, a class that changes its fields gets a new instance for each call. The state can be used only until its call returns.
 /// </remarks>
 public interface IStateMachine
 {

@@ -171,7 +171,7 @@ public sealed record KeyspaceSettings
             MinInView = Math.Min(2, CopiesWanted),
             LogCacheBytes = 2 << 20,        // a node has many shards
             LogLimitBytes = 32 << 20,
-            StateMachine = () => new ShardMachine(StateMachine(), map.FoundingRangeOf(shard.Group), Order, NoteBytes),
+            StateMachine = () => new ShardMachine(StateMachine, map.FoundingRangeOf(shard.Group), Order, NoteBytes),
         };
 
         // Other regions answer late, and a write should not wait for the farthest one.

@@ -8,11 +8,15 @@ namespace Actors.Sharding;
 internal sealed partial class ShardMachine : IHasBacklog
 {
     public IBacklogRows? Rows =>
-        (inner as IHasBacklog)?.Rows is { } rows ? new ShardRows(rows, _range, order, inner is KeyValueMachine) : null;
+        (Inner as IHasBacklog)?.Rows is { } rows ? new ShardRows(rows, _instances, _range, order, Inner is KeyValueMachine) : null;
 
     /// <summary>Shows each row of the backlog to the user's state machine within its shard key.</summary>
-    private sealed class ShardRows(IBacklogRows rows, RangeKeeper range, PlaceOrder order, bool hasKeys) : IBacklogRows
+    private sealed class ShardRows(IBacklogRows rows, MachineInstances instances, RangeKeeper range, PlaceOrder order, bool hasKeys)
+        : IBacklogRows
     {
+        /// <summary>The instance that took the last step, and its rows. They also handle the refusal of that step.</summary>
+        private (IStateMachine? Machine, IBacklogRows Rows) _taker;
+
         public bool MayHaveEffects => rows.MayHaveEffects;
 
         public bool MayLackMarks => rows.MayLackMarks;
@@ -33,15 +37,19 @@ internal sealed partial class ShardMachine : IHasBacklog
 
         public string? Take(BacklogStep step, ApplyContext context)
         {
+            var machine = instances.For(context);
+            if (machine != _taker.Machine)
+                _taker = (machine, ((IHasBacklog)machine).Rows!);
             range.RequireServed(step.Key, context.State);
-            return rows.Take(step with { Key = Inner(step.Key) }, ContextOf(step, context));
+            return _taker.Rows.Take(step with { Key = Inner(step.Key) }, ContextOf(step, context));
         }
 
         public void OnRefused(BacklogStep step, string reason, ApplyContext context) =>
-            rows.OnRefused(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
+            _taker.Rows.OnRefused(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
 
         public bool TryPostpone(BacklogStep step, string reason, ApplyContext context) =>
-            step.Kind is StepKind.Complete && rows.TryPostpone(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
+            step.Kind is StepKind.Complete
+            && _taker.Rows.TryPostpone(step with { Key = Inner(step.Key) }, reason, ContextOf(step, context));
 
         public string Describe(byte[] key, byte[] value, IStateReader state) =>
             (hasKeys ? "" : $"{KeyValueText.Describe(order.ShardKeyIn(SpaceOf(key)))}: ")

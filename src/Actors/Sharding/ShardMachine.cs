@@ -9,32 +9,34 @@ namespace Actors.Sharding;
 /// <remarks>
 /// So no state machine can depend on data that may later be in another shard. The data of a shard key is stored under its place, so every range of places is one piece of the state.
 /// </remarks>
-/// <param name="inner">The user's state machine.</param>
+/// <param name="create">Creates the user's state machine.</param>
 /// <param name="founding">The range with which the group began; null for none.</param>
 /// <param name="order">Where the keys are.</param>
 /// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
 internal sealed partial class ShardMachine(
-    IStateMachine inner, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
-    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce
+    Func<IStateMachine> create, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
+    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce, INeedsNoGuard
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
     /// <summary>The condition that the status shows until a <see cref="RangeMover"/> has confirmed the range.</summary>
     public const string InDoubt = "the shard may have lost a decision about its range, and serves nothing until the map of the keyspace has confirmed it";
 
+    private readonly MachineInstances _instances = new(create);
+    private readonly StateGuard _guard = new();
     private readonly RangeKeeper _range = new(founding, noteBytes);
     private readonly WriteSample _writes = new(order);
 
-    public byte HighestLevel => inner.HighestLevel;
+    public byte HighestLevel => Inner.HighestLevel;
 
-    public IStateMachine Inner => inner;
+    public IStateMachine Inner => _instances.First;
 
-    public bool RunsOnce => inner is IMayRunOnce { RunsOnce: true };
+    public bool RunsOnce => Inner is IMayRunOnce { RunsOnce: true };
 
     public bool MayCallApplication(ReadOnlySpan<byte> command) => command is [ShardRequest.InSpace, ..];
 
     public bool AddsData(ReadOnlySpan<byte> command) => TrySplit(command, out _, out var request)
-        ? inner.AddsData(request)
+        ? Inner.AddsData(request)
         : command is [(byte)RangeStepKind.Take or (byte)RangeStepKind.Add, ..];
 
     public string RangeIn(IStateReader state) =>
@@ -53,7 +55,8 @@ internal sealed partial class ShardMachine(
         RequirePlace(space);
         _range.RequireServed(space, context.State);
         var isMoving = _range.OwnerIn(context.State).Move is { IsIncoming: false } move && move.Range.Contains(space);
-        inner.Apply(request, new SpaceContext(context, space, order, _range.NotesOf(context)) { IsMoving = isMoving }, reply);
+        var inSpace = new SpaceContext(context, space, order, _range.NotesOf(context)) { IsMoving = isMoving };
+        _guard.Apply(_instances.For(context), request, inSpace, reply);
         _writes.Add(space);
     }
 
@@ -65,14 +68,14 @@ internal sealed partial class ShardMachine(
                 var request = Split(query, out var space);
                 RequirePlace(space);
                 _range.RequireServed(space, state);
-                inner.Query(request, new SpaceReader(state, space, order), reply);
+                _guard.Query(_instances.For(state), request, new SpaceReader(state, space, order), reply);
                 break;
-            case ShardRequest.Scan when inner is KeyValueMachine:
+            case ShardRequest.Scan when Inner is KeyValueMachine:
                 var scan = ScanShard.Decode(query);
                 _range.RequireServed(scan.From.Span, state);
                 Scan(scan, _range.OwnerIn(state).Served!, state, reply);
                 break;
-            case ShardRequest.ShardKeys when inner is KeyValueMachine:
+            case ShardRequest.ShardKeys when Inner is KeyValueMachine:
                 throw new CommandRejectedException("the keyspace holds keys and values: scan IKeyspace.Keys for them");
             case ShardRequest.ShardKeys:
                 var keys = ShardKeyScan.Decode(query);
@@ -93,7 +96,7 @@ internal sealed partial class ShardMachine(
         }
     }
 
-    public Applied WithoutData(Applied reply) => inner is IQuotesData machine ? machine.WithoutData(reply) : reply;
+    public Applied WithoutData(Applied reply) => Inner is IQuotesData machine ? machine.WithoutData(reply) : reply;
 
     public byte[]? PartOf(ReadOnlySpan<byte> command, IStateReader state)
         => TrySplit(command, out var space, out _) && _range.OwnerIn(state).Served is { } served && served.Contains(space)
@@ -112,7 +115,7 @@ internal sealed partial class ShardMachine(
         var length = order.LengthIn(space);
         if (length < 0)
             throw new CommandRejectedException("the request to the shard has no place");
-        if (inner is KeyValueMachine && space.Length != length)
+        if (Inner is KeyValueMachine && space.Length != length)
             throw new CommandRejectedException("the keyspace holds keys and values: use IKeyspace.Keys for them");
     }
 

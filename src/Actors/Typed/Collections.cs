@@ -6,9 +6,9 @@ namespace Actors.Typed;
 /// <summary>A dictionary in the replicated state. Keys are compared and ordered by their encoded bytes.</summary>
 public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TValue> where TKey : notnull
 {
-    private readonly Cells _cells;
+    private readonly TypedCells _cells;
 
-    internal StateDictionary(Cells cells) => _cells = cells;
+    internal StateDictionary(TypedCells cells) => _cells = cells;
 
     /// <inheritdoc/>
     public int Count => checked((int)_cells.Count);
@@ -23,8 +23,10 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     /// <exception cref="KeyNotFoundException">The key that is read is missing.</exception>
     public TValue this[TKey key]
     {
-        get => TryGetValue(key, out var value) ? value : throw new KeyNotFoundException($"the dictionary has no key '{key}'");
-        set => _cells.Put(_cells.EncodeKey(key), _cells.Codec.Encode(value));
+        get => TryGetValue(key, out var value) || _cells.IsLate
+            ? value!
+            : throw new KeyNotFoundException($"the dictionary has no key '{key}'");
+        set => _cells.Put(_cells.EncodeStoredKey(key), _cells.EncodeValue(value));
     }
 
     /// <inheritdoc/>
@@ -39,7 +41,11 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
     }
 
     /// <summary>Adds a key. Returns false, and changes nothing, when the key is there already.</summary>
-    public bool TryAdd(TKey key, TValue value) => !ContainsKey(key) && _cells.Put(_cells.EncodeKey(key), _cells.Codec.Encode(value));
+    public bool TryAdd(TKey key, TValue value)
+    {
+        using var access = _cells.Enter();
+        return !ContainsKey(key) && _cells.Put(_cells.EncodeStoredKey(key), _cells.EncodeValue(value));
+    }
 
     /// <summary>Removes a key. Returns false when it was missing.</summary>
     public bool Remove(TKey key) => _cells.Remove(_cells.EncodeKey(key));
@@ -63,9 +69,9 @@ public sealed class StateDictionary<TKey, TValue> : IReadOnlyDictionary<TKey, TV
 /// <summary>A set in the replicated state. Items are compared and ordered by their encoded bytes.</summary>
 public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
 {
-    private readonly Cells _cells;
+    private readonly TypedCells _cells;
 
-    internal StateSet(Cells cells) => _cells = cells;
+    internal StateSet(TypedCells cells) => _cells = cells;
 
     /// <inheritdoc/>
     public int Count => checked((int)_cells.Count);
@@ -74,7 +80,7 @@ public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
     public bool Contains(T item) => _cells.Get(_cells.EncodeKey(item)) is not null;
 
     /// <summary>Adds an item. Returns false when it was there already.</summary>
-    public bool Add(T item) => _cells.Put(_cells.EncodeKey(item), []);
+    public bool Add(T item) => _cells.Put(_cells.EncodeStoredKey(item), []);
 
     /// <summary>Removes an item. Returns false when it was missing.</summary>
     public bool Remove(T item) => _cells.Remove(_cells.EncodeKey(item));
@@ -94,9 +100,9 @@ public sealed class StateSet<T> : IReadOnlyCollection<T> where T : notnull
 /// <summary>A list in the replicated state.</summary>
 public sealed class StateList<T> : IReadOnlyList<T>
 {
-    private readonly Cells _cells;
+    private readonly TypedCells _cells;
 
-    internal StateList(Cells cells) => _cells = cells;
+    internal StateList(TypedCells cells) => _cells = cells;
 
     /// <inheritdoc/>
     public int Count => checked((int)_cells.Count);
@@ -106,16 +112,21 @@ public sealed class StateList<T> : IReadOnlyList<T>
     public T this[int index]
     {
         get => _cells.DecodeValue<T>(_cells.Get(KeyOf(index)));
-        set => _cells.Put(KeyOf(index), _cells.Codec.Encode(value));
+        set => _cells.Put(KeyOf(index), _cells.EncodeValue(value));
     }
 
     /// <summary>Adds an item at the end.</summary>
-    public void Add(T item) => _cells.Put(Cells.BytesOf(Count), _cells.Codec.Encode(item));
+    public void Add(T item)
+    {
+        using var access = _cells.Enter();
+        _cells.Put(Cells.BytesOf(Count), _cells.EncodeValue(item));
+    }
 
     /// <summary>Removes an item. All later items are written again.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The list has no such index.</exception>
     public void RemoveAt(int index)
     {
+        using var access = _cells.Enter();
         for (var last = Count - 1; index < last; index++)
             _cells.Put(KeyOf(index), _cells.Get(KeyOf(index + 1))!);
         _cells.Remove(KeyOf(index));
@@ -137,15 +148,21 @@ public sealed class StateList<T> : IReadOnlyList<T>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private byte[] KeyOf(int index) => index >= 0 && index < Count ? Cells.BytesOf(index) : throw new ArgumentOutOfRangeException(nameof(index), index, $"the list has {Count} items");
+    private byte[] KeyOf(int index)
+    {
+        var exists = index >= 0 && index < Count;
+        if (!exists && !_cells.IsLate)
+            throw new ArgumentOutOfRangeException(nameof(index), index, $"the list has {Count} items");
+        return Cells.BytesOf(index);
+    }
 }
 
 /// <summary>A number in the replicated state.</summary>
 public sealed class StateCounter
 {
-    private readonly Cells _cells;
+    private readonly TypedCells _cells;
 
-    internal StateCounter(Cells cells) => _cells = cells;
+    internal StateCounter(TypedCells cells) => _cells = cells;
 
     /// <summary>Reads or stores the number.</summary>
     public long Value
@@ -156,5 +173,9 @@ public sealed class StateCounter
 
     /// <summary>Adds to the number, and returns the sum.</summary>
     /// <exception cref="OverflowException">The sum needs more than 64 bits.</exception>
-    public long Add(long amount) => Value = checked(Value + amount);
+    public long Add(long amount)
+    {
+        using var access = _cells.Enter();
+        return Value = checked(Value + amount);
+    }
 }

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Replication;
+using Actors.Typed.RoundTrips;
 
 namespace Actors.Typed;
 
@@ -39,8 +40,8 @@ internal static class DerivedValues
             return null;        // its further members are only computed
         var options = declared.Options;
         var derived = options.TypeInfoResolver!.GetTypeInfo(type, options) ?? Reflection.GetTypeInfo(type, options);
-        var written = derived.Properties.Where(property => property.Get is not null).Select(NameOf);
-        return written.Except(declared.Properties.Select(NameOf)).Min(StringComparer.Ordinal);
+        var written = derived.Properties.Where(property => property.Get is not null).Select(WrittenMember.NameOf);
+        return written.Except(declared.Properties.Select(WrittenMember.NameOf)).Min(StringComparer.Ordinal);
     }
 
     private static bool AddsFields(Type? type, Type declared)
@@ -48,6 +49,4 @@ internal static class DerivedValues
         const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
         return type is not null && type != declared && (type.GetFields(Own).Length > 0 || AddsFields(type.BaseType, declared));
     }
-
-    private static string NameOf(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
 }

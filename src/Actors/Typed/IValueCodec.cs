@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Replication;
 
 namespace Actors.Typed;
 
@@ -22,14 +23,24 @@ public sealed class JsonCodec(JsonSerializerOptions options) : IValueCodec
     internal JsonSerializerOptions Options => options;
 
     /// <summary>What groups and their clients use. The methods of this class stay as they are, because old log entries need them.</summary>
-    internal IValueCodec Lossless => field ??= new LosslessJson(options, checksTypes: true);
+    internal IValueCodec Lossless => field ??= new LosslessJson(options, GroupLevel.ComparedObjects);
 
-    /// <summary>What groups use below <see cref="Replication.GroupLevel.WholeValues"/>.</summary>
-    internal IValueCodec WithoutTypeChecks => field ??= new LosslessJson(options, checksTypes: false);
+    private IValueCodec WithoutObjectChecks => field ??= new LosslessJson(options, GroupLevel.WholeValues);
+
+    private IValueCodec WithoutTypeChecks => field ??= new LosslessJson(options, GroupLevel.LosslessJson);
 
     /// <inheritdoc/>
     public byte[] Encode<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, options);
 
     /// <inheritdoc/>
     public T Decode<T>(ReadOnlySpan<byte> bytes) => JsonSerializer.Deserialize<T>(bytes, options)!;
+
+    /// <summary>What a group uses at a <see cref="GroupLevel"/>. All levels write the same bytes.</summary>
+    internal IValueCodec At(int level) => level switch
+    {
+        >= GroupLevel.ComparedObjects => Lossless,
+        GroupLevel.WholeValues => WithoutObjectChecks,
+        GroupLevel.LosslessJson => WithoutTypeChecks,
+        _ => this,
+    };
 }

@@ -5,22 +5,26 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Replication;
 using Actors.Typed.Messaging;
+using Actors.Typed.RoundTrips;
 
 namespace Actors.Typed;
 
 /// <summary>Writes the same bytes as a <see cref="JsonCodec"/>, and either reads all of them back or refuses the value.</summary>
 /// <remarks>System.Text.Json writes a property without a public setter, but skips it when it reads.</remarks>
-/// <param name="checksTypes">False below <see cref="GroupLevel.WholeValues"/>.</param>
-internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTypes) : IValueCodec
+/// <param name="level">The <see cref="GroupLevel"/> that decides what is refused.</param>
+/// <param name="derived">Members that count as marked with <see cref="DerivedAttribute"/>.</param>
+internal sealed class LosslessJson(JsonSerializerOptions options, int level, IReadOnlyCollection<Place>? derived = null) : IValueCodec
 {
-    private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-
-    private readonly JsonSerializerOptions _writing = checksTypes ? DerivedValues.Checking(options) : options;
+    private readonly JsonSerializerOptions _writing = level >= GroupLevel.WholeValues ? DerivedValues.Checking(options) : options;
 
     private readonly JsonSerializerOptions _reading = new(options)
     {
         TypeInfoResolver = (options.TypeInfoResolver ?? new DefaultJsonTypeInfoResolver()).WithAddedModifier(AddSetters),
     };
+
+    public ValueShapes Shapes => field ??= new ValueShapes(_reading, new StateFields(derived ?? []));
+
+    public bool ComparesObjects => level >= GroupLevel.ComparedObjects;
 
     private JsonSerializerOptions Noting => field ??= UnknownMembers.Noting(_reading);
 
@@ -30,15 +34,40 @@ internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTyp
     /// <exception cref="CommandRejectedException">A property would be missing or have another value when it is read.</exception>
     public byte[] Encode<T>(T value)
     {
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(value, _writing);
-        if (bytes is not [(byte)'{' or (byte)'[', ..] || WrittenAgain<T>(bytes) is not { } again || bytes.AsSpan().SequenceEqual(again))
+        var bytes = EncodeUnchecked(value);
+        if (PathOfOtherJson(value, bytes) is not { } path)
             return bytes;
-        var later = JsonSerializer.SerializeToElement(value, options);
-        return Difference(JsonElement.Parse(bytes), JsonElement.Parse(again), later) is { } path
-            ? throw new CommandRejectedException(
-                $"{value!.GetType().Name}{path} would lose its data in JSON: give it a setter or a parameter of the constructor, "
-                + "mark its field with [JsonInclude], or leave it out with [JsonIgnore]")
-            : bytes;
+        if (ComparesObjects && !Check(value, bytes).Any(finding => finding.IsCertain))
+            return bytes;       // for example, only the order of a set differs
+        throw new CommandRejectedException(
+            $"{value!.GetType().Name}{path} would lose its data in JSON: give it a setter or a parameter of the constructor, "
+            + "mark its field with [JsonInclude], or leave it out with [JsonIgnore]");
+    }
+
+    /// <summary>Writes a value without reading it back. Call <see cref="Check"/> next.</summary>
+    /// <exception cref="CommandRejectedException">See <see cref="DerivedValues"/>.</exception>
+    public byte[] EncodeUnchecked<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, _writing);
+
+    /// <summary>Reads the bytes of a value back, and compares the objects. So it also finds the state that was never written.</summary>
+    public Finding[] Check<T>(T value, byte[] bytes)
+    {
+        if (value is null || DeepEquality.IsScalar(typeof(T)))
+            return [];
+        T read;
+        try
+        {
+            read = Decode<T>(bytes);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            return [FailingPart.OfRead(value, Shapes.Of(typeof(T)))];
+        }
+
+        var differences = ValueComparison.Differences(value, read, typeof(T), Shapes);
+        if (differences.Count == 0)
+            return [];
+        var jsonDiffers = differences.Exists(difference => difference.IsChange) && PathOfOtherJson(value, bytes) is not null;
+        return [.. differences.Select(difference => difference.ToFinding(jsonDiffers))];
     }
 
     public T Decode<T>(ReadOnlySpan<byte> bytes)
@@ -73,13 +102,22 @@ internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTyp
 
     /// <summary>True when <paramref name="read"/> has taken nothing from the members of its message.</summary>
     public bool IsUnrelated<T>(ReadOnlySpan<byte> message, T read) =>
-        checksTypes && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read.GetType(), _writing);
+        level >= GroupLevel.WholeValues && read is not null && UnrelatedMessages.IsUnrelated(message, typeof(T), read.GetType(), _writing);
 
     /// <summary>Why no value of <paramref name="type"/>, or of a type inside it, could be read. Null when all can.</summary>
     public string? WhyUnreadable(Type type)
     {
         _reading.MakeReadOnly();        // only then does JSON complete and check its contracts
         return new ReadableTypes(_reading).WhyUnreadable(type, type.Name);
+    }
+
+    /// <summary>The path of the first property that has other JSON after the value was read back. Null when there is none.</summary>
+    private string? PathOfOtherJson<T>(T value, byte[] bytes)
+    {
+        if (bytes is not [(byte)'{' or (byte)'[', ..] || WrittenAgain<T>(bytes) is not { } again || bytes.AsSpan().SequenceEqual(again))
+            return null;
+        var later = JsonSerializer.SerializeToElement(value, options);
+        return Difference(JsonElement.Parse(bytes), JsonElement.Parse(again), later);
     }
 
     /// <summary>Null for a type that cannot be read at all. That is no silent loss, and its reader may use another type.</summary>
@@ -139,13 +177,14 @@ internal sealed class LosslessJson(JsonSerializerOptions options, bool checksTyp
     private static bool CanBeRead(JsonPropertyInfo property) =>
         !property.PropertyType.IsAbstract
         || property.PropertyType.IsAssignableTo(typeof(IEnumerable))
-        || property.PropertyType.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false);
+        || property.PropertyType.IsDefined(typeof(JsonDerivedTypeAttribute), inherit: false)
+        || property.Options.Converters.Any(converter => converter is ILosslessConverter && converter.Type == property.PropertyType);
 
     private static Action<object, object?>? SetterOf(ICustomAttributeProvider? member) => member switch
     {
         FieldInfo field => field.SetValue,
         PropertyInfo { SetMethod: not null } property => property.SetValue,
-        PropertyInfo property => SetterOf(property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", Own)),
+        PropertyInfo property => SetterOf(property.DeclaringType!.GetField($"<{property.Name}>k__BackingField", StateFields.Own)),
         _ => null,
     };
 }

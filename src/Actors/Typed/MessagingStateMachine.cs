@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.KeyValue;
 using Actors.Typed.Messaging;
+using Actors.Typed.RoundTrips;
 
 namespace Actors.Typed;
 
@@ -17,7 +18,7 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
     protected virtual int OutboxLimit => 10_000;
 
     /// <summary>The shard key of the command or query; empty in a group.</summary>
-    protected string ShardKey => Encoding.UTF8.GetString(Call.State.ShardKey);
+    protected string ShardKey => Encoding.UTF8.GetString(Guarded.State.ShardKey);
 
     /// <summary>The time of the command by the clocks of a majority. It is the same on every replica, and may go back a little.</summary>
     protected DateTimeOffset WallTime => DateTimeOffset.FromUnixTimeMilliseconds(Stamped.WallTime);
@@ -26,7 +27,7 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
 
     private ApplyContext Stamped => Context.WallTime > 0
         ? Context
-        : throw Call.Abort(new NotNowException("messages and timers begin when all nodes of the group have been up with this version"));
+        : throw Guarded.Abort(new NotNowException("messages and timers begin when all nodes of the group have been up with this version"));
 
     /// <summary>Sends a command to a shard key of a keyspace. Messages to the same shard key keep their order.</summary>
     protected void Send<TMessage>(string keyspace, string shardKey, TMessage message) =>
@@ -39,7 +40,7 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
     /// <remarks><see cref="Timeout.InfiniteTimeSpan"/> cancels the timer.</remarks>
     protected void Schedule(string name, TimeSpan delay, TCommand command)
     {
-        if (delay == Timeout.InfiniteTimeSpan && Call.State.LibraryLevel >= GroupLevel.WholeValues)
+        if (delay == Timeout.InfiniteTimeSpan && Guarded.State.LibraryLevel >= GroupLevel.WholeValues)
             Cancel(Checked(name, "timer name"));
         else
             Schedule(name, WallTime + delay, command);
@@ -48,14 +49,18 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
     /// <summary>Applies a command to this shard key or group at a time. It replaces the timer with the same name.</summary>
     protected void Schedule(string name, DateTimeOffset time, TCommand command)
     {
+        using var access = Guarded.Enter();
+        if (access.IsLate)
+            return;
         var due = Math.Max(Stamped.WallTime, time.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds());
-        var row = new WaitingRow(BacklogList.Timers, due, Encode(command)) { Trace = Context.Trace };
+        var row = new WaitingRow(BacklogList.Timers, due, Encode(command, Severity.Unreadable)) { Trace = Context.Trace };
         Context.State.Put(RowKeys.Timer(Checked(name, "timer name")), row.Encode());
     }
 
     /// <summary>Removes a timer. Returns false when there is none with this name.</summary>
     protected bool Cancel(string name)
     {
+        using var access = Guarded.Enter();
         var key = RowKeys.Timer(name);
         if (Context.State.Get(key) is null)
             return false;
@@ -75,26 +80,28 @@ public abstract class MessagingStateMachine<TCommand, TReply>(IValueCodec? codec
 
     private void Post<TMessage>(string target, string? shardKey, TMessage message)
     {
-        if (Call.IsReplay)
+        using var access = Guarded.Enter();
+        if (access.IsLate || Call.IsReplay)
             return;
         if (!Name.IsValid(target) || ReservedGroups.Contains(new GroupId(target)))
             throw new CommandRejectedException($"a message needs the name of one of your groups or keyspaces, not '{target}'");
         if (Call.IsOfClient && Context.WaitingMessages >= OutboxLimit)
         {
             var why = $"{OutboxLimit} messages wait for their targets ({nameof(OutboxLimit)}): try again later";
-            throw Call.Abort(new NotNowException(why));
+            throw Guarded.Abort(new NotNowException(why));
         }
 
-        Outbox.Add(target, shardKey, Encode(message), Stamped);
+        Outbox.Add(target, shardKey, Encode(message, Severity.Loss), Stamped);      // the target may read it as another type
     }
 
-    private byte[] Encode<TMessage>(TMessage message)
+    private byte[] Encode<TMessage>(TMessage message, Severity refused)
     {
+        var codec = new StoringCodec(Call, collection: null, refused);
         var bytes = message switch
         {
             null => throw new CommandRejectedException("a message or timer needs a command, not null"),
-            TCommand command => Call.Codec.Encode(command),
-            _ => MessageCodec<TMessage>.Instance.Encode(message, Call.Codec),
+            TCommand command => codec.Encode(command),
+            _ => MessageCodec<TMessage>.Instance.Encode(message, codec),
         };
         return bytes.Length <= MaxCommandBytes
             ? bytes
@@ -113,5 +120,5 @@ public abstract class MessagingStateMachine<TCommand, TReply, TEffect>(IValueCod
     protected void Emit(TEffect effect) => Emit(effect, null);
 
     /// <inheritdoc cref="StateMachine{TCommand, TReply, TEffect}.Emit(TEffect, string)"/>
-    protected void Emit(TEffect effect, string? key) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect), key);
+    protected void Emit(TEffect effect, string? key) => Guarded.Emit(effect, key);
 }

@@ -2,13 +2,14 @@ using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Actors.Typed.RoundTrips;
 
 namespace Actors.Typed;
 
 /// <summary>Finds out, before the first value, whether JSON can build a type and all types inside it.</summary>
 internal sealed class ReadableTypes(JsonSerializerOptions options)
 {
-    private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    private const string OrConverter = ", or give the type a converter";
 
     private readonly HashSet<Type> _seen = [];
 
@@ -65,16 +66,16 @@ internal sealed class ReadableTypes(JsonSerializerOptions options)
         if (contract.Type.IsAbstract)
         {
             var namesItsTypes = contract.PolymorphismOptions?.DerivedTypes.All(derived => derived.TypeDiscriminator is not null) ?? false;
-            return namesItsTypes ? null : $"{path} is the abstract {name}: name each of its types with [JsonDerivedType]";
+            return namesItsTypes ? null : $"{path} is the abstract {name}: name each of its types with [JsonDerivedType]{OrConverter}";
         }
 
         if (contract.CreateObject is not null)
             return null;
         if (contract.ConstructorAttributeProvider is not ConstructorInfo constructor)
-            return $"{name} has no public constructor, or several: mark one with [JsonConstructor] of System.Text.Json";
+            return $"{name} has no public constructor, or several: mark one with [JsonConstructor] of System.Text.Json{OrConverter}";
         var bound = contract.Properties.Select(property => property.AssociatedParameter?.Name);
         return constructor.GetParameters().Select(parameter => parameter.Name).Except(bound).FirstOrDefault() is { } unbound
-            ? $"the parameter '{unbound}' of the constructor of {name} has no property: add one with its name and type"
+            ? $"the parameter '{unbound}' of the constructor of {name} has no property: add one with its name and type{OrConverter}"
             : null;
     }
 
@@ -84,8 +85,8 @@ internal sealed class ReadableTypes(JsonSerializerOptions options)
         var known = contract.Properties.Select(property => (property.AttributeProvider as MemberInfo)?.Name).ToHashSet();
         for (var type = contract.Type; type is not null; type = type.BaseType)
         {
-            if (Array.Find(type.GetMembers(Own), member => IsMarked(member) && !known.Contains(member.Name)) is { } overlooked)
-                return overlooked;
+            if (Array.Find(type.GetMembers(StateFields.Own), member => IsMarked(member) && !known.Contains(member.Name)) is { } found)
+                return found;
         }
 
         return null;

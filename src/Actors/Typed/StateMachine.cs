@@ -13,7 +13,7 @@ namespace Actors.Typed;
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
-    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce
+    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;
@@ -26,10 +26,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     protected virtual bool RunsOnce => false;
 
     /// <inheritdoc cref="IStateReader.Level"/>
-    protected int Level => Call.State.Level;
+    protected int Level => Guarded.State.Level;
 
     /// <summary>The index and the log time of the command. A query has no context.</summary>
-    protected ApplyContext Context => Call.Context;
+    protected ApplyContext Context => Guarded.Context;
 
     internal IValueCodec ClientCodec => Call.ClientCodec;
 
@@ -40,6 +40,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     private protected MachineCall Call { get; } = new(codec ?? JsonCodec.Default);
 
+    private protected GuardedCall Guarded => Call.Guarded;
+
+    MachineCall ITypedMachine.Call => Call;
+
     /// <summary>Null for a state machine that sends no messages.</summary>
     private protected virtual Action<ReturnedMessage>? ReturnHandler => null;
 
@@ -47,7 +51,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     bool IMayRunOnce.RunsOnce => RunsOnce;
 
-    private Func<ReadOnlySpan<byte>, byte[]> ApplyEncoded => field ??= bytes => Call.Codec.Encode(Apply(Read(bytes)));
+    private Func<ReadOnlySpan<byte>, byte[]> ApplyEncoded => field ??= ApplyCommand;
 
     /// <inheritdoc/>
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
@@ -68,7 +72,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         if (query is [(byte)TypedRequest.Inspect, ..])
             reply.Write(new InspectionReader(Call, ((IHasBacklog)this).Rows!).Answer(InspectionQuery.Decode(query)));
         else
-            reply.Write(query is [(byte)TypedRequest.Query, ..] ? QueryKind.Answer(this, query, Call.QueryCodec) : Answer(query));
+            reply.Write(query is [(byte)TypedRequest.Query, ..] ? AnswerQuery(query) : Answer(query));
     }
 
     /// <summary>Applies a command. For reads, implement <see cref="IAnswers{TQuery, TAnswer}"/>.</summary>
@@ -83,16 +87,17 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     protected virtual bool AddsData(TCommand command) => true;
 
     /// <summary>The dictionary with this name. It is empty at first.</summary>
-    protected StateDictionary<TKey, TValue> Dictionary<TKey, TValue>(string name) where TKey : notnull => new(new Cells(Call, CellKind.Dictionary, name));
+    protected StateDictionary<TKey, TValue> Dictionary<TKey, TValue>(string name) where TKey : notnull =>
+        new(new TypedCells(Guarded, CellKind.Dictionary, name));
 
     /// <summary>The list with this name. It is empty at first.</summary>
-    protected StateList<T> List<T>(string name) => new(new Cells(Call, CellKind.List, name));
+    protected StateList<T> List<T>(string name) => new(new TypedCells(Guarded, CellKind.List, name));
 
     /// <summary>The set with this name. It is empty at first.</summary>
-    protected StateSet<T> Set<T>(string name) where T : notnull => new(new Cells(Call, CellKind.Set, name));
+    protected StateSet<T> Set<T>(string name) where T : notnull => new(new TypedCells(Guarded, CellKind.Set, name));
 
     /// <summary>The counter with this name. It is 0 at first.</summary>
-    protected StateCounter Counter(string name) => new(new Cells(Call, CellKind.Counter, name));
+    protected StateCounter Counter(string name) => new(new TypedCells(Guarded, CellKind.Counter, name));
 
     byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
 
@@ -102,12 +107,30 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     private Exception Unknown(Exception? cause = null)
     {
-        var line = $"{MachineCall.UnknownCommand} at level {Level}: check the client's types and codec, or upgrade all nodes";
+        var level = Call.State.Level;
+        var line = $"{MachineCall.UnknownCommand} at level {level}: check the client's types and codec, or upgrade all nodes";
         return Call.IsRecorded ? new NotNowException(line, cause) { AwaitsUpgrade = true } : new CommandRejectedException(line, cause);
     }
 
     private TCommand Read(ReadOnlySpan<byte> bytes) =>
         TryRead(bytes, out var command, out var cause) && LevelOf(command) <= Level ? command : throw Unknown(cause);
+
+    private byte[] ApplyCommand(ReadOnlySpan<byte> bytes)
+    {
+        Call.Checks.CheckTypesOnce(Call, typeof(TCommand), typeof(TReply));
+        using var scope = Call.OpenScope();
+        var reply = Call.Codec.Encode(Apply(Read(bytes)));
+        scope.Complete();
+        return reply;
+    }
+
+    private byte[] AnswerQuery(ReadOnlySpan<byte> query)
+    {
+        using var scope = Call.OpenScope();
+        var answer = QueryKind.Answer(this, query, Call.QueryCodec);
+        scope.Complete();
+        return answer;
+    }
 
     private void ApplyProjected(ReadOnlySpan<byte> bytes) => Apply(Read(bytes));
 
@@ -170,7 +193,13 @@ public abstract class StateMachine<TCommand, TReply, TEffect>(IValueCodec? codec
     protected void Emit(TEffect effect) => Emit(effect, null);
 
     /// <summary>Stores an effect with a key of your own, such as an order's number. See <see cref="Effect{T}.Key"/>.</summary>
-    protected void Emit(TEffect effect, string? key) => new EffectOutbox(Call).Add(Call.Codec.Encode(effect), key);
+    protected void Emit(TEffect effect, string? key) => Guarded.Emit(effect, key);
+}
+
+/// <summary>A typed state machine, as its shard sees it.</summary>
+internal interface ITypedMachine : INeedsNoGuard
+{
+    MachineCall Call { get; }
 }
 
 /// <summary>A typed state machine, as the handler of its effects sees it.</summary>

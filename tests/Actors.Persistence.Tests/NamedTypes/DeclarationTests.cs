@@ -124,7 +124,7 @@ public sealed class DeclarationTests
     }
 
     private static void RequireReadable(Type member) =>
-        Hosting.NamedTypes.Declarations.RequireReadable(typeof(Holder<>).MakeGenericType(member), Typed.JsonCodec.Default);
+        new Hosting.NamedTypes.Declarations().Add([("holder", typeof(Holder<>).MakeGenericType(member))], new NamedTypeOptions());
 
     private string RefusalOf<TBase>(Action<NamedTypeOptions>? configure = null) =>
         Assert.Throws<ConfigurationException>(() => _akka.WithNamedTypes<TBase>(configure)).Message;

@@ -30,7 +30,7 @@ public sealed class ArchitectureTests
         ["Typed"] = ["Membership", "Replication", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
         ["Balancing"] = ["Membership", "Replication"],
-        ["Sharding"] = ["Balancing", "Membership", "Replication", "Storage", "Wire"],
+        ["Sharding"] = ["Balancing", "Membership", "Replication", "Storage", "Typed", "Wire"],
         ["Backups"] = ["Membership", "Replication", "Sharding", "Timing", "Wire"],
         ["Clustering"] =
             ["Backups", "Balancing", "Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],

@@ -119,7 +119,7 @@ public sealed class KeyspaceTests
             StateMachine = machine ?? (() => new KeyValueMachine()),
         }.Validated();
         var map = ShardMap.Found(settings);
-        var keyspace = new Keyspace(settings.Name, settings.Order, id => new AppliedGroup(new ShardMachine(settings.StateMachine(), map.FoundingRangeOf(id), settings.Order)), TimeSpan.FromSeconds(1));
+        var keyspace = new Keyspace(settings.Name, settings.Order, id => new AppliedGroup(new ShardMachine(settings.StateMachine, map.FoundingRangeOf(id), settings.Order)), TimeSpan.FromSeconds(1));
         keyspace.Open(map);
         return keyspace;
     }

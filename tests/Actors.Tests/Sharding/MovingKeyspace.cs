@@ -44,7 +44,7 @@ internal sealed class MovingKeyspace
         AppliedGroup NewShard(GroupId id)
         {
             var inner = machine?.Invoke() ?? new KeyValueMachine();
-            var shard = new AppliedGroup(new ShardMachine(inner, founded.FoundingRangeOf(id), order, noteBytes));
+            var shard = new AppliedGroup(new ShardMachine(() => inner, founded.FoundingRangeOf(id), order, noteBytes));
             if (isAtNewestLevel)
                 shard.RaiseLevel(1);
             return shard;

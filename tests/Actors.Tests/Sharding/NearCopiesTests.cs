@@ -25,7 +25,7 @@ public sealed class NearCopiesTests
     public NearCopiesTests()
     {
         var map = ShardMap.Found(new KeyspaceSettings { Name = "articles", Shards = 3, Copies = 1, Nodes = [new NodeId("n1")], StateMachine = () => new KeyValueMachine() }.Validated());
-        _keyspace = new Keyspace("articles", new PlaceOrder(0), id => new FarGroup(this, new AppliedGroup(new ShardMachine(new KeyValueMachine(), map.FoundingRangeOf(id), new PlaceOrder(0)))), TimeSpan.FromSeconds(5))
+        _keyspace = new Keyspace("articles", new PlaceOrder(0), id => new FarGroup(this, new AppliedGroup(new ShardMachine(() => new KeyValueMachine(), map.FoundingRangeOf(id), new PlaceOrder(0)))), TimeSpan.FromSeconds(5))
         {
             Time = _time,
             Refresh = () => Interlocked.Increment(ref _refreshes),

@@ -21,7 +21,7 @@ public sealed class NearHoldersTests : IDisposable
     public NearHoldersTests()
     {
         var map = ShardMap.Found(new KeyspaceSettings { Name = "articles", Shards = 1, Nodes = [new NodeId("far")], StateMachine = () => new KeyValueMachine() });
-        var shard = new AppliedGroup(new ShardMachine(new KeyValueMachine(), PlaceRange.All, map.Order));
+        var shard = new AppliedGroup(new ShardMachine(() => new KeyValueMachine(), PlaceRange.All, map.Order));
         var home = new Keyspace("articles", map.Order, _ => shard, TimeSpan.FromSeconds(5));
         home.Open(map);
         foreach (var key in Keys)

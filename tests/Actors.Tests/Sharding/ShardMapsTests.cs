@@ -55,6 +55,6 @@ public sealed class ShardMapsTests : IDisposable
         new ShardMaps(keyspace, settings, _ => { }, NoLogger.Instance).Start(_jobs);
         return keyspace;
 
-        AppliedGroup Shard() => new(new ShardMachine(settings.StateMachine(), PlaceRange.All, settings.Order));
+        AppliedGroup Shard() => new(new ShardMachine(settings.StateMachine, PlaceRange.All, settings.Order));
     }
 }

@@ -70,7 +70,7 @@ public sealed class PrivateSetterTests
 
         var refusal = Assert.Throws<OperationFailedException>(() => nodes.Await(vault.SubmitAsync(100)));
 
-        Assert.Contains("not applied: Safe[][0].Content would lose its data in JSON", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("not applied: Safe.Content would lose its data in JSON", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(0, nodes.Await(vault.QueryAsync(0)));
     });
 

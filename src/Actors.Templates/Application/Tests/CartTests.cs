@@ -12,7 +12,7 @@ public sealed class CartTests
     [Fact]
     public async Task A_cart_stores_an_item_once_and_has_it_after_a_restart()
     {
-        await using var fixture = await JournalFixture.StartAsync(akka => akka.WithNamedTypes<ICartMessage>());
+        await using var fixture = await JournalFixture.StartAsync(akka => akka.WithNamedTypes<ICartMessage>(names => names.Strict = true));
         var cart = fixture.ActorOf(Props.Create(() => new Cart("ann")));
         await cart.Ask<CartItems>(new AddItem("ann", "apples"), Patience);
         await cart.Ask<CartItems>(new AddItem("ann", "apples"), Patience);

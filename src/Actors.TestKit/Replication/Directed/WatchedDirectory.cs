@@ -8,7 +8,8 @@ namespace Actors.TestKit;
 /// <param name="observer">Gets every answer and the request that led to it. After a crash it gets those again that are applied
 /// again.</param>
 /// <param name="rules">Checks each request. Null for a group that changes its mode.</param>
-internal sealed class WatchedDirectory(Action<AuthorityRequest, AuthorityReply> observer, DirectoryRules? rules) : IStateMachine, ILossAware
+internal sealed class WatchedDirectory(Action<AuthorityRequest, AuthorityReply> observer, DirectoryRules? rules)
+    : IStateMachine, ILossAware, INeedsNoGuard
 {
     private readonly DirectoryMachine _machine = new();
 

@@ -12,7 +12,7 @@ namespace Actors.Clustering;
 /// So each change was computed from all earlier ones. The rules are outside of the machine, and can change without a level.
 /// </remarks>
 /// <param name="changed">Called after each change. It is only a hint to read the rows.</param>
-internal sealed class RootMachine(Action changed) : IStateMachine, ILossAware
+internal sealed class RootMachine(Action changed) : IStateMachine, ILossAware, INeedsNoGuard
 {
     private const byte BySequence = (byte)'s';
     private const long SkippedAtLoss = 1L << 32;

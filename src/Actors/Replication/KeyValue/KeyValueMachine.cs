@@ -10,7 +10,7 @@ namespace Actors.Replication.KeyValue;
 /// grow, even when it is deleted and written again. Each change of a value publishes one event. See <c>docs/reference/key-value.md</c>.
 /// </remarks>
 [StateMachineName(MachineNames.KeyValue)]
-public sealed partial class KeyValueMachine : IStateMachine, IQuotesData
+public sealed partial class KeyValueMachine : IStateMachine, IQuotesData, INeedsNoGuard
 {
     private const int MaxNumberBytes = 20;    // the length of -9223372036854775808
 

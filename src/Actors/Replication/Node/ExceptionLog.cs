@@ -27,6 +27,12 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
         log.Error(bug, "[{0}] the state machine {1} threw {2} in {3}{4}", group, machine, bug.GetType().Name, call, NoteOf(suppressed));
     }
 
+    public void WriteMisuse(GroupId group, string machine, CallInfo call, StateAccessException misuse)
+    {
+        if (TryAdmit(machine, misuse.GetType(), out var suppressed))
+            log.Error(misuse, "[{0}] in {1} of the state machine {2}, {3}{4}", group, call, machine, misuse.Message, NoteOf(suppressed));
+    }
+
     public void WriteOfEffect(string owner, int attempt, Exception failure)
     {
         if (TryAdmit(owner, failure.GetType(), out var suppressed))
@@ -42,7 +48,8 @@ internal sealed class ExceptionLog(IClock clock, ILoggingAdapter log)
                 return;
         }
 
-        log.Warning("[{0}] in the collection '{1}' of the state machine {2}, {3}", group, warning.Collection, machine, warning.Problem);
+        var collection = warning.Collection is null ? "" : $"the collection '{warning.Collection}' of ";
+        log.Warning("[{0}] in {1}the state machine {2}, {3}", group, collection, machine, warning.Problem);
     }
 
     private static string NoteOf(long suppressed) => suppressed > 0 ? $" ({suppressed} more of this type were not logged)" : "";

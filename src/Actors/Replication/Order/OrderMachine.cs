@@ -11,7 +11,7 @@ namespace Actors.Replication.Order;
 /// It also has the last place. Each number of an incarnation gets one place, so a request may be repeated. A request of an earlier incarnation is refused, even if it was only late.
 /// </remarks>
 [StateMachineName("Actors.Replication.Order.OrderMachine")]
-internal sealed class OrderMachine : IStateMachine
+internal sealed class OrderMachine : IStateMachine, INeedsNoGuard
 {
     private const byte Runs = (byte)'r', Nodes = (byte)'n', Reach = (byte)'o';
 

@@ -68,6 +68,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _calls.Machine = MachineNames.TypeOf(machine).Name;
         _calls.Threw += OnMachineThrew;
         _calls.Warned += warning => environment.Exceptions?.Warn(settings.Id, _calls.Machine, warning);
+        _calls.Misused += (call, misuse) => environment.Exceptions?.WriteMisuse(settings.Id, _calls.Machine, call, misuse);
         _applier = new Applier(
             machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)) { Calls = _calls }, settings.EventsKept,
             environment.LevelKnown, _calls)

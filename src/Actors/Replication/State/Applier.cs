@@ -34,6 +34,7 @@ internal sealed class Applier
     private static readonly byte[] DeletedKey = [StateSpace.CoreSpace, 5];
 
     private readonly IStateMachine _machine;
+    private readonly StateGuard _guard = new();
     private readonly CallMonitor _calls;
     private readonly CallRecord _record = new();
     private readonly StateSpace _space;
@@ -322,7 +323,7 @@ internal sealed class Applier
         {
             Queries++;
             _calls.Begin(CallKind.Query, Position.Index);
-            _machine.Query(query.Span, through ?? _space, _reply);
+            _guard.Query(_machine, query.Span, through ?? _space, _reply);
             _calls.End();
             return new Applied(Outcome.Ok, _reply.ToArray(), Revision, "");
         }
@@ -522,7 +523,7 @@ internal sealed class Applier
     private void CallApply(in LogEntry entry)
     {
         _calls.Begin(CallKind.Command, entry.Index);
-        _machine.Apply(entry.Payload.Span, _context, _reply);
+        _guard.Apply(_machine, entry.Payload.Span, _context, _reply);
         _calls.End();
     }
 

@@ -12,6 +12,9 @@ internal sealed class CallMonitor
 
     public event Action<DataWarning>? Warned;
 
+    /// <summary>Raised on any thread, also after the end of the call.</summary>
+    public event Action<CallInfo, StateAccessException>? Misused;
+
     /// <summary>The name of the state machine's class.</summary>
     public string Machine { get; set; } = "";
 
@@ -31,6 +34,8 @@ internal sealed class CallMonitor
     }
 
     public void Warn(DataWarning warning) => Warned?.Invoke(warning);
+
+    public void Report(CallInfo call, StateAccessException misuse) => Misused?.Invoke(call, misuse);
 
     public void End() => Volatile.Write(ref _running, 0);
 

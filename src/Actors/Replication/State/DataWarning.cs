@@ -1,9 +1,9 @@
 namespace Actors.Replication;
 
 /// <summary>Stored data does not fit the classes of this program. A warning never quotes keys or values.</summary>
-/// <param name="Collection">The name of the collection that holds the data.</param>
+/// <param name="Collection">The name of the collection that holds the data; null for none.</param>
 /// <param name="Problem">What is wrong, and what to do.</param>
-internal sealed record DataWarning(string Collection, Type Type, string Problem)
+internal sealed record DataWarning(string? Collection, Type Type, string Problem)
 {
     public static DataWarning UnknownMember(string collection, Type type, string member) => new(
         collection,

@@ -50,7 +50,7 @@ void UseReplication(AkkaConfigurationBuilder akka)
           data-directory = {{JsonSerializer.Serialize(builder.Setting("data"))}}
         }
         """;
-    akka.WithReplicatedNode(config).WithNamedTypes<ICartMessage>().WithBufferedTransport()
+    akka.WithReplicatedNode(config).WithNamedTypes<ICartMessage>(names => names.Strict = true).WithBufferedTransport()
         .WithReplicatedPersistence().WithProjection<Demand>("demand", Source.All);
     if (builder.Setting("system") != "actors-resolver")
         akka.WithFastFailover();

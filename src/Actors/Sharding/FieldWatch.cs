@@ -1,0 +1,92 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Actors.Typed;
+using Actors.Typed.RoundTrips;
+
+namespace Actors.Sharding;
+
+/// <summary>Finds out whether a field of a state machine has changed since its construction, or anything that such a field owns.</summary>
+internal sealed class FieldWatch
+{
+    /// <summary>Each call compares the watched values. Beyond this number, a new instance is about as cheap.</summary>
+    private const int MaxValues = 256;
+
+    private readonly List<(string Field, Func<object?> Read, object? Initial)> _watched = [];
+    private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
+    private string? _unwatchable;
+
+    /// <param name="twin">A second new instance. An object that both have, such as a service, belongs to neither.</param>
+    public FieldWatch(object machine, object twin) => WatchContent(machine, twin, name: null);
+
+    public static bool HasFields(object machine) => FieldsOf(machine.GetType()).Any();
+
+    /// <summary>The name of a field that has changed, or that owns more than can be watched. Null when there is none.</summary>
+    public string? FindChanged()
+    {
+        foreach (var (name, read, initial) in _watched)
+        {
+            if (!RuntimeHelpers.Equals(read(), initial))
+                return name;
+        }
+
+        return _unwatchable;
+    }
+
+    private static IEnumerable<FieldInfo> FieldsOf(Type type) =>
+        StateFields.WithBases(type).Where(each => each.Assembly != typeof(FieldWatch).Assembly)
+            .SelectMany(each => each.GetFields(StateFields.Own));
+
+    /// <summary>True for a value that is immutable, or that caches only what no call can read.</summary>
+    private static bool KeepsNoData(object value) =>
+        DeepEquality.IsScalar(value.GetType()) || value is Regex or JsonSerializerOptions or IValueCodec or MemberInfo or Uri or Lock;
+
+    /// <summary>True for a value with data that its fields do not show.</summary>
+    private static bool HidesData(object value)
+    {
+        var type = value.GetType();
+        var generic = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+        var isAmbient = generic == typeof(ThreadLocal<>) || generic == typeof(AsyncLocal<>);
+        return isAmbient || value is nint or nuint or Pointer or Array { Rank: > 1 } || type.IsDefined(typeof(InlineArrayAttribute));
+    }
+
+    private void WatchContent(object? value, object? twin, string? name)
+    {
+        if (value is null || ReferenceEquals(value, twin) || _unwatchable is not null)
+            return;
+        if ((name is not null && KeepsNoData(value)) || !_seen.Add(value))
+            return;
+        var size = Math.Max(_seen.Count, _watched.Count + ((value as Array)?.Length ?? 0));
+        var alike = twin?.GetType() == value.GetType() ? twin : null;
+        if (HidesData(value) || size > MaxValues)
+            _unwatchable = name;
+        else if (value is Array array)
+            WatchItems(array, (Array?)alike, name!);
+        else if (value is Delegate function)
+            Array.ForEach(function.GetInvocationList(), each => WatchContent(each.Target, ((Delegate?)alike)?.Target, name));
+        else
+            WatchFields(value, alike, name);
+    }
+
+    private void WatchItems(Array array, Array? twin, string name)
+    {
+        foreach (var index in Enumerable.Range(0, array.Length))
+        {
+            _watched.Add((name, () => array.GetValue(index), array.GetValue(index)));
+            WatchContent(array.GetValue(index), index < twin?.Length ? twin.GetValue(index) : null, name);
+        }
+    }
+
+    private void WatchFields(object owner, object? twin, string? outer)
+    {
+        foreach (var field in FieldsOf(owner.GetType()))
+        {
+            var name = outer ?? StateFields.NameOf(field);
+            var value = field.GetValue(owner);
+            if (!field.IsInitOnly)
+                _watched.Add((name, () => field.GetValue(owner), value));
+            WatchContent(value, twin is null ? null : field.GetValue(twin), name);
+        }
+    }
+}

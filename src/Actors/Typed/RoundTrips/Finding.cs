@@ -1,0 +1,82 @@
+namespace Actors.Typed.RoundTrips;
+
+internal enum Severity
+{
+    /// <summary>Akka's default serializer loses the same, so it is never refused.</summary>
+    Notice,
+
+    /// <summary>It may be a loss. Only the strict mode refuses it.</summary>
+    Doubt,
+
+    /// <summary>The value cannot be read as its own type. That is a loss, unless its reader uses another type.</summary>
+    Unreadable,
+    Loss,
+}
+
+/// <summary>A member of a type, or the type itself.</summary>
+internal sealed record Place(Type Type, string? Member = null)
+{
+    public override string ToString() => Member is null ? Type.Name : $"{Type.Name}.{Member}";
+}
+
+/// <summary>Something that JSON does not keep. The text names the member and the cure, and never quotes a value.</summary>
+/// <remarks>A state machine stores the text of a loss as its reply, so a change of such a text needs a level.</remarks>
+internal sealed record Finding(Severity Severity, Type Type, string Text)
+{
+    public bool IsCertain => Severity >= Severity.Unreadable;
+}
+
+internal enum DifferenceKind
+{
+    /// <summary>A member that JSON writes was read with another value.</summary>
+    Changed,
+    ChangedItems,
+    Subtype,
+
+    /// <summary>JSON restores none of the fields of a value.</summary>
+    Opaque,
+    UnwrittenField,
+    CollectionField,
+    Comparer,
+    BrokenText,
+}
+
+/// <summary>One way in which a value differs from the value that was read from its JSON.</summary>
+/// <param name="Actual">The type of the value at that place.</param>
+/// <param name="Read">The type that a subtype was read as.</param>
+internal readonly record struct Difference(DifferenceKind Kind, Place Place, Type? Actual = null, Type? Read = null)
+{
+    public bool IsChange => Kind is DifferenceKind.Changed or DifferenceKind.ChangedItems;
+
+    /// <param name="jsonDiffers">False when both values have the same JSON. A converter may then have rounded on purpose.</param>
+    public Finding ToFinding(bool jsonDiffers) => Kind switch
+    {
+        _ when IsChange && !jsonDiffers => With(
+            Severity.Doubt,
+            "is read back with another value: declare its exact type, check its converter, and pass a value that no longer changes; "
+            + "or mark it with [Derived]"),
+        DifferenceKind.Changed => With(
+            Severity.Loss,
+            "would lose its data in JSON: give it a setter or a parameter of the constructor, mark its field with [JsonInclude], "
+            + $"leave it out with [JsonIgnore], or give {Place.Type.Name} a converter of System.Text.Json"),
+        DifferenceKind.ChangedItems => With(
+            Severity.Loss, "would lose its data in JSON, which reads other items or another order: use a list or array with a setter"),
+        DifferenceKind.Subtype => With(
+            Severity.Loss,
+            $"has the type {Actual!.Name}, which would be read as {Read!.Name}: "
+            + $"add [JsonDerivedType(typeof({Actual.Name}), \"a name\")] to {Read.Name}"),
+        DifferenceKind.Opaque => With(
+            Severity.Loss,
+            $"would lose its data in JSON, which keeps no field of {Actual!.Name}: give that type a converter of System.Text.Json, "
+            + "or mark each field with [JsonInclude] or [Derived]"),
+        DifferenceKind.UnwrittenField => With(
+            Severity.Doubt, "is not written, and is read back with another value: mark it with [JsonInclude], or a cache with [Derived]"),
+        DifferenceKind.CollectionField => With(
+            Severity.Doubt, "is not written, because JSON has only the items of a collection: move it out, or mark it with [Derived]"),
+        DifferenceKind.Comparer => With(
+            Severity.Notice, "is read back without its comparer: set the comparer in the constructor or the setter"),
+        _ => With(Severity.Notice, "has half of a surrogate pair, which is read as U+FFFD: cut texts between whole characters"),
+    };
+
+    private Finding With(Severity severity, string problem) => new(severity, Place.Type, $"{Place} {problem}");
+}

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using Actors.Replication;
+using Actors.Replication.Operations;
+using Actors.Typed;
+
+namespace Actors.Tests.TypedTests;
+
+/// <summary>A typed state machine compares the objects that it stores with their copies, from the level of that check on.</summary>
+public sealed class StoredValueTests
+{
+    private static readonly (string Command, string Refusal)[] Losses =
+    [
+        ("value", "keeps no field of Id"),
+        ("key", "keeps no field of Id"),
+        ("message", "keeps no field of Id"),
+        ("effect", "keeps no field of Id"),
+        ("subtype", "has the type Approved, which would be read as Verdict"),
+        ("unreadable", "Positive could not be read back"),
+    ];
+
+    [Fact]
+    public void A_certain_loss_is_refused()
+    {
+        using var shop = new Customers(() => new Shop());
+
+        Assert.All(Losses, loss =>
+            Assert.Contains(loss.Refusal, Assert.Throws<OperationFailedException>(() => shop.Submit("ann", loss.Command)).Message));
+    }
+
+    [Fact]
+    public void Below_the_level_each_command_has_the_result_of_the_last_release()
+    {
+        using var shop = new Customers(() => new Shop(), level: GroupLevel.ComparedObjects - 1);
+
+        Assert.All(Losses, loss => Assert.Equal("ok", shop.Submit("ann", loss.Command)));
+        Assert.Contains("would lose its data", Assert.Throws<OperationFailedException>(() => shop.Submit("ann", "sorted set")).Message);
+    }
+
+    [Fact]
+    public void Values_that_lose_nothing_for_certain_are_stored_with_one_warning_for_each_doubt()
+    {
+        using var shop = new Customers(() => new Shop());
+
+        foreach (var command in (string[])["cache", "cache", "sorted set", "unreadable key", "remove key"])
+            Assert.Equal("ok", shop.Submit("ann", command));
+
+        Assert.Collection(
+            shop.Warnings.Select(warning => $"{warning.Message}"),
+            line => Assert.Contains("the collection 'cache' of the state machine Shop, Cached._hits is not written", line),
+            line => Assert.Contains("without its comparer", line));
+    }
+
+    [Fact]
+    public void A_command_keeps_its_bytes_and_a_type_that_cannot_carry_its_data_is_logged()
+    {
+        using var shop = new Customers(() => new Echo());
+        var client = new TypedGroup<Id, Id>(shop.Cluster["n1"].Node.Replication.Keyspace("customers").Of("ann"));
+
+        shop.Cluster.Await(client.SubmitAsync(new Id(1)));
+
+        Assert.Contains("keeps no field of Id", $"{Assert.Single(shop.Warnings).Message}");
+    }
+
+    private readonly struct Id(int number)
+    {
+        public override string ToString() => $"{number}";
+    }
+
+    private record Verdict;
+
+    private sealed record Approved : Verdict;
+
+    private sealed record Positive(int Count)
+    {
+        public int Count { get; init; } = Count > 0 ? Count : throw new NotSupportedException();
+    }
+
+    private sealed record Cached(string Name)
+    {
+        private int _hits;
+
+        public Cached Used()
+        {
+            _hits++;
+            return this;
+        }
+    }
+
+    private sealed class Echo : StateMachine<Id, Id>
+    {
+        protected override Id Apply(Id command) => command;
+    }
+
+    private sealed class Shop : MessagingStateMachine<string, string, Id>
+    {
+        protected override string Apply(string command)
+        {
+            var falling = ImmutableSortedSet.Create(Comparer<int>.Create((one, other) => other - one), 1, 2);
+            switch (command)
+            {
+                case "value": Dictionary<int, Id>(command)[1] = new Id(1); break;
+                case "key": Set<Id>("keys").Add(new Id(1)); break;
+                case "remove key": Set<Id>("keys").Remove(new Id(1)); break;
+                case "message": Send("customers", "bob", new Id(1)); break;
+                case "effect": Emit(new Id(1)); break;
+                case "subtype": List<Verdict>(command).Add(new Approved()); break;
+                case "unreadable": List<Positive>(command).Add(new Positive(1) { Count = 0 }); break;
+                case "unreadable key": Set<Positive>(command).Add(new Positive(1) { Count = 0 }); break;
+                case "cache": List<Cached>(command).Add(new Cached("a").Used()); break;
+                case "sorted set": List<ImmutableSortedSet<int>>(command).Add(falling); break;
+            }
+
+            return "ok";
+        }
+    }
+}

@@ -76,7 +76,7 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
         ["list of F#"] = Of(x => ListModule.OfArray(x.Lines)),
         ["option of F#"] = Of(x => FSharpOption<string>.Some(x.Text)),
         ["union of F#"] = Of(x => FSharpChoice<string, Line>.NewChoice2Of2(x.Lines[0]))
-            .Needs("give the type a converter", options => JsonFSharpOptions.Default().AddToJsonSerializerOptions(options)),
+            .Needs("give it a [JsonConverter]", options => JsonFSharpOptions.Default().AddToJsonSerializerOptions(options)),
         ["instant"] = Of(x => Instant.FromUnixTimeSeconds(x.Number)).Needs(Converter, AddNodaTime).LostByAkka(),
         ["local date"] = Of(x => new LocalDate(2024, 1, 1).PlusDays(x.Number)).Needs(Converter, AddNodaTime),
         ["id with a converter"] = Of(x => new Iban($"DE{x.Number}"))
@@ -150,7 +150,7 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
 
                 var refusal = Record.Exception(() => strict.Value.ToBinary(shape.Make(input, out _)));
                 Assert.True(refusal is ConfigurationException or SerializationException, $"no refusal: {refusal}");
-                Assert.Contains(cure.Advice, refusal.Message);
+                Assert.True(refusal.Message.Contains(cure.Advice), refusal.Message);
                 Assert.DoesNotContain("secret", refusal.Message);
                 RequireKept(cure.Shape, input, cured!);
             },

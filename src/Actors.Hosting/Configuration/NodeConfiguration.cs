@@ -31,7 +31,8 @@ public static class NodeConfiguration
 
     /// <summary>
     /// Reads the section <c>Actors</c> as the HOCON block <c>actors</c>. A setting may have any letter case, and needs no hyphens:
-    /// <c>Actors:DataDirectory</c> is <c>actors.data-directory</c>. An empty value counts as not set.
+    /// <c>Actors:DataDirectory</c> is <c>actors.data-directory</c>. An empty value counts as not set, except that
+    /// an empty list that grants access, such as <c>allow-addresses</c>, grants none.
     /// </summary>
     /// <remarks>
     /// If the value <c>ACTORS_CONFIG</c> names a HOCON file, the section overrides that file. Under <c>actors up</c>, only the file is
@@ -44,7 +45,7 @@ public static class NodeConfiguration
         ArgumentNullException.ThrowIfNull(configuration);
         var root = configuration[FileKey] is { Length: > 0 } file ? ConfigFile.Parse(file, _ => { }) : null;
         var isTrial = configuration[Supervisor.Variable] == "1";
-        if (!isTrial && Read(configuration.GetSection(SectionKey), KeyKind.Setting) is BlockNode section)
+        if (!isTrial && Read(configuration.GetSection(SectionKey), KeyKind.Setting, configuration, root) is BlockNode section)
         {
             root ??= new BlockNode(section.Origin);
             root.Set(["actors"], section);
@@ -54,9 +55,11 @@ public static class NodeConfiguration
     }
 
     /// <summary>The value of a section. Null when nothing is set in it.</summary>
-    private static HoconNode? Read(IConfigurationSection section, KeyKind kind)
+    private static HoconNode? Read(IConfigurationSection section, KeyKind kind, IConfiguration configuration, BlockNode? file)
     {
         var origin = new Origin(section.Path, Line: 0);
+        if (AllowLists.IsEmptied(section, configuration))
+            return new ListNode([], origin);
         var children = section.GetChildren().ToList();
         var hasText = !string.IsNullOrEmpty(section.Value);
         if (children.Count == 0)
@@ -64,15 +67,15 @@ public static class NodeConfiguration
         if (hasText && section.Path != SectionKey)
             throw origin.Fault($"has the value {section.Value}, and also {children[0].Path}: remove one of them");
         if (children.Index().All(child => child.Item.Key == child.Index.ToString(CultureInfo.InvariantCulture)))
-            return new ListNode([.. children.Select(child => Read(child, kind)).OfType<HoconNode>()], origin);
+            return new ListNode([.. children.Select(child => Read(child, kind, configuration, file)).OfType<HoconNode>()], origin);
 
         var block = new BlockNode(origin);
         foreach (var child in children)
         {
             var name = kind is KeyKind.Setting ? SettingOf(child.Key) : child.Key;
             var isNamedBlock = kind is KeyKind.Name && child.Value is null;     // "stock": {} is a group with default settings
-            var value = Read(child, KindWithin(name, kind)) ?? (isNamedBlock ? new BlockNode(origin) : null);
-            if (value is null)
+            var value = Read(child, KindWithin(name, kind), configuration, file) ?? (isNamedBlock ? new BlockNode(origin) : null);
+            if (value is null || (kind is KeyKind.Setting && IsPlaceholder(name, value, file)))
                 continue;
             if (block.Fields.TryGetValue(name, out var other))
                 throw value.Origin.Fault($"is the same setting as {other.Values[0].Origin}: spell both alike, so that one overrides");
@@ -80,6 +83,16 @@ public static class NodeConfiguration
         }
 
         return block.Fields.Count > 0 ? block : null;
+    }
+
+    /// <summary>Empty lists alone do not turn on the HTTP API or the edges. They only override the lists of the file.</summary>
+    private static bool IsPlaceholder(string name, HoconNode value, BlockNode? file)
+    {
+        if (name is not ("http" or "edges") || value is not BlockNode block)
+            return false;
+        var written = file?.Fields.GetValueOrDefault("actors")?.Values ?? [];
+        var mayBeInFile = written.Any(node => node is not BlockNode actors || actors.Fields.ContainsKey(name));
+        return !mayBeInFile && block.Fields.Values.All(field => field.Values is [ListNode { Items: [] }]);
     }
 
     private static KeyKind KindWithin(string name, KeyKind kind) => kind switch

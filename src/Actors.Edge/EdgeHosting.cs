@@ -56,7 +56,7 @@ public static class EdgeHosting
         if (services.GetService<SingleEdgeSettings>() is not { } settings || services.GetService<HttpCacheOptions>() != settings.Cache)
             throw new InvalidOperationException(
                 "UseEdge needs AddEdge with the block edge, and no AddHttpCache. A network has its own listeners.");
-        foreach (var line in settings.Distribution.Misleading)
+        foreach (var line in settings.Warnings)
             services.GetRequiredService<ILoggerFactory>().CreateLogger("Actors.Edge").LogWarning("{Setting}", line);
         var server = services.GetRequiredService<SingleEdge>().Server;
         return app.Use(next => server.Logged(context => context.GetEndpoint() is null ? server.ServeAsync(context, next) : next(context)));

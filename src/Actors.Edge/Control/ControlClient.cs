@@ -104,6 +104,10 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
         return news;
     }
 
+    /// <summary>About the newest settings of the distribution that has changed.</summary>
+    public IReadOnlyList<string> WarningsOf(Change change) =>
+        TryRead(change.Distribution?.Editions().LastOrDefault()?.Json)?.WarningsAt(Network.Local) ?? [];
+
     private async Task<bool> HasLevelAsync(byte level)
     {
         try
@@ -117,15 +121,17 @@ internal sealed record ControlClient(IReplicatedGroup Group, NetworkSettings Net
     }
 
     /// <summary>These may stay, so that they hold up no other change and can be corrected one by one.</summary>
-    private IReadOnlyList<string> MisleadingIn(string? stored)
+    private IReadOnlyList<string> MisleadingIn(string? stored) => TryRead(stored)?.Misleading ?? [];
+
+    private Distribution? TryRead(string? stored)
     {
         try
         {
-            return stored is null ? [] : Distribution.Read(stored, Network).Misleading;
+            return stored is null ? null : Distribution.Read(stored, Network);
         }
         catch (ConfigurationException)
         {
-            return [];      // the network has changed, and may have lost the region of the shield
+            return null;    // the network has changed, and may have lost the region of the shield
         }
     }
 

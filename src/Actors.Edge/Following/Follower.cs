@@ -1,12 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
 using Actors.Edge.Certificates;
 using Actors.Edge.Control;
+using Actors.Edge.Peers;
 using Actors.Edge.Serving;
 using Actors.Edge.Settings;
 using Actors.HttpCache.Fetching;
 using Actors.HttpCache.Storage;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Edge.Following;
 
@@ -36,6 +38,7 @@ internal sealed class Follower
         (_fence, _confirmed.Revision) = (_sites.State.Revision, stored.Revision);       // if these differ, the first reload writes
         (_leaseEnd, Budgeted) = (node.Time.GetTimestamp(), _sites.Budgeted);
         _standing = _fence > 0 ? Standing.Following : Standing.Joining;
+        Log(_sites.Warnings);
     }
 
     private enum Standing
@@ -203,6 +206,7 @@ internal sealed class Follower
         var isStored = next.State.Revision == _confirmed.Revision && next.State.LastGood.Count == _sites.State.LastGood.Count
             && ReferenceEquals(next.State.Changes, _sites.State.Changes);
         var isConfirmed = !isStored && await _store.SyncAsync() && await _disk.WriteAsync(next.State);
+        Log(next.Warnings.Except(_sites.Warnings));
         lock (_gate)
         {
             Budgeted = next.State.Revision > 0 ? next.Budgeted : Budgeted;
@@ -212,6 +216,12 @@ internal sealed class Follower
         }
 
         Interlocked.Exchange(ref _changed, new TaskCompletionSource()).SetResult();
+    }
+
+    private void Log(IEnumerable<SiteWarning> warnings)
+    {
+        foreach (var (id, line) in warnings)
+            _node.Log.LogWarning("distribution {Distribution}: {Setting}", id, line);
     }
 
     /// <summary>The lease counts from the question, because the answer has every invalidation that was committed by then.</summary>

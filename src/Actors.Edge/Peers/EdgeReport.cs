@@ -9,6 +9,9 @@ internal readonly record struct Trial(long Requests, long Errors);
 /// <param name="Hits">Requests of viewers that caused no request to an origin.</param>
 internal readonly record struct Traffic(long Requests, long Hits, long BytesToViewers, long BytesFromOrigins);
 
+/// <summary>See <see cref="Settings.Distribution.WarningsAt"/>.</summary>
+internal sealed record SiteWarning(string Distribution, string Line);
+
 /// <summary>The state of one edge. See <see cref="EdgeWatch"/>.</summary>
 /// <param name="History">See <see cref="Control.News.History"/>.</param>
 /// <param name="Revision">The latest change that the edge has confirmed.</param>
@@ -41,4 +44,7 @@ internal sealed record EdgeReport(
 
     /// <summary>The first misleading setting of some distributions, by id. See <see cref="Settings.Spellings"/>.</summary>
     public IReadOnlyDictionary<string, string> Misleading { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Some of the warnings. The edge's log has all.</summary>
+    public IReadOnlyList<SiteWarning> Warnings { get; init; } = [];
 }

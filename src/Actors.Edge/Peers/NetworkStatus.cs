@@ -88,6 +88,12 @@ internal sealed record NetworkStatus(string Domain, IReadOnlyList<RegionNetwork>
                 if (reports.Find(report => report.Misleading.ContainsKey(id))?.Name == edge.Name)
                     yield return $"serves {id} with a misleading setting: {line}";
             }
+
+            foreach (var warning in edge.Report?.Warnings ?? [])
+            {
+                if (reports.Find(report => report.Warnings.Contains(warning))?.Name == edge.Name)
+                    yield return $"serves {warning.Distribution}, in which {warning.Line}";
+            }
         }
     }
 }

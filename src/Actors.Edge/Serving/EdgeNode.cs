@@ -116,6 +116,7 @@ internal sealed class EdgeNode : IEdge
             Bound = _node.Settings.Bound,
             Rumours = _node.Edges.Rounds.Rumours(),
             Misleading = sites.Misleading,
+            Warnings = sites.ReportedWarnings,
             Certificates = CertificateReport.Of(sites, _node),
         };
     }

@@ -25,12 +25,14 @@ internal sealed partial class Site
 
     private readonly Trial _before;
     private readonly bool _hasPathRules;
+    private readonly HiddenBehavior[] _hidden;
 
     public Site(string id, Edition edition, NetworkSettings network, RequestLog log)
         : this(Distribution.Read(edition.Json, network), id, log)
     {
         Settings.RequireBuckets(network.Local, NetworkSettings.Path);
         (Edition, Host, KeyPrefix) = (edition, $"{id}.{network.Domain}", KeyPrefixOf(id, edition));
+        Warnings = Settings.WarningsAt(network.Local);
     }
 
     /// <summary>The distribution of a single edge, which has no id, host name and edition from a control group.</summary>
@@ -44,6 +46,7 @@ internal sealed partial class Site
         (Id, Settings, HasPrivatePaths) = (id, settings, settings.Behaviors.Any(behavior => behavior.SignedBy is not null));
         Routes = [.. Settings.Behaviors.Select(behavior => new Route(this, behavior, log.Of(id, behavior.Cache.Path)))];
         _before = Trial;
+        _hidden = [.. settings.Shadowing.Hidden];
         string[] sticky = [.. settings.Behaviors.Select(behavior => behavior.StickyCookie?.Name).OfType<string>().Distinct()];
         StickyCookies = sticky.Length > 0 ? sticky : null;
         ReadsCookies = sticky.Length > 0 || settings.Behaviors.Any(behavior => behavior.BypassCookies is not null);
@@ -58,6 +61,9 @@ internal sealed partial class Site
     public Distribution Settings { get; }
     public Route[] Routes { get; }
     public bool HasPrivatePaths { get; }
+
+    /// <inheritdoc cref="Distribution.WarningsAt"/>
+    public IReadOnlyList<string> Warnings { get; } = [];
 
     /// <summary>Their names, or null. A browser sends them for all paths.</summary>
     public string[]? StickyCookies { get; }
@@ -85,7 +91,7 @@ internal sealed partial class Site
 
     /// <inheritdoc cref="IEdgeRules.RouteOf"/>
     public Route? HitRouteOf(ReadOnlySpan<char> host, ReadOnlySpan<char> target, bool isHttps) =>
-        RouteOf(target) is { Behavior: { SignedBy: null, Redirects: false, Cache.IsCached: true } behavior } route
+        RouteOf(target) is { Hidden: [], Behavior: { SignedBy: null, Redirects: false, Cache.IsCached: true } behavior } route
         && (isHttps || !behavior.IsHttpsOnly) && (behavior.Pages.Index is null || !PathOf(target).EndsWith('/'))
         && (!_hasPathRules || IsJudgedOnlyBy(route, host, PathOf(target)))
             ? route
@@ -95,13 +101,23 @@ internal sealed partial class Site
     public Route RouteOf(ReadOnlySpan<char> target)
     {
         var path = PathOf(target);
-        foreach (var route in Routes.AsSpan(..^1))
+        for (var position = 0; position < Routes.Length - 1; position++)
         {
-            if (route.Fits(path))
-                return route;
+            if (Routes[position].Fits(path))
+                return _hidden.Length == 0 ? Routes[position] : WithHidden(position, Fitting(path.ToString()));
         }
 
         return Routes[^1];
+    }
+
+    /// <summary>The route of a path for an origin that decodes it.</summary>
+    public Route DecodedRouteOf(string path)
+    {
+        var decoded = Uri.UnescapeDataString(path);
+        return WithHidden(Array.FindIndex(Routes, Fits), Fits);
+
+        bool Fits(Route route) =>
+            FileSystemName.MatchesSimpleExpression(Uri.UnescapeDataString(route.Behavior.Cache.Path), decoded, ignoreCase: false);
     }
 
     /// <summary>Reads a path as a tolerant origin does, and finds its routes to that origin. Their limits count too.</summary>
@@ -126,14 +142,16 @@ internal sealed partial class Site
     {
         if (Settings.Rewrites.Find(host, PathOf(target))?.Apply(PathOf(target)) is not { } path)
             return [];
-        var route = FirstAtServerOf(from, other => other.Fits(path));
+        var route = FirstAtServerOf(from, Fitting(path));
         return path.EndsWith('/') && route.Behavior.Pages.Index is { } index
-            ? [(route, path), (FirstAtServerOf(from, other => other.Fits(path + index)), path + index)]
+            ? [(route, path), (FirstAtServerOf(from, Fitting(path + index)), path + index)]
             : [(route, path)];
     }
 
     private static ReadOnlySpan<char> PathOf(ReadOnlySpan<char> target) =>
         target.IndexOf('?') is >= 0 and var query ? target[..query] : target;
+
+    private static Func<Route, bool> Fitting(string path) => route => route.Fits(path);
 
     [GeneratedRegex(";[^/]*")]
     private static partial Regex Parameters();
@@ -159,8 +177,25 @@ internal sealed partial class Site
     }
 
     /// <summary>At another server, the same path is another object. So a route to that server neither guards nor opens it.</summary>
-    private Route FirstAtServerOf(Route from, Func<Route, bool> fits) =>
-        Routes.FirstOrDefault(route => route.Behavior.SharesServerWith(from.Behavior) && fits(route)) ?? from;
+    private Route FirstAtServerOf(Route from, Func<Route, bool> fits)
+    {
+        var position = Array.FindIndex(Routes, route => route.Behavior.SharesServerWith(from.Behavior) && fits(route));
+        return position < 0 ? from : WithHidden(position, fits);
+    }
+
+    /// <summary>The route at a position, with the hidden behaviors behind it that guard a path.</summary>
+    private Route WithHidden(int position, Func<Route, bool> fits)
+    {
+        var route = Routes[position];
+        foreach (var hidden in _hidden)
+        {
+            var isShadowed = hidden.Position > position && fits(Routes[hidden.Position]);
+            if (isShadowed && !hidden.Exceptions.Select(Routes.ElementAt).Any(fits))
+                route = route with { Hidden = [.. route.Hidden, Routes[hidden.Position].Behavior] };
+        }
+
+        return route;
+    }
 }
 
 /// <summary>The paths of a site that have the same behavior.</summary>
@@ -170,6 +205,36 @@ internal sealed record Route(Site Site, Behavior Behavior, PathLog Log) : IHitRo
     private readonly string[] _texts = Behavior.Cache.Path.AsSpan().ContainsAny('?', '\\') ? [] : Behavior.Cache.Path.Split('*');
 
     public string? KeyPrefix => Site.KeyPrefix;
+
+    /// <summary>The hidden behaviors that fit the path of one request. Their <see cref="Behavior.OwnGuards"/> act too.</summary>
+    public Behavior[] Hidden { get; init; } = [];
+
+    /// <summary>A request has only one signature, so the key group of a hidden behavior replaces that of a wider one.</summary>
+    public string? SignedBy => (Array.FindLast(Hidden, hidden => hidden.OwnGuards.SignedBy is not null) ?? Behavior).SignedBy;
+
+    public bool IsHttpsOnly => Behavior.IsHttpsOnly || Array.Exists(Hidden, hidden => hidden.OwnGuards.IsHttpsOnly);
+
+    /// <summary>Null for <c>all</c>.</summary>
+    public IReadOnlyList<string>? Methods => Hidden.Aggregate(
+        Behavior.Methods, (methods, hidden) => hidden.OwnGuards.Methods is { } own ? [.. own.Intersect(methods ?? own)] : methods);
+
+    public bool Allows(string method) => Behavior.Allows(method) && Methods?.Contains(method) != false;
+
+    /// <param name="ofServer">The limit without <c>max-upload</c>. Null for none.</param>
+    public long? MaxUpload(long? ofServer) =>
+        Hidden.Select(hidden => hidden.OwnGuards.MaxUpload).Append(Behavior.MaxUpload ?? ofServer).Min();
+
+    /// <summary>A request with these cookies neither gets a copy nor leaves one.</summary>
+    public bool SkipsCache(string[] cookies)
+    {
+        foreach (var hidden in Hidden)
+        {
+            if (hidden.OwnGuards.SkipsCache || (hidden.OwnGuards.HasBypassCookies && hidden.IsBypassedBy(cookies)))
+                return true;
+        }
+
+        return !Behavior.Cache.IsCached || Behavior.IsBypassedBy(cookies);
+    }
 
     public bool Replaces(int status) => status >= 400 && Behavior.Pages.MayReplace(status);
 

@@ -94,6 +94,16 @@ internal sealed class Sites
     public Dictionary<string, string> Misleading => _byId.Values.Where(site => site.Settings.Misleading.Count > 0)
         .Take(MaxWarnings).ToDictionary(site => site.Id, site => site.Settings.Misleading[0]);
 
+    public IEnumerable<SiteWarning> Warnings =>
+        _byId.Values.SelectMany(site => site.Warnings.Select(line => new SiteWarning(site.Id, line)));
+
+    /// <summary>The first warning of each distribution goes before the second of any.</summary>
+    public IReadOnlyList<SiteWarning> ReportedWarnings => field ??=
+    [
+        .. Warnings.GroupBy(warning => warning.Distribution).SelectMany(ofSite => ofSite.Index())
+            .OrderBy(each => each.Index).Select(each => each.Item).Take(MaxWarnings),
+    ];
+
     /// <inheritdoc cref="EdgeReport.Trials"/>
     public Dictionary<string, Trial> Trials => _byId.Values.Where(site => _records[site.Id].Staged is not null).ToDictionary(site => site.Id, site => site.Trial);
 

@@ -11,7 +11,15 @@ internal sealed class ViewerCheck(IPAddress? address)
     /// <returns>Null when the request may pass.</returns>
     public OwnAnswer? Check(Route route)
     {
-        if (route.Behavior.Limits is not { } limits)
+        var refusal = Check(route, route.Behavior.Limits);
+        foreach (var hidden in route.Hidden)
+            refusal ??= Check(route, hidden.OwnGuards.Limits);
+        return refusal;
+    }
+
+    private OwnAnswer? Check(Route route, ViewerLimits? limits)
+    {
+        if (limits is null)
             return null;
         if (!limits.Allows(address))
             return new(403, "This path is not open to the viewer's address.");

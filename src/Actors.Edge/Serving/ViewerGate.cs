@@ -1,4 +1,3 @@
-using System.IO.Enumeration;
 using Actors.Edge.Fetching;
 using Actors.Edge.Settings;
 using Actors.Edge.Signing;
@@ -71,15 +70,15 @@ internal sealed class ViewerGate
             return answer;
         var index = AskedPath.EndsWith('/') ? behavior.Pages.Index : null;
         var route = index is null ? asked : asked.Site.RouteOf(AskedPath + index);
-        if ((behavior.IsHttpsOnly || route.Behavior.IsHttpsOnly) && !_request.IsHttps)
+        if ((asked.IsHttpsOnly || route.IsHttpsOnly) && !_request.IsHttps)
             return ToHttps();
-        if (IsOwnPreflight(behavior))
+        if (IsOwnPreflight(asked))
             return new(200, "This path allows requests from other sites.");
         var refusal = CheckPath(asked, AskedPath) ?? CheckSignature(asked, null) ?? CheckRewrite(asked, AskedPath, null)
-            ?? CheckMethod(behavior) ?? CheckSize(behavior);
+            ?? CheckMethod(asked) ?? CheckSize(asked);
         if (index is not null)
             refusal ??= CheckViewer(route, AskedPath + index) ?? CheckPath(route, AskedPath + index)
-                ?? (route.Behavior.SignedBy == behavior.SignedBy ? null : CheckSignature(route, null))
+                ?? (route.SignedBy == asked.SignedBy ? null : CheckSignature(route, null))
                 ?? CheckRewrite(route, AskedPath + index, null);
         if (refusal is not null)
             return refusal;
@@ -116,7 +115,7 @@ internal sealed class ViewerGate
     public OwnAnswer? AdmitPage(string path)
     {
         var route = _arrival.Site.RouteOf(path);
-        var refusal = route.Behavior.IsHttpsOnly && !_request.IsHttps
+        var refusal = route.IsHttpsOnly && !_request.IsHttps
             ? ToHttps()
             : CheckViewer(route, path) ?? CheckPath(route, path) ?? CheckSignature(route, path) ?? CheckRewrite(route, path, path);
         if (refusal is null)
@@ -151,11 +150,11 @@ internal sealed class ViewerGate
     {
         if (!IsGetOrHeadAtOrigin)
             return false;
-        if (HttpMethods.IsConnect(_request.Method) || Route.Behavior.IsBypassedBy(_cookies))
+        if (HttpMethods.IsConnect(_request.Method) || Route.SkipsCache(_cookies))
             return true;
         foreach (var (target, _) in RewrittenObjectsOf(Route, Target))
         {
-            if (!ReferenceEquals(target, Route) && (!target.Behavior.Cache.IsCached || target.Behavior.IsBypassedBy(_cookies)))
+            if (!ReferenceEquals(target, Route) && target.SkipsCache(_cookies))
                 return true;
         }
 
@@ -185,9 +184,9 @@ internal sealed class ViewerGate
     }
 
     /// <summary>The settings allow other sites, and the origin gets no <c>OPTIONS</c>.</summary>
-    private bool IsOwnPreflight(Behavior behavior) => HttpMethods.IsOptions(_request.Method)
-        && _request.Headers.AccessControlRequestMethod.Count > 0 && behavior.ResponseHeaders.Adds("Access-Control-Allow-Origin")
-        && (behavior.HasOnlyBuckets || behavior.Methods?.Contains("OPTIONS") == false);
+    private bool IsOwnPreflight(Route route) => HttpMethods.IsOptions(_request.Method)
+        && _request.Headers.AccessControlRequestMethod.Count > 0 && route.Behavior.ResponseHeaders.Adds("Access-Control-Allow-Origin")
+        && (route.Behavior.HasOnlyBuckets || route.Methods?.Contains("OPTIONS") == false);
 
     /// <summary>Another spelling of a path escapes no limit.</summary>
     private OwnAnswer? CheckViewer(Route route, string path) => _limits?.Check(route) ?? CheckReadings(route, path);
@@ -205,7 +204,7 @@ internal sealed class ViewerGate
             var refusal = UrlRule.HasDotSegment(rewritten)
                 ? new(400, "A rewritten path may not contain the segments '.' and '..'.")
                 : CheckPath(route.Site.RouteOf(rewritten), rewritten) ?? CheckReadings(route, rewritten);
-            var needsHttps = target.Behavior.IsHttpsOnly && !_request.IsHttps;
+            var needsHttps = target.IsHttpsOnly && !_request.IsHttps;
             if (!ReferenceEquals(target, route))
                 refusal ??= _limits?.Check(target) ?? (needsHttps ? ToHttps() : CheckSignature(target, page));
             if (refusal is not null)
@@ -225,39 +224,38 @@ internal sealed class ViewerGate
     /// <summary>The origin decodes the path. The decoded path must need the same keys as the path that chose the route.</summary>
     private bool IsPlain(Route route, string path) =>
         Uri.UnescapeDataString(RawPath(_request)) == _request.PathBase.Value + _request.Path.Value && !Ambiguous.Any(path.Contains)
-        && route.Site.Settings.Behaviors.First(other => FileSystemName.MatchesSimpleExpression(
-            Uri.UnescapeDataString(other.Cache.Path), Uri.UnescapeDataString(path), ignoreCase: false)).SignedBy == route.Behavior.SignedBy;
+        && route.Site.DecodedRouteOf(path).SignedBy == route.SignedBy;
 
     /// <param name="page">The path that the signature must cover. Null for the URL of the request.</param>
     private OwnAnswer? CheckSignature(Route route, string? page)
     {
-        var (signature, hasLease) = (route.Behavior.SignedBy is null ? null : _signature, _arrival.TrustedFrom is null);
+        var (signature, hasLease) = (route.SignedBy is null ? null : _signature, _arrival.TrustedFrom is null);
         _usesSignature |= signature is not null;
         if (signature?.Refusal(
             _edge.SignedServers(_request, route.Site).Select(server => server + (page ?? RawPath(_request) + signature.OtherQuery.Value)),
-            _arrival.Viewer.Address, _time.GetUtcNow(), id => _arrival.KeyOf(id, route.Behavior.SignedBy!)) is { } refusal)
+            _arrival.Viewer.Address, _time.GetUtcNow(), id => _arrival.KeyOf(id, route.SignedBy!)) is { } refusal)
             return new(403, refusal);
         if (signature is not null && route.Site.Settings.Asks && !hasLease)
             return new(503, "This edge is cut off, so it does not know whether the key is still valid.", ("Retry-After", "1"));
         return null;
     }
 
-    private OwnAnswer? CheckMethod(Behavior behavior)
+    private OwnAnswer? CheckMethod(Route route)
     {
-        var isAllowed = behavior.Allows(MethodAtOrigin);
+        var isAllowed = route.Allows(MethodAtOrigin);
         foreach (var named in _overrides)
-            isAllowed &= named.IsOneMethod && behavior.Allows(named.Method.ToUpperInvariant());
+            isAllowed &= named.IsOneMethod && route.Allows(named.Method.ToUpperInvariant());
         if (isAllowed)
             return null;
-        var allowed = string.Join(", ", behavior.Methods ?? Behavior.UsualMethods);
-        var text = behavior.Methods is null ? "This path does not allow the method of the request." : $"This path allows {allowed}.";
+        var allowed = string.Join(", ", route.Methods ?? Behavior.UsualMethods);
+        var text = route.Methods is null ? "This path does not allow the method of the request." : $"This path allows {allowed}.";
         return new(405, text, ("Allow", allowed));
     }
 
-    private OwnAnswer? CheckSize(Behavior behavior)
+    private OwnAnswer? CheckSize(Route route)
     {
         var size = _request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>();
-        var limit = behavior.MaxUpload ?? size?.MaxRequestBodySize;
+        var limit = route.MaxUpload(size?.MaxRequestBodySize);
         if (size is { IsReadOnly: false })
             size.MaxRequestBodySize = limit;
         return _request.ContentLength > limit ? new(413, $"An upload to this path may have at most {limit} bytes (max-upload).") : null;

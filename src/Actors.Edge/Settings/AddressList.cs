@@ -13,10 +13,13 @@ internal sealed class AddressList
 
     public AddressList(IReadOnlyList<IPNetwork> networks)
     {
+        Networks = networks;
         _networks = [.. networks.Select(network => (PrefixOf(network.BaseAddress, LengthOf(network)), LengthOf(network)))];
         _lengths = networks.Select(network => (IsV4: IsV4(network.BaseAddress), Length: LengthOf(network))).Distinct()
             .ToLookup(kind => kind.IsV4, kind => kind.Length);
     }
+
+    public IReadOnlyList<IPNetwork> Networks { get; }
 
     /// <returns>Null for <c>all</c>.</returns>
     public static AddressList? Read(SettingsBlock block, string key) => block.Words(key) switch
@@ -39,6 +42,13 @@ internal sealed class AddressList
 
     public bool Contains(IPAddress? address) =>
         address is not null && _lengths[IsV4(address)].Any(length => _networks.Contains((PrefixOf(address, length), length)));
+
+    /// <summary>One network of the list has all addresses of <paramref name="network"/>.</summary>
+    public bool Covers(IPNetwork network) => _lengths[IsV4(network.BaseAddress)]
+        .Any(length => length <= LengthOf(network) && _networks.Contains((PrefixOf(network.BaseAddress, length), length)));
+
+    /// <summary>The networks that are in both lists. Of two networks that overlap, one contains the other.</summary>
+    public IEnumerable<IPNetwork> Intersect(AddressList other) => Networks.Where(other.Covers).Union(other.Networks.Where(Covers));
 
     private static int LengthOf(IPNetwork network) =>
         network.PrefixLength + (network.BaseAddress.AddressFamily is AddressFamily.InterNetwork ? 96 : 0);

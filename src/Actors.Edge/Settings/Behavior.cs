@@ -97,6 +97,9 @@ internal sealed record Behavior
     /// <summary>Null for the limit of the server.</summary>
     public required long? MaxUpload { get; init; }
 
+    /// <summary>These act even if earlier behaviors hide this one.</summary>
+    public Guards OwnGuards { get; private init; } = Guards.None;
+
     /// <inheritdoc cref="Distribution.Content"/>
     public string Content => $"{string.Join(',', Origins)} {string.Join(',', Headers)} {Cookies?.ToString() ?? "*"} {SignedBy is null}"
         + (OriginHost == OriginHosts.Origin ? "" : $" {OriginHost}") + (OriginHeaders.IsEmpty ? "" : $" {OriginHeaders}")
@@ -136,7 +139,7 @@ internal sealed record Behavior
         if (own.Switch("compress-personal", false) && cache.Compresses != true)
             throw own.Fault("compress-personal", "needs compress = on");
         var (origins, second) = (Servers("origin"), Servers("second-origin"));
-        return new Behavior
+        var behavior = new Behavior
         {
             Cache = cache,
             ManifestCache = Of("manifest-time").IsSet("manifest-time") ? CacheWith(Time("manifest-time", default)) : cache,
@@ -169,6 +172,7 @@ internal sealed record Behavior
             ObeysReloads = Switch("obey-reloads", isSingle),
             MaxUpload = Of("max-upload").Has("max-upload") ? Of("max-upload").Bytes("max-upload", 0) : null,
         };
+        return behavior with { OwnGuards = Guards.WrittenIn(own, behavior) };
 
         HttpCacheBehavior CacheWith(TimeSpan? defaultTime) => new()
         {

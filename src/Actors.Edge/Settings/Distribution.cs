@@ -17,6 +17,8 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
     /// <summary>See <see cref="Spellings"/>.</summary>
     public IReadOnlyList<string> Misleading { get; init; } = [];
 
+    public Shadowing Shadowing => field ??= new Shadowing(Behaviors);
+
     public UrlRules Redirects { get; private init; } = UrlRules.None;
     public UrlRules Rewrites { get; private init; } = UrlRules.None;
 
@@ -67,6 +69,10 @@ internal sealed partial record Distribution(IReadOnlyList<string> Hosts, bool As
         bool Serves(string host) =>
             hosts.Contains(host) || read.HasHost(host) || host.EndsWith($".{network.Domain}", StringComparison.Ordinal);
     }
+
+    /// <summary>One line for each hidden behavior, and for each guard with a gap. Such settings are accepted.</summary>
+    public IReadOnlyList<string> WarningsAt(LocalSettings edge) =>
+        [.. Shadowing.Warnings, .. ForwardingSettings.OverlapWarnings(Behaviors, edge.TrustedProxies)];
 
     /// <summary>Adds the redirects and rewrites, and refuses those that cannot act.</summary>
     /// <param name="serves">Requests for a host reach the distribution.</param>

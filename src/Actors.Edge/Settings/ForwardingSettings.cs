@@ -17,6 +17,18 @@ internal static class ForwardingSettings
 
     public static TrustedProxies ReadTrustedProxies(SettingsBlock block) => new(ReadNetworks(block, "trusted-proxies"));
 
+    /// <summary>One line for each <c>allow-addresses</c> that lets a balancer in, and with it each viewer that it does not name.</summary>
+    public static IEnumerable<string> OverlapWarnings(IEnumerable<Behavior> behaviors, TrustedProxies proxies)
+    {
+        var trusted = new AddressList(proxies.Networks);
+        return
+            from behavior in behaviors
+            where behavior.OwnGuards.Limits?.Allowed is not null
+            from network in behavior.Limits!.AllowedAmong(trusted).Take(1)
+            select $"allow-addresses of {behavior.Cache.Path} and trusted-proxies both have {network}, so a balancer's request without "
+                + "X-Forwarded-For passes: list only the balancers in trusted-proxies, and add them to deny-addresses";
+    }
+
     public static IPNetwork[] ReadNetworks(SettingsBlock block, string key) => [.. block.Words(key).Select(text =>
         NetworkOf(text) ?? throw block.Fault(key, $"has '{text}', which is not a network: write such as \"10.0.0.0/8\""))];
 

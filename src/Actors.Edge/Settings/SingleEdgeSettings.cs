@@ -18,6 +18,9 @@ internal sealed record SingleEdgeSettings(
     /// <summary>The first origin. Null if the block names none.</summary>
     public Uri? Origin => Distribution.Behaviors[^1].Origins is [var first, ..] ? new Uri(first) : null;
 
+    public IEnumerable<string> Warnings =>
+        Distribution.Misleading.Concat(Distribution.WarningsAt(Local).Select(line => $"{Path}: {line}"));
+
     /// <summary>The port to which <c>https-only</c> sends a viewer that has named a port.</summary>
     public int? TlsPort { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Actors.Hosting.Configuration;
+using Actors.HttpCache.Forwarding;
 
 namespace Actors.Edge.Settings;
 
@@ -14,6 +15,8 @@ internal sealed record ViewerLimits(AddressList? Allowed, AddressList? Denied, R
 
     public static readonly string[] Keys = [Allow, Deny, RateLimit.Key];
 
+    public bool IsClosed => Denied is null || Allowed is { Networks: [] };
+
     /// <param name="blockOf">Finds the block that has a setting.</param>
     /// <returns>Null without limits.</returns>
     public static ViewerLimits? Read(Func<string, SettingsBlock> blockOf)
@@ -25,7 +28,30 @@ internal sealed record ViewerLimits(AddressList? Allowed, AddressList? Denied, R
     }
 
     /// <param name="address">Null if the server does not know it, as at a Unix socket.</param>
-    public bool Allows(IPAddress? address) => Allowed?.Contains(address) != false && Denied?.Contains(address) == false;
+    public bool Allows(IPAddress? address)
+    {
+        if (TrustedProxies.UnknownViewer.Equals(address))
+            return Allowed is null && Denied is { Networks: [] };
+        return Allowed?.Contains(address) != false && Denied?.Contains(address) == false;
+    }
+
+    /// <summary>The networks that <c>allow-addresses</c> names and <c>deny-addresses</c> leaves open, among some others.</summary>
+    public IEnumerable<IPNetwork> AllowedAmong(AddressList others) =>
+        Allowed?.Intersect(others).Where(network => Denied?.Covers(network) == false) ?? [];
+
+    /// <summary>The first setting that is stricter here than in <paramref name="other"/>. Null if there is none.</summary>
+    public string? MissingIn(ViewerLimits? other)
+    {
+        if (Allowed is not null && other?.Allowed?.Networks.All(Allowed.Covers) != true)
+            return Allow;
+        if (Denied is null)
+            return Deny;
+        var mustBeDenied = other?.Allowed?.Intersect(Denied) ?? Denied.Networks;
+        if (mustBeDenied.Any(network => other?.Denied?.Covers(network) != true))
+            return Deny;
+        var keepsRate = Rate is null || other?.Rate?.PerSecond <= Rate.PerSecond;
+        return keepsRate ? null : RateLimit.Key;
+    }
 }
 
 /// <summary>A viewer may send <paramref name="Requests"/> at once, and gets them back evenly during <paramref name="Period"/>.</summary>
@@ -42,6 +68,8 @@ internal sealed record RateLimit(int Requests, TimeSpan Period, string Block)
         ["minute"] = TimeSpan.FromMinutes(1),
         ["hour"] = TimeSpan.FromHours(1),
     };
+
+    public double PerSecond => Requests / Period.TotalSeconds;
 
     /// <summary>After this time, a refused viewer has a request again.</summary>
     public int RetrySeconds => (int)Math.Ceiling(Period.TotalSeconds / Requests);

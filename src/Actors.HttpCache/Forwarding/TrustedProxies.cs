@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Actors.HttpCache.Values;
 using Microsoft.AspNetCore.Http;
@@ -9,6 +10,11 @@ namespace Actors.HttpCache.Forwarding;
 internal sealed partial class TrustedProxies(IPNetwork[] networks)
 {
     public static readonly TrustedProxies None = new([]);
+
+    /// <summary>Stands for a viewer whose address a balancer has not given readably. No host has it, so it has no rights.</summary>
+    public static readonly IPAddress UnknownViewer = IPAddress.Any;
+
+    public IReadOnlyList<IPNetwork> Networks => networks;
 
     public bool Contains(IPAddress? address) => address is not null
         && Array.Exists(networks, network => network.Contains(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
@@ -21,14 +27,9 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
         if (!Contains(connection.RemoteIpAddress))
             return false;
 
-        // Each proxy appends its client. All that stands before the viewer's address is the viewer's own claim.
-        foreach (var hop in LastFirst(request, "X-Forwarded-For"))
-        {
-            if (!Contains(connection.RemoteIpAddress) || !IPEndPoint.TryParse(hop, out var client))
-                break;
-            connection.RemoteIpAddress = client.Address;
-        }
-
+        // Without the header, the request may be the balancer's own.
+        if (request.Headers.ContainsKey("X-Forwarded-For"))
+            connection.RemoteIpAddress = ViewerAmong(LastFirst(request, "X-Forwarded-For"));
         if (LastFirst(request, "X-Forwarded-Proto").First().ToLowerInvariant() is ("http" or "https") and var scheme)
             request.Scheme = scheme;
         if (LastFirst(request, "X-Forwarded-Host").First() is var host && Host().IsMatch(host))
@@ -36,6 +37,29 @@ internal sealed partial class TrustedProxies(IPNetwork[] networks)
         foreach (var name in request.Headers.Keys.Where(EndToEnd.IsRewriting).ToArray())
             request.Headers.Remove(name);
         return true;
+    }
+
+    /// <summary>Each proxy appends its client. All that stands before the viewer's address is the viewer's own claim.</summary>
+    private IPAddress ViewerAmong(IEnumerable<string> hops)
+    {
+        IPAddress? viewer = null;
+        foreach (var hop in hops)
+        {
+            viewer = AddressOf(hop);
+            if (!Contains(viewer))
+                break;
+        }
+
+        return viewer ?? UnknownViewer;
+    }
+
+    /// <summary>The parser would also take <c>10.1</c> and <c>012.0.0.1</c>, as 10.0.0.1.</summary>
+    private static IPAddress? AddressOf(string hop)
+    {
+        if (!IPEndPoint.TryParse(hop, out var client))
+            return null;
+        var isPlain = client.AddressFamily is AddressFamily.InterNetworkV6 || hop.Split(':')[0] == client.Address.ToString();
+        return isPlain ? client.Address : null;
     }
 
     /// <summary>Quotes mean nothing here, so that a viewer's open quote cannot hide what a proxy has appended.</summary>

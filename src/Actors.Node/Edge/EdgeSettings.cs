@@ -63,7 +63,7 @@ internal sealed class EdgeSettings
         if (edge.Has("acme") && settings.PlainPort is null)
             throw http.Fault("plain-port", "is missing: with edge.acme, the authority validates the hosts there, usually at port 80");
         settings.Ordered = FolderCertificates.Open(edge, settings.Edge.Distribution.Hosts, hasFiles: settings.Certificate is not null);
-        foreach (var line in settings.Edge.Distribution.Misleading)
+        foreach (var line in settings.Edge.Warnings)
             notice($"warning: {line}");
         return settings;
     }

@@ -61,6 +61,8 @@ internal static class DistributionCommand
     public static async Task<Changed> ChangeAsync(ClientContext context, HttpMethod method, string path, string body = "", string parameters = "")
     {
         var changed = (await context.WriteAsync(method, $"{path}?wait=edges{parameters}", Encoding.UTF8.GetBytes(body))).As<Changed>();
+        foreach (var line in changed.Warnings)
+            await context.Terminal.Error.WriteLineAsync($"warning: {line}");
         var missing = string.Join(", ", changed.Edges!.Missing.Select(edge => edge == MissingEdge.Unknown ? "any new edge" : edge.Name));
         if (missing.Length > 0)
             await context.Terminal.Error.WriteLineAsync($"warning: not confirmed by {missing}; an edge gets the change when it is back");

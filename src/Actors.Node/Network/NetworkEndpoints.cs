@@ -27,7 +27,11 @@ internal sealed record DistributionEntry(
 
 /// <summary>The answer to a change.</summary>
 /// <param name="Edges">With <c>?wait=edges</c>.</param>
-internal sealed record Changed(long Revision, DistributionEntry? Distribution, Confirmation? Edges);
+internal sealed record Changed(long Revision, DistributionEntry? Distribution, Confirmation? Edges)
+{
+    /// <summary>About the settings of the distribution, one line each.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
 
 internal sealed record DistributionList(IReadOnlyList<DistributionEntry> Distributions);
 
@@ -122,7 +126,10 @@ internal sealed class NetworkEndpoints(HttpContext context, NetworkService netwo
     {
         var waits = query.OneOf("wait", "commit", "edges") == "edges";
         var change = await make(this);
-        return new Changed(change.Revision, EntryOf(change), waits ? await Node.ConfirmAsync(change) : null);
+        return new Changed(change.Revision, EntryOf(change), waits ? await Node.ConfirmAsync(change) : null)
+        {
+            Warnings = Control.WarningsOf(change),
+        };
     }
 
     private async Task<DistributionEntry> DescribeAsync()

@@ -92,12 +92,13 @@ async function change(id, method, path, body) {
   dialog.querySelector(".main").disabled = true;      // a second click would create a second distribution
   say(byId("confirmation"), "");
   try {
-    const { edges } = await (await send(method, `${path}?wait=edges`, { body, patience: PATIENCE })).json();
+    const { edges, warnings = [] } = await (await send(method, `${path}?wait=edges`, { body, patience: PATIENCE })).json();
     dialog.close();
     say(byId("confirmation"), [
       `${several(edges.confirmed.length, "edge has", "edges have")} confirmed the change.`,
       ...edges.missing.map(edge => `${edge.name} has not.`),
       ...Object.entries(edges.refusals).map(([edge, reason]) => `${edge} cannot load the settings: ${reason}.`),
+      ...warnings.map(line => `Warning: ${line}.`),
     ].join(" "));
     revision = null;
     showDistributions();

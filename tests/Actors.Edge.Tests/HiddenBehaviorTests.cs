@@ -68,6 +68,7 @@ public sealed class HiddenBehaviorTests
         using var written = await edge.SendAsync("POST", "/a/written", new StringContent("text"));
         using var inherited = await edge.SendAsync("POST", "/a/inherited", new StringContent("text"));
         Assert.Equal((status, 200), ((int)written.StatusCode, (int)inherited.StatusCode));
+        Assert.Equal(status == 413, written.Headers.ConnectionClose == true);
     }
 
     [Theory]

@@ -258,6 +258,12 @@ internal sealed class ViewerGate
         var limit = route.MaxUpload(size?.MaxRequestBodySize);
         if (size is { IsReadOnly: false })
             size.MaxRequestBodySize = limit;
-        return _request.ContentLength > limit ? new(413, $"An upload to this path may have at most {limit} bytes (max-upload).") : null;
+        var isTooLong = _request.ContentLength > limit;
+        if (!isTooLong)
+            return null;
+
+        // The server does not read such a body, and drops the connection. A client that reused it would lose its next request.
+        var text = $"An upload to this path may have at most {limit} bytes (max-upload).";
+        return HttpProtocol.IsHttp11(_request.Protocol) ? new(413, text, ("Connection", "close")) : new(413, text);
     }
 }

@@ -22,17 +22,13 @@ public static class PersistenceHosting
     private const string Sharding = "akka.cluster.sharding";
     private const string Store = "remember-entities-store";
 
-    private const string Plugins = """
-        akka.persistence.journal.plugin = "akka.persistence.journal.replicated"
-        akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.replicated"
-        """;
-
     internal static readonly Config Defaults =
         ConfigurationFactory.FromResource("Actors.Persistence.reference.conf", typeof(PersistenceHosting).Assembly);
 
     /// <summary>
     /// Makes a replicated group the journal and the snapshot store of all persistent actors. Sharding then stores remembered entities there too, because they are otherwise forgotten when all nodes stop.
     /// The application's own settings of <c>akka.persistence.journal.plugin</c>, <c>akka.persistence.snapshot-store.plugin</c> and <c>akka.cluster.sharding.remember-entities-store</c> win.
+    /// Akka's defaults in its HOCON do not, unless they name the local snapshot store and that has snapshots.
     /// </summary>
     /// <param name="builder">The builder, after the call that adds the node.</param>
     /// <param name="group">Changes the settings of the journal's groups. At first they are those of <c>ReplicationOptions.AddGroup</c>.</param>
@@ -42,13 +38,14 @@ public static class PersistenceHosting
         var remembers = !SetsStore(builder.Configuration.GetOrElse(Config.Empty));
         if (remembers)
             builder.AddHocon($"{Sharding}.{Store} = eventsourced", HoconAddMode.Prepend);
+        var plugins = DefaultPlugins.AddTo(builder);
         return builder
-            .AddHocon(Plugins, HoconAddMode.Append)
             .AddHocon(Defaults, HoconAddMode.Append)
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .AddSetup(new JournalViews(JournalView.AllOf, () => new JournalMachine()))
             .WithActors((system, registry) =>
             {
+                plugins.CheckAndLog(system);
                 PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas
                 if (system.Settings.Setup.Get<FastFailover.Wanted>().HasValue)
                     _ = FastFailover.Of(system);        // now, because the next callback may wait for an entity

@@ -92,7 +92,8 @@ internal sealed class PluginSettings(Config config)
 
     private static bool IsValid(string group) => Name.IsValid(group) && group.Length <= MaxNameLength;
 
-    private static IEnumerable<Config> Parts(Config config)
+    /// <summary>A configuration and its fallbacks, in order.</summary>
+    public static IEnumerable<Config> Parts(Config config)
     {
         for (var part = config; part is not null; part = part.Fallback)
             yield return part;

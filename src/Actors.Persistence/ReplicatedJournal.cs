@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Pattern;
@@ -25,6 +27,9 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
 
     /// <summary>False when the settings ask for something that only Akka's own way of a recovery has.</summary>
     private readonly bool _recoversDirectly;
+
+    /// <summary>Snapshots may be all that is left of a journal in memory.</summary>
+    private readonly bool _continuesSnapshots = DefaultPlugins.MayHaveOrphanedSnapshots(Context.System);
 
     /// <summary>Akka.Persistence creates it, with the settings of the plugin.</summary>
     public ReplicatedJournal(Config config)
@@ -145,7 +150,26 @@ public sealed class ReplicatedJournal : AsyncWriteJournal
 
         // A request without events only keeps the order of what the actor has deferred.
         if (encoded.Count > 0)
-            await ChangeAsync(id, journal => journal.WriteAsync(id, first, encoded)).ConfigureAwait(false);
+            await ChangeAsync(id, Write).ConfigureAwait(false);
+
+        Task Write(JournalClient journal) =>
+            _continuesSnapshots && first > 1 ? WriteAfterSnapshotAsync(journal) : journal.WriteAsync(id, first, encoded);
+
+        // The journal refuses a gap. But the first event of an id may follow a snapshot whose events it never had.
+        async Task WriteAfterSnapshotAsync(JournalClient journal)
+        {
+            try
+            {
+                await journal.WriteAsync(id, first, encoded).ConfigureAwait(false);
+            }
+            catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+            {
+                if (await journal.HighestAsync(id).ConfigureAwait(false) > 0)
+                    throw;
+                await journal.SkipAsync(id, first - 1).ConfigureAwait(false);
+                await journal.WriteAsync(id, first, encoded).ConfigureAwait(false);
+            }
+        }
     }
 
     private Task ChangeAsync(string id, Func<JournalClient, Task> change)

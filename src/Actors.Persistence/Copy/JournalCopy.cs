@@ -45,23 +45,25 @@ public static class JournalCopy
             .SelectAsyncUnordered(IdsAtOnce, async id =>
             {
                 var snapshot = await source.LoadSnapshotAsync(id).ConfigureAwait(false);     // first, so that it is not ahead of the copied events
-                var events = await CopyEventsAsync(id, source, target, hasSnapshot: snapshot is not null).ConfigureAwait(false);
+                var events = await CopyEventsAsync(id, source, target, snapshot?.Metadata).ConfigureAwait(false);
                 return (Events: events, HasSnapshot: snapshot is not null && await target.SaveIfNewerAsync(snapshot).ConfigureAwait(false));
             })
             .RunAggregate(default(CopyCounts), (sum, id) => new CopyCounts(sum.Ids + 1, sum.Events + id.Events, sum.Snapshots + (id.HasSnapshot ? 1 : 0)), system.Materializer());
     }
 
-    private static async Task<long> CopyEventsAsync(string id, PluginClient source, PluginClient target, bool hasSnapshot)
+    private static async Task<long> CopyEventsAsync(string id, PluginClient source, PluginClient target, SnapshotMetadata? snapshot)
     {
         var (_, copied) = await target.ReplayAsync(id, 1, 0, 0).ConfigureAwait(false);
         var (oldest, highest) = await source.ReplayAsync(id, 1, long.MaxValue, 1).ConfigureAwait(false);
+        if (highest == 0 && snapshot is not null)
+            highest = snapshot.SequenceNr;      // the snapshot has outlived its journal, and the actor continues with its number
         if (copied > highest || (copied > 0 && await DifferAsync(id, copied, source, target).ConfigureAwait(false)))
             throw new InvalidOperationException($"'{id}' was not copied: the target has its own events for this id, up to number {copied}");
 
         // The actor would otherwise recover what it has deleted since an earlier copy.
         if (copied > 0 && oldest is [{ SequenceNr: > 1 and var kept }, ..])
             await target.DeleteEventsAsync(id, Math.Min(kept - 1, copied)).ConfigureAwait(false);
-        if (copied > 0 && oldest is [] && !hasSnapshot)
+        if (copied > 0 && oldest is [] && snapshot is null)
             await target.DeleteSnapshotsAsync(id).ConfigureAwait(false);
 
         var count = 0L;

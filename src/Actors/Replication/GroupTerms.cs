@@ -25,7 +25,7 @@ namespace Actors.Replication;
 /// </item>
 /// <item>
 /// 6: a typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
-/// another call has set.
+/// another call has set. A thread can use the state only during the call that has started it.
 /// </item>
 /// </list>
 /// </remarks>

@@ -12,6 +12,9 @@ internal sealed class FieldWatch
 {
     /// <summary>Each call compares the watched values. Beyond this number, a new instance is about as cheap.</summary>
     private const int MaxValues = 256;
+    private const int MaxTypeDepth = 5;
+
+    private static readonly Type[] Hiding = [typeof(ThreadLocal<>), typeof(AsyncLocal<>), typeof(nint), typeof(nuint), typeof(Pointer)];
 
     private readonly List<(string Field, Func<object?> Read, object? Initial)> _watched = [];
     private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
@@ -40,26 +43,39 @@ internal sealed class FieldWatch
 
     /// <summary>True for a value that is immutable, or that caches only what no call can read.</summary>
     private static bool KeepsNoData(object value) =>
-        DeepEquality.IsScalar(value.GetType()) || value is Regex or JsonSerializerOptions or IValueCodec or MemberInfo or Uri or Lock;
+        IsImmutable(value.GetType()) || value is Regex or JsonSerializerOptions or IValueCodec or MemberInfo or Uri or Lock;
 
-    /// <summary>True for a value with data that its fields do not show.</summary>
-    private static bool HidesData(object value)
+    private static bool IsImmutable(Type type, int depth = 0)
     {
-        var type = value.GetType();
-        var generic = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
-        var isAmbient = generic == typeof(ThreadLocal<>) || generic == typeof(AsyncLocal<>);
-        return isAmbient || value is nint or nuint or Pointer or Array { Rank: > 1 } || type.IsDefined(typeof(InlineArrayAttribute));
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (DeepEquality.IsScalar(type))
+            return true;
+        if (depth == MaxTypeDepth || type.IsArray || HidesData(type))
+            return false;
+        var isCollection = type is { Namespace: "System.Collections.Immutable" or "System.Collections.Frozen", IsNested: false };
+        if (isCollection && type.GetInterface(typeof(IEnumerable<>).Name) is { } items)
+            return IsImmutable(items.GenericTypeArguments[0], depth + 1);
+        var isExact = depth == 0 || type.IsSealed;
+        return isExact && FieldsOf(type).All(field => field.IsInitOnly && IsImmutable(field.FieldType, depth + 1));
+    }
+
+    /// <summary>True for a type with data that its fields do not show.</summary>
+    private static bool HidesData(Type type)
+    {
+        var isKnown = Hiding.Contains(type.IsGenericType ? type.GetGenericTypeDefinition() : type);
+        return isKnown || type.IsPointer || type.IsVariableBoundArray || type.IsDefined(typeof(InlineArrayAttribute));
     }
 
     private void WatchContent(object? value, object? twin, string? name)
     {
         if (value is null || ReferenceEquals(value, twin) || _unwatchable is not null)
             return;
-        if ((name is not null && KeepsNoData(value)) || !_seen.Add(value))
+        var isHarmless = name is not null && KeepsNoData(value);
+        if (isHarmless || !_seen.Add(value))
             return;
         var size = Math.Max(_seen.Count, _watched.Count + ((value as Array)?.Length ?? 0));
         var alike = twin?.GetType() == value.GetType() ? twin : null;
-        if (HidesData(value) || size > MaxValues)
+        if (HidesData(value.GetType()) || size > MaxValues)
             _unwatchable = name;
         else if (value is Array array)
             WatchItems(array, (Array?)alike, name!);

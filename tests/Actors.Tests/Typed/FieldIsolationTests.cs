@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Replication;
@@ -74,6 +76,8 @@ public sealed class FieldIsolationTests
         RequireFound(() => (1, new[] { new StringBuilder() }), cache => cache.Item2[0].Append('a'));
         RequireFound(() => new Lazy<int>(() => 1), cache => _ = cache.Value);
         RequireFound(() => new ThreadLocal<int>(), cache => cache.Value = 1);
+        RequireFound(() => ImmutableList.Create(new List<int>()), cache => cache[0].Add(1));
+        RequireFound(ImmutableList.CreateBuilder<int>, cache => cache.Add(1));
         RequireFound(NewCounter, count => count());
 
         static Func<int> NewCounter()
@@ -89,6 +93,16 @@ public sealed class FieldIsolationTests
             change(owner.Cache);
             Assert.Equal("Cache", watch.FindChanged());
         }
+    }
+
+    [Fact]
+    public void An_immutable_table_of_any_size_needs_no_new_instance()
+    {
+        var numbers = Enumerable.Range(0, 10_000);
+
+        Assert.Null(new FieldWatch(Tables(), Tables()).FindChanged());
+
+        Owner<object> Tables() => new((numbers.ToImmutableArray(), numbers.ToFrozenDictionary(n => $"{n}", n => new Owner<int?>(n))));
     }
 
     [Fact]

@@ -136,6 +136,27 @@ public sealed class LateAccessTests
         }
     }
 
+    [Theory]
+    [InlineData(GroupLevel.IsolatedFields - 1, "late")]     // as on the replicas of the last release
+    [InlineData(GroupLevel.IsolatedFields, "")]
+    public void A_thread_of_an_earlier_call_is_late_from_the_level_on(int level, string notes)
+    {
+        using var shop = new Customers(() => new Scripted(_scripts, runsOnce: false), level: level);
+        _scripts["start"] = machine => _late = Task.Factory.StartNew(
+            () =>
+            {
+                _gate.Task.Wait();
+                machine.Notes.Add("late");
+                return "";
+            },
+            TaskCreationOptions.LongRunning);
+        _scripts["wait"] = _ => RunLateCode();
+
+        shop.Submit("ann", "start");
+
+        Assert.Equal(notes, shop.Submit("bob", "wait"));
+    }
+
     private Customers Begin(bool runsOnce) => new(() => new Scripted(_scripts, runsOnce));
 
     private string RunLateCode()

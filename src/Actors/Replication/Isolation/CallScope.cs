@@ -46,6 +46,9 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
 
     public bool HasEnded => _hasEnded;
 
+    /// <summary>Replicas of 0.2.0 let a thread that an earlier call has started work for this one. So all must, below the level.</summary>
+    public bool TakesEarlierWorkers => !_refusesOverlap && LibraryLevel < GroupLevel.IsolatedFields;
+
     public bool IsQuery => _context is null;
 
     public IStateReader State => _hasEnded ? ReportLate() : _state;

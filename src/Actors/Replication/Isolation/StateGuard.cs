@@ -59,8 +59,17 @@ internal sealed class StateGuard : ApplyContext, IStateSpace
 
     internal override UInt128 UniqueId => Scope.Context.UniqueId;
 
-    // A thread that no call has started works for the call that runs now.
-    private CallScope Scope => _origin.Value ?? _last ?? throw NoCall();
+    private CallScope Scope
+    {
+        get
+        {
+            // A thread that no call has started works for the call that runs now.
+            var last = _last ?? throw NoCall();
+            var own = _origin.Value ?? last;
+            var isEarlierWorker = own != last && !Thread.CurrentThread.IsThreadPoolThread;
+            return isEarlierWorker && last.TakesEarlierWorkers ? last : own;
+        }
+    }
 
     public static InvalidOperationException NoCall() => new("the state can be used only in Apply");
 

@@ -50,12 +50,17 @@ internal sealed class Declarations : Setup
             if (json.WhyUnreadable(type) is { } reason)
                 throw new ConfigurationException($"{type} cannot be built from JSON: {reason}");
             doubts.AddRange(json.Shapes.OpaqueWithin(type));
-            doubts.AddRange(json.Shapes.Within(type).SelectMany(each => FallbackAttributes.WithoutEffectIn(each.Shape)));
+            foreach (var (shape, _) in json.Shapes.Within(type))
+            {
+                doubts.AddRange(FallbackAttributes.WithoutEffectIn(shape));
+                doubts.AddRange(FallbackAttributes.DroppedFrom(shape, json.Shapes.Fields, isChangingOver: options.ReadOnly));
+            }
+
             Add(new Declaration(name, type, options));
         }
 
-        if (options.Strict && doubts.Count > 0)
-            throw new ConfigurationException($"WithNamedTypes is strict, and {FindingLog.LineOf(doubts.Distinct())}");
+        if (doubts.FindAll(options.Refuses) is [_, ..] refused)
+            throw new ConfigurationException($"WithNamedTypes is strict, and {FindingLog.LineOf(refused.Distinct())}");
         Doubts.AddRange(doubts);
     }
 

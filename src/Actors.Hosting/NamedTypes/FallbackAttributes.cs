@@ -34,6 +34,19 @@ internal static class FallbackAttributes
         return ProblemsOf(shape).Concat(ofMembers).Select(text => new Finding(Severity.Doubt, shape.Type, text));
     }
 
+    /// <summary>The members that only System.Text.Json ignores. An application may have meant that for its HTTP API alone.</summary>
+    /// <param name="isChangingOver">True while the fallback still stores them. Otherwise only its own attributes raise a doubt.</param>
+    public static IEnumerable<Finding> DroppedFrom(ValueShape shape, StateFields fields, bool isChangingOver) =>
+        from member in shape.Kind is ShapeKind.Object ? shape.Type.GetMembers(BindingFlags.Instance | BindingFlags.Public) : []
+        where StateFields.IsIgnoredByJson(member) && StateFields.HasStorage(member)
+        where WhyLeftOut(member, shape.Type) is null && !fields.IsDerived(member)
+        where isChangingOver || IsListed(member)
+        select new Finding(
+            IsListed(member) ? Severity.Doubt : Severity.Notice,
+            shape.Type,
+            $"{shape.Type.Name}.{member.Name} is stored by Newtonsoft.Json, but has [JsonIgnore] of System.Text.Json: "
+            + "remove that, or confirm it with [Derived]");
+
     private static IEnumerable<string> ProblemsOf(ValueShape shape)
     {
         var type = shape.Type;
@@ -85,14 +98,15 @@ internal static class FallbackAttributes
     {
         if (StateFields.IsIgnoredByFallback(member))
             return "an attribute that hides it from Newtonsoft.Json";
-        if (owner.GetMethod($"ShouldSerialize{member.Name}", Type.EmptyTypes) is { } condition && !member.Has<JsonIgnoreAttribute>())
+        if (owner.GetMethod($"ShouldSerialize{member.Name}", Type.EmptyTypes) is { } condition)
             return condition.Name;
         var isOptIn = owner.GetCustomAttribute<Fallback.JsonObjectAttribute>() is { } settings
             ? settings.MemberSerialization is Fallback.MemberSerialization.OptIn
             : StateFields.WithBases(owner).Any(Has<DataContractAttribute>);
-        var isListed = member.Has<DataMemberAttribute>() || member.Has<Fallback.JsonPropertyAttribute>();
-        return isOptIn && !isListed ? "the [DataContract] or OptIn of its type" : null;
+        return isOptIn && !IsListed(member) ? "the [DataContract] or OptIn of its type" : null;
     }
+
+    private static bool IsListed(MemberInfo member) => member.Has<DataMemberAttribute>() || member.Has<Fallback.JsonPropertyAttribute>();
 
     private static bool HasConverter(Type type, JsonSerializerOptions options)
     {

@@ -46,4 +46,6 @@ public sealed class NamedTypeOptions
         FormerNames.Add((fullName, typeof(T)));
         return this;
     }
+
+    internal bool Refuses(Finding finding) => finding.IsCertain || (Strict && finding.Severity is Severity.Doubt);
 }

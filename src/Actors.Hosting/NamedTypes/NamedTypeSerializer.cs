@@ -51,7 +51,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         }
         catch (RefusedValueException e)
         {
-            throw new SerializationException($"'{Manifest(obj)}' cannot be written: {e.Message}", e.InnerException);
+            throw new SerializationException($"'{Manifest(obj)}' cannot be written: {e.Message}");
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         type,
         $"{type} has no declared name: add [JsonDerivedType(typeof({type.Name}), \"a name\")] to the base type in WithNamedTypes");
 
-    private sealed class RefusedValueException(Finding[] findings, Exception? cause = null) : Exception(FindingLog.LineOf(findings), cause)
+    private sealed class RefusedValueException(Finding[] findings) : Exception(FindingLog.LineOf(findings))
     {
         public Finding[] Findings => findings;
     }
@@ -115,7 +115,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     {
         public string Name => declaration.Name;
 
-        public bool Refuses(Finding finding) => finding.IsCertain || (declaration.Options.Strict && finding.Severity is Severity.Doubt);
+        public bool Refuses(Finding finding) => declaration.Options.Refuses(finding);
 
         public abstract byte[] Encode(object value, out Finding[] findings);
 
@@ -138,7 +138,7 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
             }
             catch (Exception e) when (e is not (RefusedValueException or OutOfMemoryException))
             {
-                throw new RefusedValueException([FailingPart.OfWrite(value, writing.Shapes.Of(typeof(T)), e)], e);
+                throw new RefusedValueException([FailingPart.OfWrite(value, writing.Shapes.Of(typeof(T)), e)]);
             }
         }
 

@@ -66,6 +66,10 @@ internal sealed class FieldWatch
         return isKnown || type.IsPointer || type.IsVariableBoundArray || type.IsDefined(typeof(InlineArrayAttribute));
     }
 
+    /// <summary>A dictionary creates its <c>Keys</c> and <c>Values</c> when they are first read.</summary>
+    private static bool IsCachedView(FieldInfo field) =>
+        StateFields.IsOfPlatform(field.DeclaringType!) && field.FieldType.Name is "KeyCollection" or "ValueCollection";
+
     private void WatchContent(object? value, object? twin, string? name)
     {
         if (value is null || ReferenceEquals(value, twin) || _unwatchable is not null)
@@ -96,11 +100,11 @@ internal sealed class FieldWatch
 
     private void WatchFields(object owner, object? twin, string? outer)
     {
-        foreach (var field in FieldsOf(owner.GetType()))
+        foreach (var field in FieldsOf(owner.GetType()).Where(field => !IsCachedView(field)))
         {
             var name = outer ?? StateFields.NameOf(field);
             var value = field.GetValue(owner);
-            if (!field.IsInitOnly)
+            if (!field.IsInitOnly && owner is not ValueType)      // a struct is watched as a whole
                 _watched.Add((name, () => field.GetValue(owner), value));
             WatchContent(value, twin is null ? null : field.GetValue(twin), name);
         }

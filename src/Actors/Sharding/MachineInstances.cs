@@ -39,8 +39,8 @@ internal sealed class MachineInstances
         if (!_changesFields && _fields?.FindChanged() is { } field)
         {
             _changesFields = true;
-            var problem = $"the field '{field}' could carry data to another shard key, so each call gets a new instance: "
-                + "remove a cache, and make constant data static";
+            var problem = $"the field '{field}' could carry data to another shard key, because it changes or is too large to check. "
+                + "So each call gets a new instance: remove a cache, and make constant data static";
             state.Calls?.Warn(new DataWarning(null, First.GetType(), problem));
         }
 

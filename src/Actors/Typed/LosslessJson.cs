@@ -145,11 +145,7 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
             return null;
         IEnumerable<(string Step, string? Path)>? parts = (written.ValueKind, read.ValueKind) switch
         {
-            (JsonValueKind.Object, JsonValueKind.Object) => written.EnumerateObject().Select(property => (
-                $".{property.Name}",
-                !read.TryGetProperty(property.Name, out var other) ? ""
-                : later.TryGetProperty(property.Name, out var own) ? Difference(property.Value, other, own)
-                : null)),
+            (JsonValueKind.Object, JsonValueKind.Object) => PropertyDifferences(written, read, later),
             (JsonValueKind.Array, JsonValueKind.Array) => written.EnumerateArray().Zip(read.EnumerateArray(), later.EnumerateArray())
                 .Select((item, index) => ($"[{index}]", Difference(item.First, item.Second, item.Third))),
             _ => null,
@@ -157,6 +153,21 @@ internal sealed class LosslessJson(JsonSerializerOptions options, int level, IRe
         if (parts?.FirstOrDefault(part => part.Path is not null) is (var step, { } rest))
             return step + rest;
         return HasOtherShape(written, read) || JsonElement.DeepEquals(written, later) ? "" : null;
+    }
+
+    // A look-up in a JsonElement reads all its properties, and a dictionary may have a million.
+    private static IEnumerable<(string Step, string? Path)> PropertyDifferences(JsonElement written, JsonElement read, JsonElement later)
+    {
+        var readByName = read.EnumerateObject().ToLookup(property => property.Name, property => property.Value);
+        var laterByName = later.EnumerateObject().ToLookup(property => property.Name, property => property.Value);
+        foreach (var property in written.EnumerateObject())
+        {
+            var name = property.Name;
+            if (!readByName.Contains(name))
+                yield return ($".{name}", "");
+            else if (laterByName.Contains(name))
+                yield return ($".{name}", Difference(property.Value, readByName[name].Last(), laterByName[name].Last()));
+        }
     }
 
     // A part that changes by itself must not hide that the object or list around it is lost.

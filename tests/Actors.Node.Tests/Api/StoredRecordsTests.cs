@@ -230,7 +230,9 @@ public sealed class StoredRecordsTests
             .. Enum.GetValues<RangeStepKind>().Select(kind => Line($"step of a hand-over, {kind}", new RangeStep(kind) { Number = 7, Copy = 2, Chunk = 3, Revision = 4, Range = range, Content = "content"u8.ToArray() }.Encode())),
             Line("chunk of a hand-over", chunk.ToArray()),
             Line("range of a shard in a hand-over", new RangeOwner(6, PlaceRange.All, handover) { LostAt = 1 }.Encode()),
-            .. State("shard", new ShardMachine(() => new KeyValueMachine(), PlaceRange.All, order), StateSpace.OwnerSpace, confirm.Encode(), put),
+            .. State(
+                "shard", new ShardMachine(() => new KeyValueMachine(), PlaceRange.All, order), StateSpace.OwnerSpace,
+                confirm.Encode(), put),
         ];
     }
 

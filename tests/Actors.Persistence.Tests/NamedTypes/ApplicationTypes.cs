@@ -53,6 +53,15 @@ internal static class ApplicationTypes
         public override string ToString() => User;
     }
 
+    public sealed record Rated(string User, [property: Fallback.JsonProperty, JsonIgnore] int Rank);
+
+    public sealed record Parsed(string Text)
+    {
+        public int Number => int.Parse(Text, CultureInfo.InvariantCulture);
+
+        public override string ToString() => Text;
+    }
+
     [DataContract]
     public sealed record Contract([property: DataMember] string User, string? Secret);
 
@@ -185,6 +194,9 @@ internal static class ApplicationTypes
         private int _version;
 
         public int Id { get; init; }
+
+        [JsonIgnore]
+        public int Version => _version;
 
         public Entity Changed()
         {

@@ -109,6 +109,17 @@ public sealed class LossTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_the_first_step_names_a_member_that_just_the_new_form_ignores()
+    {
+        await StartAsync(akka => akka.WithNamedTypes<Ranked>(names => names.Strict = true));
+        Assert.Empty(_warnings.Lines);
+
+        await StartAsync(akka => akka.WithNamedTypes<Ranked>(names => (names.ReadOnly, names.Strict) = (true, true)));
+
+        Assert.Contains("Ranked.Rank is stored by Newtonsoft.Json", Assert.Single(_warnings.Lines));
+    }
+
+    [Fact]
     public async Task The_first_step_says_when_it_sees_only_the_values_of_the_journal()
     {
         var system = await StartAsync(akka => akka
@@ -154,6 +165,9 @@ public sealed class LossTests : IAsyncLifetime
     [JsonDerivedType(typeof(Event), "event")]
     private sealed record Event(
         Instant? Paid = null, Dictionary<string, Iban>? Accounts = null, Verdict? Verdict = null, Positive? Amount = null);
+
+    [JsonDerivedType(typeof(Ranked), "ranked")]
+    private sealed record Ranked(string User, [property: JsonIgnore] int Rank);
 
     [JsonDerivedType(typeof(Visit), "visit")]
     private sealed record Visit(Login Login);

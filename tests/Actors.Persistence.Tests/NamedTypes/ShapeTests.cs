@@ -75,8 +75,7 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
         ["deliveries"] = Of(x => Deliveries(x, x.Text, x.Lines[0], new ShardingEnvelope("cart", x.Lines[1]))),
         ["list of F#"] = Of(x => ListModule.OfArray(x.Lines)),
         ["option of F#"] = Of(x => FSharpOption<string>.Some(x.Text)),
-        ["union of F#"] = Of(x => FSharpChoice<string, Line>.NewChoice2Of2(x.Lines[0]))
-            .Needs("give it a [JsonConverter]", options => JsonFSharpOptions.Default().AddToJsonSerializerOptions(options)),
+        ["union of F#"] = Of(x => FSharpChoice<string, Line>.NewChoice2Of2(x.Lines[0])).Needs("give it a [JsonConverter]", AddFSharp),
         ["instant"] = Of(x => Instant.FromUnixTimeSeconds(x.Number)).Needs(Converter, AddNodaTime).LostByAkka(),
         ["local date"] = Of(x => new LocalDate(2024, 1, 1).PlusDays(x.Number)).Needs(Converter, AddNodaTime),
         ["id with a converter"] = Of(x => new Iban($"DE{x.Number}"))
@@ -115,6 +114,10 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
             .Needs("Profile.Nickname could not be read", Of(_ => new CuredProfile { Nickname = null })),
         ["invalid record"] = Of(x => new Positive(1) with { Count = -x.Number })
             .Needs("converter of Positive must accept", Of(x => new Positive(x.Number))).LostByAkka(),
+        ["set as a collection"] = Of<ICollection<int>>(x => x.Numbers.ToHashSet()).Needs("ISet", Of<ISet<int>>(x => x.Numbers.ToHashSet())),
+        ["member hidden from an API"] = Of(x => new Rated(x.Text, x.Number)).Needs("Rated.Rank is stored by", Of(x => x.Lines[0])),
+        ["getter that throws"] = Of(_ => new Parsed("secret")).Needs("Parsed.Number", Of(x => new Parsed($"{x.Number}"))).LostByAkka(),
+        ["tuple beside F#"] = Of(x => (x.Number, (string?)null)) with { Configure = AddFSharp },
         ["stack"] = Of(x => new Stack<Line>(x.Lines)).Needs("use a list", Of(x => x.Lines.ToList())).LostByAkka(),
         ["list with a member"] = Of(x => new Page { Total = x.Number }).Needs("Page.Total", Of(x => (x.Numbers, x.Number))).LostByAkka(),
     };
@@ -151,7 +154,7 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
                 var refusal = Record.Exception(() => strict.Value.ToBinary(shape.Make(input, out _)));
                 Assert.True(refusal is ConfigurationException or SerializationException, $"no refusal: {refusal}");
                 Assert.True(refusal.Message.Contains(cure.Advice), refusal.Message);
-                Assert.DoesNotContain("secret", refusal.Message);
+                Assert.DoesNotContain("secret", $"{refusal}");
                 RequireKept(cure.Shape, input, cured!);
             },
             iter: 20,
@@ -178,6 +181,9 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
     }
 
     private static void AddNodaTime(JsonSerializerOptions options) => options.ConfigureForNodaTime(DateTimeZoneProviders.Tzdb);
+
+    private static void AddFSharp(JsonSerializerOptions options) =>
+        JsonFSharpOptions.Default().WithTypes(JsonFSharpTypes.All & ~JsonFSharpTypes.Tuples).AddToJsonSerializerOptions(options);
 
     private static AtLeastOnceDeliverySnapshot Deliveries(Input input, params object[] messages) =>
         new(input.Number, [.. messages.Select((message, id) => new UnconfirmedDelivery(id, input.Actors[id].Path, message))]);

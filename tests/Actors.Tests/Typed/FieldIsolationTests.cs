@@ -143,7 +143,7 @@ public sealed class FieldIsolationTests
 
     private sealed class Configured : StateMachine<string, string>
     {
-        private readonly Dictionary<string, int> _prices = new() { ["a"] = 1 };
+        private readonly Dictionary<string, int> _prices = Enumerable.Range('a', 50).ToDictionary(code => $"{(char)code}", _ => 1);
         private readonly List<string> _service;
         private readonly Regex _valid;
         private readonly StateCounter _total;
@@ -157,7 +157,7 @@ public sealed class FieldIsolationTests
 
         protected override string Apply(string command)
         {
-            _service.Add(command);
+            _service.AddRange(_prices.Keys);
             return _valid.IsMatch(command) ? $"{_total.Add(_prices[command])}" : "";
         }
     }

@@ -84,6 +84,23 @@ public sealed class LateAccessTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_async_void_method_that_throws_within_the_call_undoes_it(bool runsOnce)
+    {
+        using var shop = Begin(runsOnce);
+        _scripts["throw"] = async machine =>
+        {
+            machine.Notes.Add("half");
+            await Task.FromException(new FormatException());
+        };
+
+        Assert.Throws<OperationFailedException>(() => shop.Submit("ann", "throw"));
+
+        Assert.Equal("", shop.Submit("ann", "look"));
+    }
+
+    [Theory]
     [InlineData(false, false, false)]
     [InlineData(false, true, true)]
     [InlineData(true, false, true)]

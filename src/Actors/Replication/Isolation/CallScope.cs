@@ -17,6 +17,8 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
     private readonly bool _refusesOverlap;
     private readonly IStateReader _state;
     private readonly ApplyContext? _context;
+    private readonly int _thread = Environment.CurrentManagedThreadId;
+    private ExceptionDispatchInfo? _failure;
     private List<IDisposable>? _scans;
     private volatile bool _hasEnded;
     private bool _hasOverlapped;
@@ -100,6 +102,7 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
     public void Complete()
     {
         Dispose();
+        _failure?.Throw();
         if (_hasOverlapped && _refusesOverlap)
             throw new CommandRejectedException(Overlap);
     }
@@ -120,18 +123,28 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
 
     public override SynchronizationContext CreateCopy() => this;
 
-    public override void Post(SendOrPostCallback d, object? state) => ThreadPool.QueueUserWorkItem(_ =>
+    public override void Post(SendOrPostCallback d, object? state)
     {
-        SetSynchronizationContext(this);        // the pool resets it
+        // An async void method posts its exception. If it has not left the call's thread, it fails the call on each replica alike.
+        var isWithinCall = Environment.CurrentManagedThreadId == _thread && !_hasEnded;
+        if (isWithinCall && state is ExceptionDispatchInfo failure)
+            _failure ??= failure;
+        else
+            base.Post(_ => RunPosted(d, state), null);
+    }
+
+    private void RunPosted(SendOrPostCallback callback, object? state)
+    {
+        SetSynchronizationContext(this);        // the thread pool resets it
         try
         {
-            d(state);
+            callback(state);
         }
         catch (Exception e) when (Calls is not null)
         {
             Calls.Report(_call, new StateAccessException($"an async void method threw {e.GetType().Name}: return a task and wait", e));
         }
-    });
+    }
 
     private KeyValuePair<byte[], byte[]>? Next(IEnumerator<KeyValuePair<byte[], byte[]>> rows)
     {

@@ -74,7 +74,12 @@ internal sealed class StateGuard : ApplyContext, IStateSpace
     public static InvalidOperationException NoCall() => new("the state can be used only in Apply");
 
     /// <param name="context">Null for a query.</param>
-    public CallScope Open(IStateReader state, ApplyContext? context) => _last = new CallScope(state, context, _origin);
+    public CallScope Open(IStateReader state, ApplyContext? context)
+    {
+        var scope = new CallScope(state, context, _origin);
+        _last = scope;
+        return scope;
+    }
 
     /// <inheritdoc cref="CallScope.Enter"/>
     public StateAccess Enter() => Scope.Enter();

@@ -30,6 +30,7 @@ internal sealed class CollectionType
         _comparer = Array.Find(type.GetProperties(), property => property.Name is "Comparer" or "KeyComparer");
         IsUnordered = kinds.Intersect(Unordered).Any();
         IsStack = kinds.Intersect(Stacks).Any();
+        CanAdd = kinds.Contains(typeof(ICollection<>));
         IsFinite = isMemory || kinds.Intersect(Counted).Any();
         HasItems = isMemory || kinds.Contains(typeof(IEnumerable));
         ExtendsPlatformCollection = !StateFields.IsOfPlatform(type)
@@ -44,6 +45,8 @@ internal sealed class CollectionType
     public bool IsUnordered { get; }
 
     public bool IsStack { get; }
+
+    public bool CanAdd { get; }
 
     /// <summary>True for a class such as <c>Page : List&lt;Item&gt;</c>, which may have fields beside its items.</summary>
     public bool ExtendsPlatformCollection { get; }

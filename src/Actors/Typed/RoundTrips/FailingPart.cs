@@ -21,7 +21,9 @@ internal static class FailingPart
                 $"add [JsonDerivedType(typeof({part.Value.GetType().Name}), \"a name\")] to {part.Shape.Type.Name}",
             _ => "initialize it, mark a getter that throws with [JsonIgnore], or give its type a converter of System.Text.Json",
         };
-        return new Finding(Severity.Loss, part.Place.Type, $"{part.Place} cannot be written as JSON ({failure.GetType().Name}): {cure}");
+        var getter = part.Shape.Restored.Concat(part.Shape.Computed).FirstOrDefault(member => Throws(() => member.ValueIn(part.Value)));
+        var place = getter?.Place ?? part.Place;
+        return new Finding(Severity.Loss, place.Type, $"{place} cannot be written as JSON ({failure.GetType().Name}): {cure}");
     }
 
     public static Finding OfRead(object value, ValueShape shape)

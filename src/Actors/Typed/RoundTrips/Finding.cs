@@ -2,7 +2,7 @@ namespace Actors.Typed.RoundTrips;
 
 internal enum Severity
 {
-    /// <summary>Akka's default serializer loses the same, so it is never refused.</summary>
+    /// <summary>It is never refused, because it is wanted, or Akka's default serializer loses the same.</summary>
     Notice,
 
     /// <summary>It may be a loss. Only the strict mode refuses it.</summary>
@@ -31,12 +31,16 @@ internal enum DifferenceKind
     /// <summary>A member that JSON writes was read with another value.</summary>
     Changed,
     ChangedItems,
+
+    /// <summary>The same for a member that JSON cannot set.</summary>
+    NotRestored,
     Subtype,
 
     /// <summary>JSON restores none of the fields of a value.</summary>
     Opaque,
     UnwrittenField,
     CollectionField,
+    SetAsList,
     Comparer,
     BrokenText,
 }
@@ -46,7 +50,7 @@ internal enum DifferenceKind
 /// <param name="Read">The type that a subtype was read as.</param>
 internal readonly record struct Difference(DifferenceKind Kind, Place Place, Type? Actual = null, Type? Read = null)
 {
-    public bool IsChange => Kind is DifferenceKind.Changed or DifferenceKind.ChangedItems;
+    public bool IsChange => Kind is DifferenceKind.Changed or DifferenceKind.ChangedItems or DifferenceKind.NotRestored;
 
     /// <param name="jsonDiffers">False when both values have the same JSON. A converter may then have rounded on purpose.</param>
     public Finding ToFinding(bool jsonDiffers) => Kind switch
@@ -57,8 +61,11 @@ internal readonly record struct Difference(DifferenceKind Kind, Place Place, Typ
             + "or mark it with [Derived]"),
         DifferenceKind.Changed => With(
             Severity.Loss,
+            "would lose its data in JSON, which reads another value: check its constructor, setter, converter and [JsonIgnore] condition"),
+        DifferenceKind.NotRestored => With(
+            Severity.Loss,
             "would lose its data in JSON: give it a setter or a parameter of the constructor, mark its field with [JsonInclude], "
-            + $"leave it out with [JsonIgnore], or give {Place.Type.Name} a converter of System.Text.Json"),
+            + $"or give {Place.Type.Name} a converter of System.Text.Json"),
         DifferenceKind.ChangedItems => With(
             Severity.Loss, "would lose its data in JSON, which reads other items or another order: use a list or array with a setter"),
         DifferenceKind.Subtype => With(
@@ -70,11 +77,14 @@ internal readonly record struct Difference(DifferenceKind Kind, Place Place, Typ
             $"would lose its data in JSON, which keeps no field of {Actual!.Name}: give that type a converter of System.Text.Json, "
             + "or mark each field with [JsonInclude] or [Derived]"),
         DifferenceKind.UnwrittenField => With(
-            Severity.Doubt, "is not written, and is read back with another value: mark it with [JsonInclude], or a cache with [Derived]"),
+            Severity.Doubt,
+            "is not written, and is read back with another value: mark it with [JsonInclude], or a cache with [Derived], "
+            + $"or give {Place.Type.Name} a converter of System.Text.Json"),
+        DifferenceKind.SetAsList => With(Severity.Doubt, "is a set, and is read back as a list that takes duplicates: declare it as ISet"),
         DifferenceKind.CollectionField => With(
             Severity.Doubt, "is not written, because JSON has only the items of a collection: move it out, or mark it with [Derived]"),
         DifferenceKind.Comparer => With(
-            Severity.Notice, "is read back without its comparer: set the comparer in the constructor or the setter"),
+            Severity.Notice, "is read back without its comparer: give it a setter that copies the items with that comparer"),
         _ => With(Severity.Notice, "has half of a surrogate pair, which is read as U+FFFD: cut texts between whole characters"),
     };
 

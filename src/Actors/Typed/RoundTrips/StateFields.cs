@@ -35,6 +35,14 @@ internal sealed class StateFields(IReadOnlyCollection<Place> derived)
         return bare.Equals(member.Name, StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>False for a property that is only a view. To ignore it does not mean to ignore the field behind it.</summary>
+    public static bool HasStorage(MemberInfo member) =>
+        member is FieldInfo or PropertyInfo { CanWrite: true }
+        || member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Own) is not null;
+
+    public static bool IsIgnoredByJson(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting;
+
     public static bool IsIgnoredByFallback(MemberInfo member) =>
         member.IsDefined(typeof(Newtonsoft.Json.JsonIgnoreAttribute))
         || member.IsDefined(typeof(IgnoreDataMemberAttribute))
@@ -60,15 +68,7 @@ internal sealed class StateFields(IReadOnlyCollection<Place> derived)
 
     private bool IsIgnored(MemberInfo member)
     {
-        var condition = member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
-        return condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenWriting || IsDerived(member) || IsLeftOut(member);
-    }
-
-    // A computed property is only a view of its field, which the fallback may keep through a converter.
-    private static bool IsLeftOut(MemberInfo member)
-    {
-        var hasStorage = member is FieldInfo or PropertyInfo { CanWrite: true }
-            || member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Own) is not null;
-        return hasStorage && IsIgnoredByFallback(member);
+        var isLeftOut = IsIgnoredByJson(member) || IsIgnoredByFallback(member);
+        return IsDerived(member) || (isLeftOut && HasStorage(member));
     }
 }

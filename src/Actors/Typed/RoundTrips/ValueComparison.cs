@@ -136,8 +136,8 @@ internal sealed class ValueComparison
         var lost = Array.FindAll(shape.Unwritten, unwritten => !IsShown(unwritten, value) && !HaveEqual(unwritten.Field, value, read));
         if (lost.Length == 0 && value.GetType() == shape.Type)
             return;     // a view of equal fields may still differ, such as the first item of a set
-        foreach (var member in changed)
-            Add(DifferenceKind.Changed, member.Place);
+        foreach (var member in shape.IsOpaque ? changed.Take(1) : changed)
+            Add(DifferenceKind.NotRestored, member.Place);
         foreach (var unwritten in lost)
             Add(shape.IsOpaque ? new(DifferenceKind.Opaque, place, shape.Type) : new(DifferenceKind.UnwrittenField, unwritten.Place));
     }
@@ -181,6 +181,8 @@ internal sealed class ValueComparison
         else
             CompareInOrder(items, others, shape.Element, place, type.IsStack);
 
+        if (type.IsUnordered && !isUnordered && CollectionType.Of(shape.Type).CanAdd)
+            Add(DifferenceKind.SetAsList, place);
         if (isUnordered && !CollectionType.HaveSameComparer(value, read))
             Add(DifferenceKind.Comparer, place);
         foreach (var field in type.ExtendsPlatformCollection ? _shapes.Fields.Of(value.GetType()) : [])

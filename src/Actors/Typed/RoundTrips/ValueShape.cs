@@ -56,6 +56,7 @@ internal sealed class ValueShapes(JsonSerializerOptions options, StateFields fie
     public IEnumerable<Finding> OpaqueWithin(Type type) =>
         from each in Within(type)
         where each.Shape.IsOpaque && !each.Shape.Type.IsAbstract
+        where !each.Shape.Unwritten.All(unwritten => unwritten.MayBeLock)
         select new Difference(DifferenceKind.Opaque, each.Place, each.Shape.Type).ToFinding(false) with { Severity = Severity.Doubt };
 
     private JsonTypeInfo ContractOf(Type type)
@@ -174,4 +175,7 @@ internal sealed class WrittenMember(JsonPropertyInfo property, Place place, Valu
 
 /// <summary>A field that JSON does not restore itself. A constructor or setter may do so.</summary>
 /// <param name="Namesake">The restored member that probably shows this field.</param>
-internal sealed record UnwrittenField(FieldInfo Field, Place Place, WrittenMember? Namesake);
+internal sealed record UnwrittenField(FieldInfo Field, Place Place, WrittenMember? Namesake)
+{
+    public bool MayBeLock => Field.FieldType == typeof(object) || Field.FieldType == typeof(Lock);
+}

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Newtonsoft.Json;
 
@@ -8,6 +10,10 @@ namespace Actors.Hosting.NamedTypes;
 /// <remarks>A serializer binding would change the serializer that Akka chooses. So the writers of the old form call this class.</remarks>
 internal sealed class ValueTrial
 {
+    /// <summary>The hash code of the last object that Akka's JSON serializer has passed on. The journal need not try it again.</summary>
+    [ThreadStatic]
+    private static int LastObserved;
+
     private readonly List<Type> _baseTypes = [];
 
     /// <summary>Null until the actor system has created its serializers.</summary>
@@ -23,7 +29,7 @@ internal sealed class ValueTrial
     /// <summary>Logs what the new form would refuse or lose. It never throws.</summary>
     public void Try(object value)
     {
-        if (Covers(value.GetType()))
+        if (Covers(value.GetType()) && RuntimeHelpers.GetHashCode(value) != LastObserved)
             Serializer?.Try(value);
     }
 
@@ -35,6 +41,12 @@ internal sealed class ValueTrial
     }
 
     private bool Covers(Type type) => _baseTypes.Exists(type.IsAssignableTo);
+
+    private void OnSerialized(object value, StreamingContext context)
+    {
+        Serializer?.Try(value);
+        LastObserved = RuntimeHelpers.GetHashCode(value);
+    }
 
     /// <summary>Converts nothing. Akka replaces the resolver after the setup, and a converter is the only hook that runs later.</summary>
     private sealed class Observer(ValueTrial trial, JsonSerializerSettings settings) : JsonConverter
@@ -48,7 +60,7 @@ internal sealed class ValueTrial
             lock (_seen)
             {
                 if (!_seen.ContainsKey(objectType) && trial.Covers(objectType))
-                    settings.ContractResolver!.ResolveContract(objectType).OnSerializedCallbacks.Add((value, _) => trial.Try(value));
+                    settings.ContractResolver!.ResolveContract(objectType).OnSerializedCallbacks.Add(trial.OnSerialized);
                 _seen[objectType] = true;
             }
 

@@ -42,12 +42,11 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.All(
             metadata.Descendants().Where(e => e.Name.LocalName == "dependency" && (string)e.Attribute("id")! is "Akka" or "Akka.Remote"),
             dependency => Assert.EndsWith(", 1.6.0-0)", (string)dependency.Attribute("version")!, StringComparison.Ordinal));
-        Assert.DoesNotContain(
-            metadata.Descendants().Where(e => e.Name.LocalName == "dependency").Select(e => (string)e.Attribute("version")!),
-            version => version.Split(',')[0].Contains('-', StringComparison.Ordinal));      // a stable package needs no prerelease
-        Assert.All(
-            metadata.Descendants().Where(e => e.Name.LocalName == "dependency" && ((string)e.Attribute("id")!).Split('.')[0] == "Actors"),
-            dependency => Assert.Equal($"[{Value("version")}]", (string)dependency.Attribute("version")!));
+        var versions = metadata.Descendants().Where(e => e.Name.LocalName == "dependency")
+            .ToLookup(e => ((string)e.Attribute("id")!).Split('.')[0] == "Actors", e => (string)e.Attribute("version")!);
+        var (ours, ofOthers) = (versions[true], versions[false]);
+        Assert.All(ours, version => Assert.Equal($"[{Value("version")}]", version));
+        Assert.All(ofOthers, range => Assert.DoesNotContain('-', range.Split(',')[0]));      // a release must need no prerelease
 
         string Value(string element) => metadata.Elements().Single(e => e.Name.LocalName == element).Value;
     }
@@ -69,6 +68,14 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
             Assert.Equal(number, declared.FileVersion);
             Assert.Equal(number, AssemblyName.GetAssemblyName(file).Version!.ToString());
         });
+    }
+
+    [SkippableFact]
+    public void The_version_of_a_prerelease_is_numbered_by_its_commit()
+    {
+        SourceTree.NeedsHistory(ReleasedCommit.First);
+
+        Assert.Matches(@"^\d+\.\d+\.\d+(-dev\.\d{4,})?$", packages.Version);
     }
 
     [Fact]
@@ -153,7 +160,8 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
         Assert.Equal(2, Directory.GetFiles(source, "*.nupkg").Length);      // the one for this runtime, and the one that names it
 
         // The package brings all that it needs: no other source is asked.
-        await RequireAsync([NodeProgram.DotNet, "tool", "install", "Actors.Node", "--tool-path", tools, "--source", source], _scratch.Path);
+        string[] install = [NodeProgram.DotNet, "tool", "install", "Actors.Node", "--prerelease", "--tool-path", tools, "--source", source];
+        await RequireAsync(install, _scratch.Path);
         var libraries = Directory.GetFiles(tools, "*", SearchOption.AllDirectories).Select(Path.GetFileName);
         Assert.Contains("THIRD-PARTY-NOTICES.txt", libraries);
         Assert.Single(libraries, name => name is "librocksdb.so" or "librocksdb-musl.so" or "librocksdb.dylib" or "rocksdb.dll");
@@ -249,10 +257,13 @@ public sealed partial class PackageTests(PackageTests.Packages packages, ITestOu
 
         public async Task InitializeAsync()
         {
+            // A commit that was made since the build must not change the version.
+            var built = FileVersionInfo.GetVersionInfo(typeof(ActorsConfig).Assembly.Location).ProductVersion!;
+            string[] commit = built.Split('+') is [_, var hash] ? [$"-p:SourceRevisionId={hash}"] : [];
             string[] pack =
             [
                 NodeProgram.DotNet, "pack", Path.Combine(SourceTree.Root, "Actors.sln"), "--no-build",
-                "--configuration", SourceTree.Configuration, "--output", Folder, .. NothingStays,
+                "--configuration", SourceTree.Configuration, "--output", Folder, .. commit, .. NothingStays,
             ];
             await NodeProgram.RunAsync(pack, Folder, TimeSpan.FromMinutes(5)).SucceedsAsync();
             const string Library = "Actors.";

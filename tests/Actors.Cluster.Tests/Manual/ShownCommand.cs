@@ -24,7 +24,13 @@ internal sealed partial record ShownCommand(string Line, string Output)
     }
 
     private static List<string> Lines(string text) =>
-        [.. text.Split('\n').Select(line => Spaces().Replace(Figures().Replace(Id().Replace(line, "0"), "#"), " ").Trim()).Where(line => line.Length > 0)];
+        [.. text.Split('\n').Select(line => Spaces().Replace(Figures().Replace(WithoutIds(line), "#"), " ").Trim()).Where(line => line.Length > 0)];
+
+    private static string WithoutIds(string line) => Build().Replace(Id().Replace(line, "0"), "");
+
+    /// <summary>What follows the number of a release, as in <c>0.3.0-dev.1400+4be01c7</c>.</summary>
+    [GeneratedRegex(@"(?<=\d\.\d+\.\d+)(-dev[\w.]*)?\+\w{7}")]
+    private static partial Regex Build();
 
     [GeneratedRegex(@"(?m)^\$ (?<line>.+)\n(?<output>(?:(?!\$ |```).*\n)*)|With `(?<line>actors up[^`]*)`:$")]
     private static partial Regex Shown();

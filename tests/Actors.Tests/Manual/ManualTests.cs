@@ -44,13 +44,21 @@ public sealed partial class ManualTests
         RequireAll("docs/reference/http-api.md", Approved("HttpRoutes").Select(line => line.Split(' ')[1]));
 
     [Fact]
-    public void The_library_has_the_version_of_the_latest_release_in_the_manual()
+    public void The_library_is_a_prerelease_unless_the_manual_has_a_release_that_awaits_its_commit()
     {
         var rows = ReleaseRow().Matches(ManualPage.Read("docs/reference/versions.md"));
+        var latest = rows.MaxBy(row => Version.Parse(row.Groups["release"].Value))!.Groups;
+        var built = Hosting.ProgramVersions.Library.Split('+')[0];
 
-        var latest = rows.Max(row => Version.Parse(row.Groups[1].Value));
+        // A commit cannot name itself, so only a later one has the commit of the release.
+        if (!latest["commit"].Success)
+        {
+            Assert.Equal(latest["release"].Value, built);
+            return;
+        }
 
-        Assert.Equal(latest?.ToString(), typeof(ActorsConfig).Assembly.GetName().Version!.ToString(3));
+        Assert.Contains('-', built);
+        Assert.True(Version.Parse(built.Split('-')[0]) > Version.Parse(latest["release"].Value), $"{built} is before the latest release");
     }
 
     private static void RequireAll(string page, IEnumerable<string> texts)
@@ -93,6 +101,6 @@ public sealed partial class ManualTests
     [GeneratedRegex("^actors ([a-z][a-z-]*)")]
     private static partial Regex Command();
 
-    [GeneratedRegex(@"(?m)^\| (\d+\.\d+\.\d+) \|")]
+    [GeneratedRegex(@"(?m)^\| (?<release>\d+\.\d+\.\d+) \|[^|]+\|(?<commit> `\w+`)?")]
     private static partial Regex ReleaseRow();
 }

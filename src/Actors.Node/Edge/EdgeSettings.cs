@@ -53,6 +53,12 @@ internal sealed class EdgeSettings
     public static EdgeSettings Read(string? file, JsonObject given, Action<string> notice)
     {
         var config = file is null ? ConfigurationFactory.ParseString($"edge.http.port = {DefaultPort}") : ConfigFile.Read(file, notice);
+        return From(config, given, notice);
+    }
+
+    /// <inheritdoc cref="Read"/>
+    public static EdgeSettings From(Config config, JsonObject given, Action<string> notice)
+    {
         var edge = SingleEdgeSettings.BlockOf(config, given, "http", "management-port", "acme");
         var settings = new EdgeSettings { Edge = SingleEdgeSettings.Read(edge), ManagementPort = edge.Port("management-port") };
         var http = edge.Block("http", "host", "port", "plain-port", "certificate", "key");

@@ -1,11 +1,12 @@
 using Actors.Delivery;
 using Actors.Edge.Settings;
 using Actors.Hosting.Configuration;
+using Actors.Node.Edge;
 using Akka.Configuration;
 
 namespace Actors.Tests.Api;
 
-/// <summary>The settings of the block <c>actors</c>, and the words that some of them take.</summary>
+/// <summary>The settings of the blocks <c>actors</c> and <c>edge</c>, and the words that some of them take.</summary>
 /// <remarks>The list comes from the code itself: from its error messages about unknown settings and words.</remarks>
 public sealed class HoconSettingsTests
 {
@@ -24,6 +25,25 @@ public sealed class HoconSettingsTests
     [Fact]
     public void The_settings_and_their_words_are_the_approved_ones() =>
         Approved.Require("HoconSettings", Settings("actors").Order(StringComparer.Ordinal), "A configuration that a release accepts must still start a node.");
+
+    [Fact]
+    public void The_settings_of_a_single_edge_are_the_approved_ones()
+    {
+        var settings = Settings(SingleEdgeSettings.Path).ToList();
+
+        Approved.Require(
+            "EdgeSettings",
+            settings.Concat(settings.SelectMany(SettingsOfItems)).Order(StringComparer.Ordinal),
+            "A configuration that a release accepts must still start an edge.");
+    }
+
+    /// <summary>Empty unless the setting is a list of blocks.</summary>
+    private static IEnumerable<string> SettingsOfItems(string path)
+    {
+        var isWord = path.Contains('=', StringComparison.Ordinal);
+        var keys = isWord ? null : Listed(path, $"[{{ {Unknown} = 1 }}]", $"{path}[0].{Unknown} is not a setting");
+        return keys?.Select(key => $"{path}[].{key}") ?? [];
+    }
 
     private static IEnumerable<string> Settings(string path)
     {
@@ -49,23 +69,40 @@ public sealed class HoconSettingsTests
 
     private static string Complaint(string setting)
     {
-        var isOfNetwork = setting.StartsWith(NetworkSettings.Path, StringComparison.Ordinal);
-        var config = ConfigurationFactory.ParseString($$"""
-            actors { cluster = demo, node = n1, data-directory = data }
-            {{(isOfNetwork ? Network : "")}}
-            {{setting}}
-            """);
         try
         {
-            var node = ActorsBlock.Read(config, new Dictionary<string, Func<Replication.IStateMachine>>());
-            LinksBlock.Read(config, "any", new DeliverySettings());
-            if (isOfNetwork)
-                NetworkSettings.Read(config, node);
+            if (setting.StartsWith(SingleEdgeSettings.Path, StringComparison.Ordinal))
+                ReadEdge(setting);
+            else
+                ReadNode(setting);
             return "";
         }
         catch (ConfigurationException e)
         {
             return e.Message;
         }
+    }
+
+    private static void ReadNode(string setting)
+    {
+        var isOfNetwork = setting.StartsWith(NetworkSettings.Path, StringComparison.Ordinal);
+        var config = ConfigurationFactory.ParseString($$"""
+            actors { cluster = demo, node = n1, data-directory = data }
+            {{(isOfNetwork ? Network : "")}}
+            {{setting}}
+            """);
+        var node = ActorsBlock.Read(config, new Dictionary<string, Func<Replication.IStateMachine>>());
+        LinksBlock.Read(config, "any", new DeliverySettings());
+        if (isOfNetwork)
+            NetworkSettings.Read(config, node);
+    }
+
+    private static void ReadEdge(string setting)
+    {
+        var config = ConfigurationFactory.ParseString($$"""
+            edge { origin = "http://origin.test", http.plain-port = 80 }
+            {{setting}}
+            """);
+        EdgeSettings.From(config, given: [], notice: _ => { });
     }
 }

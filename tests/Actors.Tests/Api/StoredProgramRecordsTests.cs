@@ -21,7 +21,7 @@ public sealed class StoredProgramRecordsTests
         Require("StoredProgramRecords", [.. rows.Select(row => Line(row.Key, row.Value))]);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_deletion_of_a_projection_waits_for_its_level()
     {
         var group = new AppliedGroup(new ProjectionControl());

@@ -16,7 +16,7 @@ public sealed class StoredRestoreRecordsTests
     public async Task The_records_of_a_restore_are_the_approved_ones()
     {
         var group = new AppliedGroup(new Mailer()) { Step = TimeSpan.FromDays(10_000) };
-        group.RaiseLevel(1);
+        group.RaiseLevel(1, GroupLevel.EffectJumps);
         group.AcceptLoss();
         await new TypedGroup<string, long>(group).SubmitAsync("mail");
 

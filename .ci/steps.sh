@@ -6,8 +6,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
 export CI=true
 
 passed=0 failed=0 times=() failures=()
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
+scratch=$(mktemp -d) || exit 1
+log=$scratch/log
+trap 'rm -rf "$scratch"' EXIT
 
 # The sum of one column of the summaries in the log, such as "Passed!  - Failed:     0, Passed:   646, Skipped:     0, Total:   646".
 sum() { grep -oE "$1: +[0-9]+, (Passed|Skipped|Total)" "$log" | awk '{ sum += $2 } END { print sum + 0 }'; }
@@ -38,12 +39,12 @@ finish() {
   exit $((failed > 0))
 }
 
-# tests ARGUMENT...: dotnet test. It also fails when no test ran, and when a test of a long run was skipped.
+# tests ARGUMENT...: dotnet test. It also fails when no test ran, and when a test was skipped.
 tests() {
-  dotnet test "$@" 2>&1 | awk -v long="${ACTORS_LONG_TESTS:-}" '
+  dotnet test "$@" 2>&1 | awk '
     { print; fflush() }
     / Passed: +[1-9][0-9]*, Skipped/ { ran = 1 }
-    long == 1 && / Skipped: +[1-9][0-9]*, Total/ { skipped = 1 }
+    / Skipped: +[1-9][0-9]*, Total/ { skipped = 1 }
     END { if (!ran) print "no test has passed"; if (skipped) print "tests were skipped"; exit !ran || skipped }'
 }
 

@@ -4,13 +4,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * 6"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 env:
@@ -37,6 +39,34 @@ jobs:
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
+  # Each Saturday, and on request.
+  long:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [tests, sweeps, upgrades, failover, busy, kubernetes, dns, wine, qemu, sites, conformance, museum]
+    # The sweeps need more memory than a standard runner has. The variable LARGE_RUNNER of the repository can name a larger one.
+    runs-on: ${{ matrix.part == 'sweeps' && vars.LARGE_RUNNER || 'ubuntu-24.04' }}
+    timeout-minutes: 360
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Let root use the checkout of the runner
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/long ${{ matrix.part }}
+
   test:
     strategy:
       fail-fast: false
@@ -54,3 +84,5 @@ jobs:
           global-json-file: global.json
       # With CI=true, a test that lacks Linux, root or a tool would fail instead of skipping itself.
       - run: dotnet test --environment CI=false
+        env:
+          ACTORS_GATE_TESTS: 1

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Tests when the alarms of <c>config/alarms.yml</c> fire, and that nodes export their series before the first event.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public partial class AlarmTests(ITestOutputHelper output)
 {
     private const string Groups = """

@@ -8,6 +8,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Wrong requests from clients and strangers are refused as documented, and the cluster continues to work.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class BadRequestTests(BadRequestTests.SharedCluster shared, ITestOutputHelper output) : IClassFixture<BadRequestTests.SharedCluster>
 {
     private const int MaxKeyBytes = 1024;

@@ -6,6 +6,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>A node that cannot start says why in one line, with exit code 2, and does not touch the files of others.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class BadStartTests : IClassFixture<BadStartTests.UsedFolder>, IDisposable
 {
     private readonly UsedFolder _used;

@@ -8,18 +8,15 @@ public class ChainTests(ITestOutputHelper output)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);       // by then the others work without a paused member
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(20);     // the directory is down for much longer than every time-out of the chain
 
+    [Fact, Gate]
+    public Task Kill_9_of_the_head_loses_nothing_and_its_machine_comes_back_as_the_tail() =>
+        RunAsync((cluster, work) => KillAndRestartAsync(cluster, work, place: 0));
+
     [LongFact]
     public Task Kill_9_of_the_head_of_each_middle_and_of_the_tail_in_turn_loses_nothing_and_each_machine_comes_back_as_the_tail() => RunAsync(async (cluster, work) =>
     {
         for (var place = 0; place < Links; place++)
-        {
-            var victim = cluster[await MemberAsync(cluster, place)];
-            victim.Kill();
-            await work.ProgressAsync();
-            victim.Start();
-            await cluster.WholeAsync();
-            Assert.Equal(victim.Name, await MemberAsync(cluster, Links - 1));
-        }
+            await KillAndRestartAsync(cluster, work, place);
     });
 
     [LongFact]
@@ -86,6 +83,16 @@ public class ChainTests(ITestOutputHelper output)
         victim.Start();
         await cluster.WholeAsync();
     }, "actors.directory.members = [n6, n7, n8]", spares: 3);
+
+    private static async Task KillAndRestartAsync(RealCluster cluster, Workload work, int place)
+    {
+        var victim = cluster[await MemberAsync(cluster, place)];
+        victim.Kill();
+        await work.ProgressAsync();
+        victim.Start();
+        await cluster.WholeAsync();
+        Assert.Equal(victim.Name, await MemberAsync(cluster, Links - 1));
+    }
 
     private static async Task<string> MemberAsync(RealCluster cluster, int place)
     {

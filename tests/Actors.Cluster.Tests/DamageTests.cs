@@ -7,6 +7,7 @@ namespace Actors.Cluster.Tests;
 /// Damages a node's data while clients work at every node: a full disk, a wiped folder, flipped bits, a crash during a state transfer. Also kills nodes in
 /// random order.
 /// </summary>
+[Gate]
 public class DamageTests(ITestOutputHelper output)
 {
     private const string SmallLog = "actors.groups.default.log-limit-bytes = 64 KiB\nactors.groups.default.transfer-chunk-bytes = 1024";

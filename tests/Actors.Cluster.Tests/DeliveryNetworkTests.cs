@@ -8,6 +8,7 @@ using Actors.Hosting;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A delivery network of real processes, as its users see it.</summary>
+[Gate]
 public sealed class DeliveryNetworkTests(ITestOutputHelper output)
 {
     /// <summary>No edge fails in these tests, so a busy machine must not make one look silent.</summary>

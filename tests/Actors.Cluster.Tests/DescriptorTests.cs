@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A node with few file descriptors refuses new connections before it has none left, because it would then crash.</summary>
+[Gate]
 public sealed class DescriptorTests : IDisposable
 {
     private const int Few = 400;

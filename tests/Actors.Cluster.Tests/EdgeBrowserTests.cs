@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A real browser in front of a real edge.</summary>
+[Gate]
 public sealed class EdgeBrowserTests : IDisposable
 {
     private const string Page = """

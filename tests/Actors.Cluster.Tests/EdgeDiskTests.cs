@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Cluster.Tests;
 
 /// <summary><c>actors edge serve --disk</c> as a process that is killed, runs out of disk, or gets more than its memory holds.</summary>
+[Gate]
 public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
 {
     private const int MiB = 1 << 20;

@@ -4,6 +4,7 @@ using System.Globalization;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Everything that a new user does: one command starts the cluster, another loads a real file, and the primary is killed in the middle.</summary>
+[Gate]
 public class EndToEndTests(ITestOutputHelper output)
 {
     private const long LoadedBeforeKill = 20_000;

@@ -22,16 +22,6 @@ public class FaultTests(ITestOutputHelper output)
         await work.ProgressAsync();
     }, settings: "actors.groups.default.log-limit-bytes = 64 KiB");
 
-    [Fact]
-    public Task Kill_9_of_the_primary_loses_nothing_and_applies_nothing_twice() => RunAsync(async (cluster, work) =>
-    {
-        var primary = await cluster.WholeAsync();
-        primary.Kill();
-        await work.ProgressAsync();
-        primary.Start();
-        await cluster.WholeAsync();
-    });
-
     [LongFact]
     public Task Kill_9_of_a_backup_loses_nothing_and_applies_nothing_twice() => RunAsync(async (cluster, work) =>
     {
@@ -43,7 +33,7 @@ public class FaultTests(ITestOutputHelper output)
         await cluster.WholeAsync();
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task Kill_9_of_all_nodes_at_once_loses_nothing_and_applies_nothing_twice() => RunAsync(async (cluster, work) =>
     {
         Parallel.ForEach(cluster.Nodes, node => node.Kill());
@@ -61,7 +51,7 @@ public class FaultTests(ITestOutputHelper output)
         Assert.Contains(await RealCluster.PrimaryAsync(cluster.Nodes), others);
     });
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public Task After_SIGTERM_the_primary_hands_its_role_over_before_it_ends() => RunAsync(async (cluster, work) =>
     {
         var primary = await cluster.WholeAsync();

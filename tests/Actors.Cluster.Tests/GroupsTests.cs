@@ -2,6 +2,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Groups that are created while the cluster runs, as a user does it.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class GroupsTests(ITestOutputHelper output)
 {
     [LongFact]

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>After any kind of restart, all nodes end in one Akka cluster. The tests read that from Akka's log.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public partial class JoiningTests(ITestOutputHelper output)
 {
     /// <summary>Longer than the first node of a new cluster waits for an answer (2 s) before it founds the cluster alone.</summary>
@@ -86,6 +87,7 @@ public partial class JoiningTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.First)]
     [InlineData(ReleasedCommit.Second)]
     [InlineData(ReleasedCommit.Third)]
+    [InlineData(ReleasedCommit.Fourth)]
     public async Task In_a_rolling_upgrade_each_node_joins_the_running_ones(string release)
     {
         var released = await ReleasedCommit.BuildAsync(release);

@@ -9,6 +9,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>An operator looks into the journal of an application: by command, over HTTP and on the page.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class JournalLookTests(JournalApplication app, ITestOutputHelper output) : IClassFixture<JournalApplication>
 {
     private const string Time = @"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z";

@@ -9,6 +9,7 @@ using System.Xml.Linq;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Uses only the packages, without anything else of this project, like a user.</summary>
+[Gate]
 public sealed partial class PackageTests(PackageTests.Packages packages, ITestOutputHelper output) : IClassFixture<PackageTests.Packages>, IDisposable
 {
     // Without these options, build servers would stay and keep the pipes of the finished build open.

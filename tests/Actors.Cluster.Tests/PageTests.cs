@@ -7,6 +7,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>The page that shows the cluster, in a real browser. With <c>ACTORS_SCREENSHOTS=DIR</c>, these tests also make the pictures of the README.</summary>
 [Collection(nameof(Undisturbed))]
+[Gate]
 public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper output) : IClassFixture<PageTests.Cluster>, IAsyncLifetime
 {
     private const string Leader = "#picture [data-role=leads] .name";

@@ -5,6 +5,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Runs nodes in separate network namespaces, and cuts one of them off together with its clients. Needs root.</summary>
 [Collection(nameof(Undisturbed))]
+[Gate]
 public class PartitionTests(ITestOutputHelper output)
 {
     private const int AtOnce = 20;

@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>The page that plays a simulated run, in a real browser.</summary>
+[Gate]
 public sealed class PlayerTests(ITestOutputHelper output)
 {
     [SkippableFact]

@@ -11,6 +11,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>A node behind nginx with default settings and compression.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

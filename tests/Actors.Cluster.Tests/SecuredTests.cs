@@ -8,6 +8,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>A cluster with mutual TLS between its nodes, and TLS and a token for HTTP. It works, and strangers are refused.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class SecuredTests(ITestOutputHelper output) : IDisposable
 {
     private readonly Scratch _scratch = new();

@@ -5,6 +5,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Commands in a shell and on a terminal: pipes that close, disks that are full, Ctrl-C.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public class ShellTests(ITestOutputHelper output)
 {
     private const string HideCursor = "\u001b[?25l";

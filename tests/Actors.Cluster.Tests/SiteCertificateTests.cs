@@ -5,6 +5,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Real processes with a certificate file. Its root is cross-signed by an older one, and their system trusts both.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class SiteCertificateTests : IDisposable
 {
     private const int Days = 20;

@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Actors.Cluster.Tests;
 
 /// <summary>A node in a container with little memory.</summary>
+[Gate]
 public sealed class SmallHeapTests : IDisposable
 {
     private const int HeapBytes = 96 << 20;

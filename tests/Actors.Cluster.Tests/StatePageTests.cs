@@ -16,6 +16,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>An operator looks at the typed state of an application on its page.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class StatePageTests(ITestOutputHelper output)
 {
     private const string Markup = "<img src=x onerror=document.title='run'>&#";

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>A node that is told to stop.</summary>
 [Collection(nameof(Undisturbed))]
+[Gate]
 public class StopTests(ITestOutputHelper output)
 {
     /// <summary>What <c>docker stop</c> waits before it kills.</summary>

@@ -6,6 +6,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Traces leave the nodes by OTLP: a collector gets the spans of one write from all three processes.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class TracingTests(ITestOutputHelper output)
 {
     private const string TraceId = "0af7651916cd43dd8448eb211c80319c";

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Tests <c>actors up</c>, and the commands that work with its nodes.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public class UpTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan OrphanLimit = TimeSpan.FromSeconds(30);

@@ -24,7 +24,7 @@ public sealed class BucketTests
         Assert.DoesNotMatch("viewer|secret", edge.Asked.Single());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("GET", "/?list-type=2", 404)]
     [InlineData("GET", "/docs/", 404)]
     [InlineData("HEAD", "/%2F", 404)]
@@ -46,7 +46,7 @@ public sealed class BucketTests
         .Select(parts => "/" + string.Concat(parts)).Where(path => Buckets.Refusal(HttpMethod.Get, path) is null)
         .Sample(path => new Uri("http://s3.test/web" + Uri.UnescapeDataString(path)).Segments is ["/", "web/", ..], iter: 5_000);
 
-    [Fact]
+    [Fact, Gate]
     public async Task No_viewer_sees_the_error_of_a_bucket()
     {
         await using var edge = await TestEdge.StartAsync(Bucket);
@@ -54,7 +54,7 @@ public sealed class BucketTests
         Assert.Equal("403 The bucket does not send this object.", await edge.GetAsync("/a"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Bucket, "x-amz-meta-owner")]
     [InlineData(Bucket, "X-Goog-Meta-Owner")]
     [InlineData(Bucket, "x-oss-meta-owner")]

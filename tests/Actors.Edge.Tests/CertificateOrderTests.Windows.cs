@@ -8,7 +8,7 @@ public sealed partial class CertificateOrderTests
     private IEnumerable<int> MinutesBetweenWindowRequests =>
         _authority.WindowRequests.Zip(_authority.WindowRequests.Skip(1), (first, next) => (int)(next - first).TotalMinutes);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(30)]
     [InlineData(70)]
     public async Task A_certificate_is_replaced_in_its_window_whose_time_is_stored_once(int day)
@@ -53,7 +53,7 @@ public sealed partial class CertificateOrderTests
         Assert.Equal(TimeSpan.FromDays(9), Record.Issued!.Until - Record.Issued.RenewAt);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(null, 360)]
     [InlineData(1, 1)]
     [InlineData(2 * Hour, 120)]
@@ -66,7 +66,7 @@ public sealed partial class CertificateOrderTests
         Assert.Equal([minutes], MinutesBetweenWindowRequests.Distinct());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(503, "", new[] { 1, 2, 4, 8, 16, 32, 64, 128, 256, 360, 360 })]
     [InlineData(404, "{}", new[] { 360, 360, 360 })]
     [InlineData(200, "{}", new[] { 360, 360, 360 })]

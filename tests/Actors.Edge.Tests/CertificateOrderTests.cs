@@ -40,7 +40,7 @@ public sealed partial class CertificateOrderTests : IDisposable
         Assert.Single(_authority.Accounts);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_pause_after_a_failed_order_doubles_up_to_six_hours_also_across_restarts()
     {
         _authority.Fetch = _ => ["another server"];
@@ -78,7 +78,7 @@ public sealed partial class CertificateOrderTests : IDisposable
         Assert.Equal(Assert.Single(_authority.Orders).Pem, Record.Issued!.Chain);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_challenge_is_posted_once_however_long_its_validation_takes()
     {
         _authority.ValidationTime = TimeSpan.FromMinutes(5);
@@ -87,7 +87,7 @@ public sealed partial class CertificateOrderTests : IDisposable
         Assert.True(Record is { Issued: not null, Error: null });
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public async Task An_order_survives_the_conflict_after_a_restart_or_a_lost_answer_during_its_validation(bool isLost)
@@ -101,7 +101,7 @@ public sealed partial class CertificateOrderTests : IDisposable
         Assert.NotNull(Record.Issued);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_slow_validation_that_fails_shows_its_reason_and_the_next_order_posts_its_own_challenge()
     {
         (_authority.ValidationTime, _authority.Fetch) = (TimeSpan.FromSeconds(20), _ => ["another server"]);
@@ -142,7 +142,7 @@ public sealed partial class CertificateOrderTests : IDisposable
         Assert.Equal(_authority.Orders[1].Pem, Record.Issued!.Chain);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("directory", "<html>", "not ACME")]
     [InlineData("directory", """{"newNonce":"a","newAccount":"http://authority.test","newOrder":"a"}""", "https://")]
     [InlineData("order", """{"status":"pending","authorizations":[null],"finalize":""}""", "https://")]

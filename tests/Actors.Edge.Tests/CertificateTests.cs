@@ -17,7 +17,7 @@ public sealed class CertificateTests
 {
     private static readonly string[] Edges = ["e1", "e2"];
 
-    [Fact]
+    [Fact, Gate]
     public void Renewals_and_later_hosts_reach_all_edges_although_another_host_fails()
     {
         using var site = new OrderingNetwork();
@@ -42,7 +42,7 @@ public sealed class CertificateTests
         site.RequireServed("site.test");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("account", 1)]
     [InlineData("new", 2)]
     [InlineData("authorization", 1)]
@@ -68,7 +68,7 @@ public sealed class CertificateTests
         Assert.Equal((orders, 1), (site.Authority.Orders.Count, site.Authority.Accounts.Count));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_failover_during_a_slow_validation_continues_the_order()
     {
         using var site = new OrderingNetwork(members: 3);
@@ -87,7 +87,7 @@ public sealed class CertificateTests
         Assert.Equal(2, Assert.Single(site.Authority.Orders).Posts);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_window_in_the_past_brings_all_edges_a_new_certificate_for_each_of_100_hosts()
     {
         using var site = new OrderingNetwork();
@@ -100,7 +100,7 @@ public sealed class CertificateTests
         Assert.All(hosts, site.RequireServed);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Validation_waits_a_minute_for_a_dead_edge_which_gets_the_certificate_later()
     {
         using var site = new OrderingNetwork();

@@ -44,7 +44,7 @@ public sealed class ControlTests
     [InlineData("tag: ")]
     public Task A_wrong_target_is_refused(string target) => Assert.ThrowsAsync<ConfigurationException>(() => Control.InvalidateAsync("any", [target]));
 
-    [Fact]
+    [Fact, Gate]
     public async Task News_of_many_pages_arrive_whole()
     {
         for (var i = 0; i < 300; i++)

@@ -11,7 +11,7 @@ public sealed class EmbeddedNetworkTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_application_runs_a_node_of_a_network_in_front_of_its_own_endpoints()
     {
         var (file, own, viewers, calls) = (Path.Combine(_folder, "node.conf"), Ports.Free(), Ports.Free(), 0);

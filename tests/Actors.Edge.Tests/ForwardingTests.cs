@@ -8,7 +8,7 @@ public sealed class ForwardingTests
     private static readonly string[] Claims =
         ["X-Forwarded-For: \"10.9.9.9, 203.0.113.5, 192.0.2.9", "X-Forwarded-Proto: https", "X-Forwarded-Host: B.test:8443"];
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("", "X-Api-Key: ann", null, 200)]
     [InlineData("", "X-Api-Key: ann", null, 404)]
     [InlineData("", "Authorization: ann", "public", 200)]
@@ -40,7 +40,7 @@ public sealed class ForwardingTests
         Assert.Equal([null, "_ga=1", "_ga=1; _ga_X=2"], network.Asked.Select(asked => asked.Header("Cookie")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("origin", "")]
     [InlineData("Viewer", "site.test")]
     [InlineData("app.test", "app.test")]
@@ -65,7 +65,7 @@ public sealed class ForwardingTests
         Assert.Equal("203.0.113.5 https://b.test:8443 ", ViewerIn(network.Asked.Single()));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Each_host_and_scheme_has_its_own_copy_and_an_invalidation_covers_all()
     {
         using var network = new TestNetwork("hosts = [site.test, b.test], shield = eu");
@@ -93,7 +93,7 @@ public sealed class ForwardingTests
         Assert.Equal(["302", "old"], [network.Get("e4"), network.Get("e4", "https://site.test/a")]);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("all", "id=1; Domain=site.test|theme=dark|CloudFront-Policy=p")]
     [InlineData("[theme]", "theme=dark|CloudFront-Policy=p")]
     [InlineData("none", "CloudFront-Policy=p")]
@@ -111,7 +111,7 @@ public sealed class ForwardingTests
         Assert.Equal("https://site.test/docs/", headers.Location!.OriginalString);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_longest_time_counts_from_the_answer_of_the_origin_and_once_for_all_edges()
     {
         using var network = new TestNetwork("max-time = 30 s, shield = eu") { Origin = (_, answer) => answer.Headers.Add("Age", "500") };

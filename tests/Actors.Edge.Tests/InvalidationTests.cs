@@ -4,7 +4,7 @@ namespace Actors.Edge.Tests;
 
 public sealed class InvalidationTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("/news/a", "/news/a /news/a?page=2")]
     [InlineData("/news/*", "/news/a /news/a?page=2 /news/ab")]
     [InlineData("/caf\u00e9", "/caf%C3%A9")]
@@ -22,7 +22,7 @@ public sealed class InvalidationTests
         Assert.All(TestNetwork.Edges, edge => Assert.Equal(removed.Split(' '), targets.Where(each => network.Get(edge, each) == "new")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/logo@2x.png")]
     [InlineData("/logo%402x.png")]
     [InlineData("/logo@*")]
@@ -39,7 +39,7 @@ public sealed class InvalidationTests
         Assert.All(TestNetwork.Edges, edge => Assert.Equal(targets[..^1], targets.Where(each => network.Get(edge, each) == "new")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_request_that_waited_during_an_invalidation_does_not_let_the_origin_confirm_the_old_copy()
     {
         using var network = new TestNetwork("default-time = 5 s");
@@ -54,7 +54,7 @@ public sealed class InvalidationTests
         Assert.Equal([null, "\"old\"", null], network.Asked.Select(asked => asked.Header("If-None-Match")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(TestNetwork.Host, 2)]
     [InlineData("other.test", 1)]
     public void A_tag_outdates_only_the_running_fetches_of_its_own_distribution(string invalidated, int requests)
@@ -69,7 +69,7 @@ public sealed class InvalidationTests
         Assert.Equal(requests, network.Asked.Count);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_cut_off_edge_serves_its_copies_and_catches_up_later()
     {
         using var network = new TestNetwork();
@@ -87,7 +87,7 @@ public sealed class InvalidationTests
         Assert.Equal("new", network.Get("e2"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void With_ask_a_cut_off_edge_asks_the_origin_once_for_each_lease_and_fails_without_it()
     {
         using var network = new TestNetwork("when-cut-off = ask");
@@ -106,7 +106,7 @@ public sealed class InvalidationTests
         Assert.Equal("504", network.Get("e2"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_promised_time_holds_for_an_edge_with_a_longer_lease_than_the_other_nodes()
     {
         using var network = new TestNetwork(
@@ -122,7 +122,7 @@ public sealed class InvalidationTests
         Assert.InRange(wait.TotalSeconds, 55, 63);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void No_time_is_promised_for_an_edge_that_was_cut_off_before_the_distribution_asked()
     {
         using var network = new TestNetwork();
@@ -133,7 +133,7 @@ public sealed class InvalidationTests
         Assert.Equal([("e2", false), ("e3", true)], network.Invalidate("/a").Missing.Select(edge => (edge.Name, edge.HoldsFrom is not null)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Neighbours_pass_changes_and_the_lease_to_an_edge_without_the_control_group()
     {
         using var network = new TestNetwork("when-cut-off = ask");

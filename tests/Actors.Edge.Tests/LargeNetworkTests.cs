@@ -12,12 +12,12 @@ public sealed class LargeNetworkTests(ITestOutputHelper output)
 {
     private const int Regions = 10;
 
-    private static readonly int Count = Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? 100 : 30;
+    private static readonly int Count = Tiers.Current is Tier.Long ? 100 : 30;
     private static readonly string[] Edges = [.. Enumerable.Range(1, Count).Select(n => $"e{n}")];
     private static readonly string[] FirstRegion = Edges[..(Count / Regions)];
     private static readonly string[] Others = Edges[(Count / Regions)..];
 
-    [Fact]
+    [Fact, Gate]
     public void The_messages_of_an_edge_do_not_grow_with_the_network()
     {
         var (few, many) = (Measure(20), Measure(Count));
@@ -39,7 +39,7 @@ public sealed class LargeNetworkTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_invalidation_holds_within_the_bound_also_in_a_region_that_is_cut_off()
     {
         using var network = Start("when-cut-off = ask, shield = r0");
@@ -58,7 +58,7 @@ public sealed class LargeNetworkTests(ITestOutputHelper output)
         Assert.Equal(["new"], network.GetAtOnce(Edges, "/a").Distinct());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Edges_keep_their_leases_through_the_only_region_that_reaches_the_control_group()
     {
         using var network = Start();
@@ -72,7 +72,7 @@ public sealed class LargeNetworkTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_crowd_causes_one_fetch_before_and_after_the_shield_falls_silent_and_returns()
     {
         using var network = Start("shield = r0");
@@ -98,7 +98,7 @@ public sealed class LargeNetworkTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_broken_link_is_found_without_rumours_and_misleads_no_other_edge()
     {
         using var network = Start();
@@ -114,7 +114,7 @@ public sealed class LargeNetworkTests(ITestOutputHelper output)
         Assert.Equal([Edges[^1]], SilentFor(network, Edges[0]));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_roll_out_reaches_all_edges_and_an_edge_has_the_status_of_all_within_10_s()
     {
         using var network = Start();

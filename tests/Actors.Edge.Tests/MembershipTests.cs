@@ -14,7 +14,7 @@ public sealed class MembershipTests
 {
     private static readonly NetworkSettings Open = SimEdges.In("eu", "eu", "us") with { IsOpen = true };
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_edge_serves_and_confirms_without_a_change_of_other_nodes()
     {
         using var network = new TestNetwork("shield = eu", layout: Open);
@@ -36,7 +36,7 @@ public sealed class MembershipTests
         Assert.Empty(network.Set("shield = asia").Refusals);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_edge_that_the_root_has_not_recorded_takes_no_settings_from_its_neighbours()
     {
         using var network = new TestNetwork(layout: Open, members: 3);
@@ -52,7 +52,7 @@ public sealed class MembershipTests
         Assert.Equal("old", network.Get("e4"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_node_that_has_not_heard_of_a_new_edge_does_not_claim_that_all_have_confirmed()
     {
         using var network = new TestNetwork(layout: Open);
@@ -68,7 +68,7 @@ public sealed class MembershipTests
         Assert.Contains("e4", network.Run("e1", host => host.Node.ConfirmAsync(change)).Confirmed);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_leaving_edge_serves_and_confirms_for_the_time_of_its_records_and_then_never_again()
     {
         using var network = new TestNetwork(layout: Open);
@@ -90,7 +90,7 @@ public sealed class MembershipTests
         Assert.Equal("503", network.Get("e2"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_leaving_edge_is_the_owner_of_no_object()
     {
         using var network = new TestNetwork("shield = eu", layout: Open);
@@ -103,7 +103,7 @@ public sealed class MembershipTests
         Assert.Equal(Enumerable.Repeat("e1", 20), network.Asked.Select(asked => asked.Edge));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_cancelled_decommission_keeps_the_edge_in_service()
     {
         using var network = new TestNetwork(layout: Open);
@@ -128,7 +128,7 @@ public sealed class MembershipTests
         Assert.Empty(network.Invalidate("/a").Missing);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Sites_outlive_the_region_of_their_shield_and_a_stage_ends_with_its_edges()
     {
         using var network = new TestNetwork("shield = us", layout: Open with { StageTime = TimeSpan.FromHours(1) });
@@ -157,7 +157,7 @@ public sealed class MembershipTests
         Assert.EndsWith("or use --roll-out now", refusal.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_control_node_takes_the_work_of_a_retired_one()
     {
         using var network = new TestNetwork(layout: Open with { StageTime = TimeSpan.FromSeconds(1) }, members: 3);
@@ -180,7 +180,7 @@ public sealed class MembershipTests
         Assert.Equal(["e1", "e2", "e3"], network.Run("c4", host => host.Node.ConfirmAsync(change)).Confirmed);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Edges_keep_their_sites_after_the_loss_of_all_control_disks_until_the_operator_begins_empty()
     {
         using var network = new TestNetwork(layout: Open);

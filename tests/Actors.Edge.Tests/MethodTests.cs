@@ -11,7 +11,7 @@ public sealed class MethodTests
 {
     private const string Override = "X-HTTP-Method-Override";
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("all", "POST", "DELETE", "200 DELETE")]
     [InlineData("all", "POST", "MERGE", "200 MERGE")]
     [InlineData("[GET, POST, PUT]", "POST", "put", "200 put")]
@@ -47,7 +47,7 @@ public sealed class MethodTests
         Assert.Equal(status, (int)network.Send("e1", method, "/a").StatusCode);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(HttpRequestError.ConnectionError, "Accept: */*", "200 first second")]
     [InlineData(HttpRequestError.NameResolutionError, "Accept: */*", "200 first second")]
     [InlineData(HttpRequestError.SecureConnectionError, "Accept: */*", "200 first second")]

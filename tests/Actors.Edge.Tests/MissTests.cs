@@ -52,7 +52,7 @@ public sealed class MissTests
         Assert.InRange((network.Simulation.Now - began).TotalSeconds, 2, 3);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Content-Length: 10", HttpRequestError.Unknown, "first")]       // the viewer's body breaks off
     [InlineData("Content-Length: 9000000", HttpRequestError.ResponseEnded, "first")]
     [InlineData("Content-Type: application/grpc", HttpRequestError.HttpProtocolError, "first")]
@@ -108,7 +108,7 @@ public sealed class MissTests
         Assert.Equal(["old", "old"], network.GetAtOnce(["e4", "e5"], "/later"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_late_request_is_hedged_to_the_copy_of_another_edge()
     {
         using var network = new TestNetwork();
@@ -171,7 +171,7 @@ public sealed class MissTests
         Assert.Equal("first", network.Asked[^1].Origin);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, "first")]
     [InlineData(6, "second")]
     public void Viewers_that_leave_count_against_a_silent_origin_only_after_a_long_wait(int seconds, string sixth)
@@ -211,7 +211,7 @@ public sealed class MissTests
         Assert.Equal("new", network.Get("e1"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Stale_copies_answer_while_the_origin_is_down()
     {
         using var network = new TestNetwork("default-time = 10 s, shield = us");
@@ -251,7 +251,7 @@ public sealed class MissTests
         }), 0, 35_000_000));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_log_proposes_a_time_only_for_objects_that_stay_the_same()
     {
         using var network = new TestNetwork("""default-time = 1 s, behaviors = [{ path = "/same" }]""");

@@ -8,7 +8,7 @@ namespace Actors.Edge.Tests;
 /// <summary>Index objects, error pages and the fallback.</summary>
 public sealed class PageTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("preset = static", "/docs/", "200 /docs/index.html")]
     [InlineData("preset = static", "/missing", "404 /missing")]
     [InlineData("preset = single-page", "/missing/7", "200 /index.html")]
@@ -99,7 +99,7 @@ public sealed class PageTests
         string Signed(string path) => signer.Sign("http://site.test" + path, until)["http://site.test".Length..];
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/")]
     [InlineData("/index.html")]
     [InlineData("/?a")]

@@ -12,7 +12,7 @@ public sealed class PassingTests
 {
     private static readonly string Page = new('a', 5000);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("", "Accept-Language: en", true)]
     [InlineData("", "Cookie: id=1", false)]
     [InlineData("", "Cookie: _ga=1", true)]

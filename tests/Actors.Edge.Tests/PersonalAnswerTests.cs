@@ -13,7 +13,7 @@ public sealed class PersonalAnswerTests
 
     private static readonly string[] Settings = ["", "preset = application", "default-time = 3 s, error-time = 3 s", "min-time = 3 s"];
 
-    [Theory, Seeds(8)]
+    [Theory, Gate, Seeds(8)]
     public void In_a_network_no_viewer_gets_the_body_of_another(int seed)
     {
         var random = new Random(seed);
@@ -33,7 +33,7 @@ public sealed class PersonalAnswerTests
         Assert.InRange(own, Objects, int.MaxValue);
     }
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public async Task At_a_single_edge_no_viewer_gets_the_body_of_another(int seed)
     {
         var settings = Settings[seed % Settings.Length];
@@ -51,7 +51,7 @@ public sealed class PersonalAnswerTests
         Assert.InRange(own, Objects, int.MaxValue);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("0 s", "public, max-age=0", "hit; ttl=-1", 200, false)]
     [InlineData("0 s", "public, max-age=0", "fwd=stale; fwd-status=502", 200, false)]
     [InlineData("1 h", "no-cache", "fwd=stale; fwd-status=304; stored", 200, false)]

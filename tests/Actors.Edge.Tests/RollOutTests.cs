@@ -4,7 +4,7 @@ namespace Actors.Edge.Tests;
 
 public sealed class RollOutTests
 {
-    [Fact]
+    [Fact, Gate]
     public void New_settings_reach_one_edge_of_each_region_first_and_all_after_the_stage()
     {
         using var network = new TestNetwork { Origin = (asked, response) => response.Content = new StringContent(asked.Origin) };

@@ -84,7 +84,7 @@ public sealed class SettingsTests
         Assert.Single(Read("behaviors = []").Behaviors);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Any_value_of_any_setting_is_read_or_refused() => Gen.Select(
         AnyOf([.. Behavior.Keys, "hosts", "behaviors", "certificate", "when-cut-off", "redirects", "rewrites"]),
         AnyOf("[]", "{}", "[[]]", "[{}]", "[null]", "{a=1}", "\"\"", "\",\"", "null", "0", "1e99 d", "9999999 d", "all", "none", "per day", "[a, [b]]", "\"http://\u00e4\u202e\""))

@@ -25,7 +25,7 @@ public sealed class SignatureTests : IDisposable
         _network.Dispose();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("*shop.test", "https://www.shop.test/", "https://www.shop.test/a")]
     [InlineData("*shop.test", "http://shop.test/", "http://other.test/shop.test/")]
     [InlineData("http://shop.test", "http://shop.test/", "http://shop.test/?a")]
@@ -68,7 +68,7 @@ public sealed class SignatureTests : IDisposable
         Assert.Empty(_network.Asked);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_withdrawn_key_ends_at_once_and_with_the_lease_at_a_cut_off_edge()
     {
         _network.Set("when-cut-off = ask");

@@ -46,7 +46,7 @@ public sealed class SingleEdgeTests
         Assert.Equal("200 /b/a", await edge.GetAsync("/a"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("http://site.test/shop/a/", "http://site.test/a/")]
     [InlineData("http://site.test/shopping", "http://site.test/shopping")]
     [InlineData("/shop?a", "/?a")]
@@ -107,7 +107,7 @@ public sealed class SingleEdgeTests
         Assert.Equal(2, edge.Asked.Count);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/a", 1_000, false, 200)]
     [InlineData("/a", 1_001, false, 413)]
     [InlineData("/a", 1_001, true, 413)]
@@ -134,7 +134,7 @@ public sealed class SingleEdgeTests
         Assert.Equal("200 /a", await edge.GetAsync("/a", "X-Forwarded-Proto: https"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, "127.0.0.1", 200)]
     [InlineData(true, "site.test", 200)]
     [InlineData(true, "other.test", 502)]

@@ -51,7 +51,7 @@ public sealed class StickyOriginTests
         Assert.Equal(2, network.Asked.Count);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("at=3")]
     [InlineData("at=-1")]
     [InlineData("at=99999999999")]

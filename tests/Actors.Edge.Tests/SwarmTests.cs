@@ -9,7 +9,7 @@ public sealed class SwarmTests
     [Fact]
     public async Task The_network_keeps_its_promises_under_all_faults()
     {
-        var seeds = SeedsAttribute.Swept(Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? 300 : 125);
+        var seeds = SeedsAttribute.Swept(Tiers.Current is Tier.Long ? 300 : 125);
         var sweep = new SwarmSweep(seeds[0], seeds[^1]) { Swarm = NetworkSwarm.Edges, TimeLimit = TimeSpan.FromMinutes(5) };
 
         await sweep.RunAsync();
@@ -17,6 +17,6 @@ public sealed class SwarmTests
         Assert.Empty(sweep.Violations.Select(run => run.Failure!.Message));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_same_seed_gives_the_same_run() => Assert.Single(Enumerable.Range(0, 3).Select(_ => NetworkSwarm.Edges.Run(7, new(), null, new()).TraceHash).Distinct());
 }

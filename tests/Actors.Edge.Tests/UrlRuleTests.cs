@@ -19,7 +19,7 @@ public sealed class UrlRuleTests
         ]
         """;
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("GET", "site.test/blog/first?a=1", "301 https://www.site.test/blog/first?a=1")]
     [InlineData("POST", "SITE.test./a%20b", "308 https://www.site.test/a%20b")]
     [InlineData("GET", "a.old.test/b?c", "302 //www.site.test/moved?c#top")]
@@ -56,7 +56,7 @@ public sealed class UrlRuleTests
         Assert.Equal(["/index.html", "/docs/index.html"], network.Asked.Select(asked => asked.Target));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/login?next=a", "/api/login?next=a")]
     [InlineData("http://first/login", "http://site.test/api/login")]
     [InlineData("/api/login", "/api/login")]
@@ -70,7 +70,7 @@ public sealed class UrlRuleTests
         Assert.Equal(shown, network.Send("e1", "GET", "/api/a").Headers.Location!.OriginalString);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/old/a")]
     [InlineData("/new/a")]
     [InlineData("/new/%61?b")]
@@ -108,7 +108,7 @@ public sealed class UrlRuleTests
         Assert.Equal("/b", network.Asked.Single().Target);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/open/private/a", "403")]
     [InlineData("/open/docs/", "403")]
     [InlineData("/open//private/a", "403")]

@@ -49,7 +49,7 @@ public sealed class ViewerRuleTests
         Assert.Equal("e1", network.Asked[^1].Edge);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("192.0.2.1", "/a", "old")]
     [InlineData("192.0.2.66", "/a", "403")]
     [InlineData("::ffff:192.0.2.66", "/a", "403")]
@@ -130,7 +130,7 @@ public sealed class ViewerRuleTests
         Assert.Equal(areTwo, limiters.TryAcquire("d", limit, IPAddress.Parse(second)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_crowd_neither_fills_the_memory_nor_frees_a_viewer_that_keeps_asking()
     {
         var (limiters, limit) = (new RateLimiters(), new RateLimit(1, TimeSpan.FromHours(1), ""));

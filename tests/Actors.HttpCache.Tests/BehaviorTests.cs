@@ -5,7 +5,7 @@ namespace Actors.HttpCache.Tests;
 /// <summary>Settings for some paths only.</summary>
 public sealed class BehaviorTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("/images/a.png", "max-age=1", "ttl=100")]
     [InlineData("/images/a.png", "max-age=150", "ttl=150")]
     [InlineData("/images/a.png", "max-age=900", "ttl=200")]

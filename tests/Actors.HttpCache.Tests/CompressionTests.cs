@@ -41,7 +41,7 @@ public sealed class CompressionTests
         Assert.Equal(5, site.Requests);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("br,gzip", "gzip, deflate, br", "BR;q=1.0, gzip;q=0.8", "*, zstd;q=0")]
     [InlineData("gzip", "gzip, deflate", "gzip, unknown", "br; q=0.5, gzip", "gzip, br;q=0")]
     [InlineData("br,gzip,zstd", "gzip, deflate, br, zstd", "*")]
@@ -106,7 +106,7 @@ public sealed class CompressionTests
         Assert.Empty(plain.Content.Headers.ContentEncoding);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("v1", "v2")]
     [InlineData("10", "11")]
     [InlineData("1", "2")]

@@ -10,7 +10,7 @@ namespace Actors.HttpCache.Tests;
 /// <summary>NTLM and Negotiate log a connection in, and not a request.</summary>
 public sealed class ConnectionLoginTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("NTLM YW5u", null, null)]
     [InlineData("negotiate\tYW5u", "text/plain", null)]
     [InlineData("Basic eA==,Negotiate YW5u", null, HttpProtocols.Http1AndHttp2)]

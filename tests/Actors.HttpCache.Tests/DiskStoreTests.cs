@@ -28,7 +28,7 @@ public sealed class DiskStoreTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Fact]
+    [Fact, Gate]
     public Task After_any_stores_purges_and_restarts_a_url_has_its_newest_response_or_none_if_it_was_purged() =>
         Gen.Select(Gen.Enum<Act>(), Gen.Int[0, 8]).Array[1, 40].SampleAsync(async steps =>
         {
@@ -75,7 +75,7 @@ public sealed class DiskStoreTests : IDisposable
             }
         }, iter: 30);
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_start_with_a_hundred_thousand_responses_reads_only_their_index_and_in_few_calls()
     {
         Needs.Linux("to count the reads of a thread");
@@ -116,7 +116,7 @@ public sealed class DiskStoreTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_response_that_was_replaced_stays_away_when_the_newer_one_had_to_make_room()
     {
         var store = Open(_folder.FullName, capacity: 16 << 20);
@@ -151,7 +151,7 @@ public sealed class DiskStoreTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_index_takes_at_most_half_of_the_memory_also_after_a_restart_with_less()
     {
         const int Count = 15_000;

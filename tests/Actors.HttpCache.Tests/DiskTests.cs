@@ -15,7 +15,7 @@ public sealed class DiskTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(0)]
     [InlineData(5)]
     [InlineData(65_536)]
@@ -63,7 +63,7 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(expected, requests);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, "public, max-age=0", null, false)]
     [InlineData(true, "no-cache, max-age=60", null, false)]
     [InlineData(true, "no-cache", 60, false)]
@@ -102,7 +102,7 @@ public sealed class DiskTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_range_of_a_large_object_comes_from_the_disk()
     {
         await using var site = await Site.StartAsync(Bytes(3_000_000), OnDisk);
@@ -181,7 +181,7 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(before + 3, site.Requests);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("data", 1)]
     [InlineData("index", 1)]
     [InlineData("purges", 2)]
@@ -205,7 +205,7 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(2 + lost, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_large_object_with_a_damaged_chunk_never_looks_complete_and_is_fetched_again()
     {
         await using var site = await Site.StartAsync(Bytes(3_000_000), OnDisk);
@@ -225,7 +225,7 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(2, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_object_larger_than_the_memory_is_kept_on_the_disk_for_fast_and_slow_clients()
     {
         const int Size = 12_000_000;
@@ -244,7 +244,7 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(1, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_oldest_responses_make_room_on_the_disk()
     {
         void Small(HttpCacheOptions options)
@@ -267,7 +267,7 @@ public sealed class DiskTests : IDisposable
         Assert.Equal(before + 1, site.Requests);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]

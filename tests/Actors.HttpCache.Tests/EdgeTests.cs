@@ -195,7 +195,7 @@ public sealed class EdgeTests
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_object_beyond_the_limit_passes_through_whole()
     {
         var part = new byte[1 << 16];

@@ -41,7 +41,7 @@ public sealed class ForwardingTests
         Assert.False(key.MatchesSite("http://", "a.test:1"u8));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_origin_gets_the_address_and_the_host_as_it_is_in_the_key()
     {
         await using var site = await Site.StartAsync(
@@ -50,7 +50,7 @@ public sealed class ForwardingTests
         Assert.Equal("shop.test 127.0.0.1", (await site.GetAsync("/", ("Host", "SHOP.test:80"), ("Connection", "Host"))).Text);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(200)]
     [InlineData(304)]
     [InlineData(401)]
@@ -71,7 +71,7 @@ public sealed class ForwardingTests
         Assert.Equal("actors; fwd=stale; fwd-status=304; stored; ttl=10", (await site.GetAsync("/")).Cache);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_origin_that_gets_no_cookies_sets_none()
     {
         await using var site = await Site.StartAsync(

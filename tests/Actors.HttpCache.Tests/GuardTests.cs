@@ -17,7 +17,7 @@ public sealed class GuardTests
         Assert.StartsWith("GET / HTTP/1.1\r\n", head, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Forwarded")]
     [InlineData("X-Forwarded-Host")]
     [InlineData("X-Forwarded-For")]
@@ -48,7 +48,7 @@ public sealed class GuardTests
         Assert.Equal(site.Client.BaseAddress!.Authority, evil.Text);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Content-Length: 5\r\nContent-Length: 6\r\n\r\nhello")]
     [InlineData("Content-Length: 5, 6\r\n\r\nhello")]
     [InlineData("Transfer-Encoding: chunked, identity\r\n\r\n0\r\n\r\n")]

@@ -55,7 +55,7 @@ public sealed class HitTests : IAsyncLifetime
         await _origin!.DisposeAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Both_ports_give_the_same_answer_to_any_request()
     {
         var gen = Gen.Select(Gen.Frequency((9, Gen.Const("GET")), (1, Gen.Const("HEAD"))), One(Paths), One(Headers).Array[0, 3]).Array[1, 20];
@@ -94,7 +94,7 @@ public sealed class HitTests : IAsyncLifetime
         Assert.Equal([false, true, false, false, false], answers.Select(answer => answer.Head.Contains("miss", StringComparison.Ordinal) && !answer.Head.Contains("no-store", StringComparison.Ordinal)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_connection_with_hits_alone_is_not_taken_for_idle()
     {
         using var client = await ConnectAsync(0);

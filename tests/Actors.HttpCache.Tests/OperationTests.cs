@@ -91,7 +91,7 @@ public sealed class OperationTests
         await ended.Task.WaitAsync(Limit);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("text/event-stream; charset=utf-8", 0)]
     [InlineData("audio/mpeg", 5)]
     public async Task An_endless_response_ends_after_its_last_client(string type, int secondsPerWrite)
@@ -136,7 +136,7 @@ public sealed class OperationTests
         Assert.Equal("actors; hit; ttl=50", (await site.GetAsync("/after")).Cache);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(5_000, 1)]
     [InlineData(1, 5_000)]
     public async Task Long_urls_and_the_values_that_select_a_variant_count_as_memory(int query, int cookie)

@@ -7,7 +7,7 @@ namespace Actors.HttpCache.Tests;
 /// <summary>The answers to clients when the origin fails or breaks the rules of HTTP.</summary>
 public sealed class OriginTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("max-age=10", HttpStatusCode.OK)]
     [InlineData("max-age=10, stale-if-error=200", HttpStatusCode.OK)]
     [InlineData("max-age=10, stale-if-error=50", HttpStatusCode.BadGateway)]
@@ -38,7 +38,7 @@ public sealed class OriginTests
         Assert.Equal(1, await site.PurgeAsync("tag:стих"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("HTTP/1.1 401 No\r\nConnection: close\r\nContent-Length: 6\r\n\r\nlog in", 401, "log in")]
     [InlineData("", 502, "The origin does not answer.\n")]
     public async Task A_client_gets_the_answer_of_an_origin_that_closes_during_an_upload(string answer, int status, string text)
@@ -117,7 +117,7 @@ public sealed class OriginTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Content-Length: 10\r\n\r\nhello", null)]
     [InlineData("Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n", null)]
     [InlineData("Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\nzz\r\n", null)]
@@ -137,7 +137,7 @@ public sealed class OriginTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Content-Length: 5\r\nContent-Length: 6\r\n")]
     [InlineData("Bad Name: 1\r\n")]
     [InlineData("Name: a\u0001b\r\n")]
@@ -177,7 +177,7 @@ public sealed class OriginTests
         Assert.Equal(HttpStatusCode.BadGateway, (await site.GetAsync("/")).Status);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("", HttpStatusCode.GatewayTimeout)]
     [InlineData("HTTP/1.1 200 OK\r\nCache-Control: max-age=60\r\nContent-Length: 10\r\n\r\nhello", null)]
     public async Task An_origin_that_stops_sending_has_failed(string start, HttpStatusCode? status)

@@ -9,7 +9,7 @@ public sealed class PassingCompressionTests
 {
     private static readonly string Text = string.Concat(Enumerable.Range(0, 50_000).Select(i => $"line {i}\n"));
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("text/html", "Accept-Language", false, "gzip")]
     [InlineData("application/json", "Accept-Language", false, "gzip")]
     [InlineData("text/javascript; charset=utf-8", "Cookie", false, "gzip")]
@@ -70,7 +70,7 @@ public sealed class PassingCompressionTests
         Assert.Equal(("", Text.Length), (CodingOf(response), response.Content.Headers.ContentLength));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("gzip", "no-store", null)]
     [InlineData("br", "no-store", null)]
     [InlineData("gzip", "no-store", 3000)]

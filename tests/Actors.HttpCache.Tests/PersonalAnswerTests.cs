@@ -50,7 +50,7 @@ public sealed class PersonalAnswerTests
         Assert.Equal(["a", "b"], [(await site.GetAsync("/", (header, "en"))).Text, (await site.GetAsync("/", (header, "en"))).Text]);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_personal_part_reaches_its_user_and_neither_a_waiting_client_nor_a_later_one()
     {
         const int Boundary = 6 << 20;

@@ -57,7 +57,7 @@ public sealed class ProtocolTests
         await client.CloseAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_grpc_call_passes_through_with_its_trailers_while_it_runs()
     {
         await using var site = await Site.StartAsync(
@@ -86,7 +86,7 @@ public sealed class ProtocolTests
         Assert.Equal("0", response.TrailingHeaders.GetValues("grpc-status").Single());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("application/grpc-web", HttpStatusCode.OK)]
     [InlineData("application/grpc-web+proto", HttpStatusCode.OK)]
     [InlineData("application/grpc-web-text", HttpStatusCode.OK)]
@@ -99,7 +99,7 @@ public sealed class ProtocolTests
         Assert.Equal(status, response.StatusCode);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_upload_passes_through_unchanged()
     {
         await using var site = await Site.StartAsync(async context => await context.Response.WriteAsync(Convert.ToHexString(await SHA256.HashDataAsync(context.Request.Body))));

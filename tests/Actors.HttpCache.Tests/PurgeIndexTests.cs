@@ -19,7 +19,7 @@ public sealed class PurgeIndexTests : IDisposable
     public void Each_character_of_a_path_has_one_name() => Assert.All(Enumerable.Range(' ', 95).Except(['?', '#']), code =>
         Assert.True(PurgeTarget.Parse($"{Root}x{(char)code}y").Matches(CacheKey.Of(new Uri($"{Root}x%{code:x2}y")), null)));
 
-    [Fact]
+    [Fact, Gate]
     public void A_purge_removes_what_a_search_of_all_decoded_urls_finds()
     {
         var random = new Random(1);

@@ -14,7 +14,7 @@ public sealed class PurgeTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_purge_removes_stored_responses_and_those_that_still_arrive()
     {
         var release = new TaskCompletionSource();
@@ -40,7 +40,7 @@ public sealed class PurgeTests : IDisposable
             Assert.Contains("uri-miss", (await site.GetAsync(path)).Cache, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_tag_removes_the_responses_that_name_it_also_after_a_restart()
     {
         void OnDisk(HttpCacheOptions options) => options.DiskPath = _folder;
@@ -60,7 +60,7 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal(6, site.Requests);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/a@b,c", false)]
     [InlineData("/a@b,c", true)]
     [InlineData("/a%40b%2cc", true)]

@@ -20,7 +20,7 @@ public sealed class RangeTests
 
     public RangeTests() => new Random(1).NextBytes(_object);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_range_beyond_the_end_gets_neither_the_lifetime_nor_the_coding_of_the_object()
     {
         await using var site = await Site.StartAsync(context =>
@@ -62,7 +62,7 @@ public sealed class RangeTests
         Assert.Equal(1, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_range_far_into_an_object_is_fetched_by_itself_and_stored()
     {
         _isStuck = true;
@@ -74,7 +74,7 @@ public sealed class RangeTests
         await Site.UntilAsync(() => site.IsIdle); // the fetch of the whole object ends without a client
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Accept-Language")]
     [InlineData("Cookie")]
     public async Task A_part_without_a_stated_lifetime_is_fetched_once_while_it_arrives(string header)
@@ -102,7 +102,7 @@ public sealed class RangeTests
         end.SetResult();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Stored_parts_are_joined()
     {
         await using var site = await StartAsync(options => options.MaxObjectBytes = Megabyte);
@@ -116,7 +116,7 @@ public sealed class RangeTests
         Assert.Equal(4, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Parts_of_two_versions_are_never_joined()
     {
         await using var site = await StartAsync(options => options.MaxObjectBytes = Megabyte);
@@ -128,7 +128,7 @@ public sealed class RangeTests
         await AssertRangeAsync(site, 5 * Megabyte, 2 * Megabyte, "actors; fwd=uri-miss");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_purge_removes_the_parts_too()
     {
         await using var site = await StartAsync(options => options.MaxObjectBytes = Megabyte);
@@ -138,7 +138,7 @@ public sealed class RangeTests
         Assert.Equal(4, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_origin_without_ranges_answers_for_itself()
     {
         await using var site = await StartAsync(options => options.MaxObjectBytes = Megabyte, hasRanges: false);
@@ -147,7 +147,7 @@ public sealed class RangeTests
         Assert.Equal(_object, await response.Content.ReadAsByteArrayAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_client_that_falls_behind_gets_the_rest_by_itself()
     {
         var release = new TaskCompletionSource();

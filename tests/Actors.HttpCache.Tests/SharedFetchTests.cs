@@ -23,7 +23,7 @@ public sealed class SharedFetchTests
         Assert.Equal(1, site.Requests);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(403, "", "Accept", "Accept", 1)]
     [InlineData(503, "", "Accept", "Accept", 1)]
     [InlineData(400, "", "Accept", "Accept", 5)]
@@ -51,7 +51,7 @@ public sealed class SharedFetchTests
         Assert.Equal(asked, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_thousand_clients_get_one_cold_object_as_it_arrives()
     {
         var half = new byte[50_000];
@@ -83,7 +83,7 @@ public sealed class SharedFetchTests
         Assert.Equal(1, site.Requests);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_client_that_stops_reading_delays_no_other_client()
     {
         const int Size = 32 << 20;
@@ -183,7 +183,7 @@ public sealed class SharedFetchTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_client_that_leaves_ends_the_fetch_only_if_no_other_client_waits(bool isAlone)

@@ -11,7 +11,7 @@ public sealed class StorageTests
     private static readonly string[] Names = ["Age", "cache-tag", "ETag", "X-A", "x b"];
     private static readonly MemoryStore Memory = new(long.MaxValue, maxVariants: 1);
 
-    [Fact]
+    [Fact, Gate]
     public Task A_reader_gets_the_bytes_that_were_written_from_any_position() =>
         Gen.Select(Gen.Int[0, 100_000].Array[0, 6], Gen.Int[0, 200_000]).SampleAsync(async (sizes, from) =>
         {
@@ -116,7 +116,7 @@ public sealed class StorageTests
             Assert.Equal((0L, 0), (store.Use.Bytes, store.Count));
         }, iter: 100);
 
-    [Fact]
+    [Fact, Gate]
     public void A_scan_leaves_popular_responses_alone_so_that_more_requests_hit_than_with_lru()
     {
         const int Seed = 5;

@@ -11,7 +11,7 @@ public sealed class StreamLimitTests
 {
     private const string Events = "text/event-stream";
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Events, Events)]
     [InlineData("*/*", "Text/Event-Stream; charset=utf-8")]
     [InlineData("*/*", "application/x-ndjson")]
@@ -74,7 +74,7 @@ public sealed class StreamLimitTests
         Assert.Equal(HttpStatusCode.OK, next.StatusCode);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("GET", "")]
     [InlineData("GET", "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nshort")]
     [InlineData("POST", "")]
@@ -100,7 +100,7 @@ public sealed class StreamLimitTests
         Assert.Equal("page", (await site.GetAsync("/page", ("Accept", Events))).Text);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Requests_over_http2_share_a_connection_and_do_not_wait_for_each_other()
     {
         await using var site = await StartAsync(Events, streams: 1, secure: HttpProtocols.Http1AndHttp2);

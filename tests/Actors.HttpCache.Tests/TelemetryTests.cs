@@ -7,7 +7,7 @@ namespace Actors.HttpCache.Tests;
 /// <summary>The cache's statistics, metrics, traces and events.</summary>
 public sealed class TelemetryTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task Each_answer_is_counted_once_by_its_result()
     {
         var told = new List<HttpCacheResult>();

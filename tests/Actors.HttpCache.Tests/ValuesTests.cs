@@ -103,7 +103,7 @@ public sealed class ValuesTests
     public void The_key_is_a_string_of_a_structured_field() =>
         Assert.Equal("""actors; fwd=method; key="http://a/?\"\\" """.Trim(), new CacheStatus("method") { Key = new CacheKey("""http://a/?"\""") }.ToString());
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/a/b?c=d&e=%7E", "/a/b?c=d&e=%7E")]
     [InlineData("/%7Ea%2fb", "/~a%2Fb")]
     [InlineData("/a%252Fb%2541", "/a%252Fb%2541")]

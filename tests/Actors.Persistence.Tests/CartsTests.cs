@@ -1,5 +1,4 @@
 using Actors.Carts;
-using Actors.Cluster.Tests;
 using Actors.Tests;
 using Actors.Tests.Manual;
 

@@ -68,7 +68,7 @@ public sealed class DefaultPluginTests : IDisposable
         });
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Actors_continue_from_local_snapshots_that_have_outlived_a_journal_in_memory_and_these_can_be_imported()
     {
         await RunAsync(akka => Replicated(akka).WithInMemoryJournal().AddHocon($"{Store}.plugin = {Store}.local", HoconAddMode.Prepend),
@@ -97,7 +97,7 @@ public sealed class DefaultPluginTests : IDisposable
         });
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Actors_continue_from_a_chosen_snapshot_store_when_the_journal_in_memory_is_replaced()
     {
         await RunAsync(akka => Configure(akka).WithInMemoryJournal(), system => TellAsync(system, "cart", "tea", Notes.Save));
@@ -106,7 +106,7 @@ public sealed class DefaultPluginTests : IDisposable
         AkkaConfigurationBuilder Configure(AkkaConfigurationBuilder akka) => Replicated(akka).WithSnapshot(new ReplicatedSnapshotOptions());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Without_the_fallback_the_replicated_store_stays_and_local_snapshots_get_a_warning()
     {
         AddFile("snapshot-cart-1-1");
@@ -117,7 +117,7 @@ public sealed class DefaultPluginTests : IDisposable
         });
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, $"{Journal}.plugin was replaced by Akka's default")]
     [InlineData(false, $"{Store}.local.dir is set too late")]
     public async Task Later_HOCON_that_would_lose_data_is_refused(bool areDefaultsLate, string line)

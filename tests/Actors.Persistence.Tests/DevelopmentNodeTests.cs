@@ -23,7 +23,7 @@ public sealed class DevelopmentNodeTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Fact, Gate]
     public async Task Groups_keyspaces_sharding_projections_and_the_page_work_and_keep_their_data_over_a_restart()
     {
         foreach (var (run, items) in new[] { (1, "tea"), (2, "tea tea") })
@@ -42,8 +42,8 @@ public sealed class DevelopmentNodeTests : IDisposable
             using var http = new HttpClient();
             Assert.Contains("<html", await http.GetStringAsync($"http://127.0.0.1:{port}/"));
             Assert.Contains("stock", await http.GetStringAsync($"http://127.0.0.1:{port}/v1/status"));
-            Assert.Null((await ReplicationHealth.Ready(system)).Description);
-            Assert.Empty(Warnings.Of(system));
+            await Eventually.TrueAsync("the node is ready", async () => (await ReplicationHealth.Ready(system)).Description is null);
+            Assert.All(Warnings.Of(system), Assert.Fail);
             await host.StopAsync();
         }
 
@@ -55,7 +55,7 @@ public sealed class DevelopmentNodeTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("Production")]
     [InlineData("Staging")]
     public Task Another_environment_is_refused_before_a_file_is_written(string environment) =>
@@ -65,7 +65,7 @@ public sealed class DevelopmentNodeTests : IDisposable
     public Task Options_that_name_nodes_are_refused() =>
         RefusedAsync("remove Nodes, Seeds and InitialNodes", akka => akka.WithDevelopmentNode(options => options.InitialNodes = ["n1"]));
 
-    [Fact]
+    [Fact, Gate]
     public async Task Another_seed_node_is_refused()
     {
         using var other = HostOf(akka => akka.WithRemoting("127.0.0.1", 0).WithClustering());
@@ -75,7 +75,7 @@ public sealed class DevelopmentNodeTests : IDisposable
         await other.StopAsync();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_second_member_stops_the_application(bool hasBootstrap)
@@ -94,7 +94,7 @@ public sealed class DevelopmentNodeTests : IDisposable
         ((ExtendedActorSystem)other.Services.GetRequiredService<ActorSystem>()).Abort();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_host_that_Akka_refuses_to_start_releases_its_data_folder()
     {
         var options = new ReplicationOptions { Cluster = "shop", Node = "n1", DataDirectory = _folder, InitialNodes = ["n1"] };

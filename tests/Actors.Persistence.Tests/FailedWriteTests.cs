@@ -7,7 +7,7 @@ namespace Actors.Persistence.Tests;
 
 public sealed class FailedWriteTests : JournalNode
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("circuit-breaker.max-failures = 1")]
     public async Task A_failing_event_adapter_stops_the_actor_and_leaves_no_gap(string breaker)
@@ -29,7 +29,7 @@ public sealed class FailedWriteTests : JournalNode
         Assert.Equal("a, c", await TextsAsync(Queries.CurrentEventsByPersistenceId("writer", 0, long.MaxValue)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_circuit_breaker_in_the_settings_refuses_writes_after_its_failures()
     {
         await StartAsync(settings: "akka.persistence.journal.replicated.circuit-breaker { max-failures = 1, reset-timeout = 1 h }");

@@ -21,7 +21,7 @@ public sealed class HostedDefaultsTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("node")]
     [InlineData("client")]
     [InlineData("development")]
@@ -33,7 +33,7 @@ public sealed class HostedDefaultsTests : IDisposable
         Assert.False(SystemOf(app).Settings.Config.GetBoolean(Hook, true));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task The_application_can_keep_the_shutdown_hook(bool isSetFirst)
@@ -45,7 +45,7 @@ public sealed class HostedDefaultsTests : IDisposable
         Assert.True(SystemOf(app).Settings.Config.GetBoolean(Hook));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_web_server_has_stopped_when_Akka_begins_to_stop()
     {
         await using var app = Build(akka => Add(akka, "development"));
@@ -66,7 +66,7 @@ public sealed class HostedDefaultsTests : IDisposable
         Assert.IsType<HttpRequestException>(refusal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("node")]
     [InlineData("client")]
     public async Task A_node_can_read_the_messages_of_its_peers_before_replication_has_started(string kind)

@@ -1,4 +1,3 @@
-using Actors.Cluster.Tests;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams;
@@ -11,7 +10,7 @@ public sealed class JournalCopyTests : JournalNode
 {
     private static readonly string[] Ids = ["long", "trimmed", "gap", "deleted", "unknown"];
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_import_keeps_numbers_and_snapshots_and_adds_tags()
     {
         await CopyAndCompareAsync(Sql, JournalPlugins.Replicated);
@@ -22,7 +21,7 @@ public sealed class JournalCopyTests : JournalNode
     [LongFact]
     public Task An_export_keeps_numbers_and_snapshots() => CopyAndCompareAsync(JournalPlugins.Replicated, Sql);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_second_copy_follows_deletions_and_a_replaced_snapshot(bool isImport)

@@ -22,7 +22,7 @@ public sealed class JournalFixtureTests
 {
     internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_actor_recovers_after_its_own_restart_and_after_that_of_the_system()
     {
         await using var fixture = await JournalFixture.StartAsync();
@@ -45,7 +45,7 @@ public sealed class JournalFixtureTests
         Assert.False(Directory.Exists("data/dev"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Options_add_an_event_adapter_and_give_sharding_a_journal_of_its_own()
     {
         var journal = new ReplicatedJournalOptions(false, "shards") { Group = "own", Groups = 2, Timeout = TimeSpan.FromSeconds(90) };
@@ -75,7 +75,7 @@ public sealed class JournalFixtureTests
         Assert.Equal("akka.persistence.snapshot-store.replicated.timeout must be above 0", error.Message);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_services_choose_no_typed_group_among_two_projections()
     {
         var all = Persistence.Projections.Source.All;

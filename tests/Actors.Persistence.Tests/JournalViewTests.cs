@@ -24,7 +24,7 @@ public sealed class JournalViewTests
         _view = new JournalView(_groups, []);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -69,7 +69,7 @@ public sealed class JournalViewTests
         Assert.Null(next);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(0)]
     [InlineData(Content.MaxInline)]
     [InlineData(JournalLimits.MaxListedPayloadBytes)]
@@ -96,7 +96,7 @@ public sealed class JournalViewTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(10, 4)]
     [InlineData(20_000, 100)]
     [InlineData(200_000, 100)]

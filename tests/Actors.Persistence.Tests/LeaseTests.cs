@@ -10,7 +10,7 @@ public sealed class LeaseTests(Node node)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_lease_has_one_owner_and_each_owner_has_a_higher_token()
     {
         var (first, second) = (LeaseOf("a"), LeaseOf("b"));
@@ -44,7 +44,7 @@ public sealed class LeaseTests(Node node)
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_singleton_and_a_shard_region_start_with_the_lease()
     {
         Assert.Equal("hello", await (await node.ActorAsync<Node.Echo>()).Ask<string>("hello", Limit));

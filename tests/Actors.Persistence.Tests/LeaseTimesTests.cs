@@ -10,7 +10,7 @@ namespace Actors.Persistence.Tests;
 /// <summary>Nodes with different lease times, as in a rolling change. Task.Run lets tasks continue on the simulation's thread.</summary>
 public sealed class LeaseTimesTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(120, 10)]
     [InlineData(10, 120)]
     public Task A_challenger_waits_for_the_time_of_a_holder_that_is_cut_off(int holderSeconds, int challengerSeconds) => Task.Run(() =>

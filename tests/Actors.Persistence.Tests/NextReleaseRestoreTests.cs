@@ -1,4 +1,5 @@
 using Actors.Backups;
+using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Persistence.Projections;
 using Actors.Replication;
@@ -16,7 +17,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
 {
     private BackupRepository Backups => new(new FolderTarget(Path.Combine(Folder, "backups")));
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_projection_that_the_code_no_longer_has_is_left_out(bool isReplaced)
@@ -32,19 +33,22 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
             await CountedAsync("next", 3);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_projection_that_starts_late_is_restored()
     {
         await BackUpAsync(before: () => Model(Name).SubmitAsync("add"));
-        More = akka => akka.WithActors((_, _) => Task.Delay(TimeSpan.FromSeconds(4))).WithProjection<ItemCount>(Name, Source.All);
+        More = akka => akka.WithActors((system, _) => MissedAsync(system.GetClusterAdmin())).WithProjection<ItemCount>(Name, Source.All);
 
         await StartAsync(data: "new");
 
         await RestoredAsync();
         await CountedAsync(Name, 4);
+
+        static Task MissedAsync(IClusterAdmin admin) =>
+            Eventually.TrueAsync("the restore has missed the projection", () => admin.BackupStatus.AwaitedRestore.Contains($"'{Name}'"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_renamed_journal_is_refused_until_it_is_mapped_and_a_projection_cannot_be_mapped()
     {
         await BackUpAsync();
@@ -67,7 +71,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_copy_of_a_journal_is_shown_beside_the_original_and_a_plugin_can_take_it()
     {
         await BackUpAsync(groups: 2);
@@ -84,7 +88,7 @@ public sealed class NextReleaseRestoreTests : ProjectionNode
         await RequireEventsAsync();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_copy_retires_with_its_state_machine_and_fails_no_backup(bool isKeyspace)

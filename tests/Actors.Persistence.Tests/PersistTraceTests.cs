@@ -14,7 +14,7 @@ public sealed class PersistTraceTests : ProjectionNode
 {
     private readonly ConcurrentQueue<Activity> _spans = [];
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_trace_follows_each_request_through_its_actor_to_the_commit_also_when_writes_share_commands()
     {
         await StartAsync();
@@ -60,7 +60,7 @@ public sealed class PersistTraceTests : ProjectionNode
         Assert.Equal((ActivityStatusCode.Error, null), (persist.Status, persist.StatusDescription));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Idle_projections_make_no_spans()
     {
         More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 2 });

@@ -9,6 +9,7 @@ public sealed class PersistenceSwarmTests
     {
         var seen = SeedsAttribute.Swept(25).AsParallel().Select(seed => PersistenceSwarm.Run(seed)).ToList();
 
-        Assert.All(seen[0].Keys, what => Assert.Contains(seen, run => run[what] > 0));
+        if (seen.Count > 1)
+            Assert.All(seen[0].Keys, what => Assert.Contains(seen, run => run[what] > 0));
     }
 }

@@ -27,7 +27,7 @@ public sealed class PersistentActorTests(Node node)
         Assert.Equal("a b c d", await Start().Ask<string>("d", Limit));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_event_that_cannot_be_serialized_stops_the_actor_and_nothing_of_its_request_is_stored()
     {
         var actor = Start();

@@ -17,7 +17,7 @@ public sealed class PluginIdTests : JournalNode
 
     private ReplicatedReadJournal SecondQueries => PersistenceQuery.Get(Sys).ReadJournalFor<ReplicatedReadJournal>("queries-b");
 
-    [Fact]
+    [Fact, Gate]
     public async Task In_a_new_journal_each_id_has_its_own_events_snapshots_and_queries()
     {
         await StartAsync(settings: Tenant());
@@ -34,7 +34,7 @@ public sealed class PluginIdTests : JournalNode
         Assert.Equal(["persistence", "persistence.b"], Replication.Groups.Select(group => group.Value));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task In_a_journal_of_an_earlier_version_ids_share_until_one_gets_a_group_and_a_copy()
     {
         await StartAsync(settings: Tenant());
@@ -56,7 +56,7 @@ public sealed class PluginIdTests : JournalNode
         Assert.Equal(["b", "b-2", "persistence"], Replication.Groups.Select(group => group.Value));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_backup_of_one_id_can_be_restored_alone()
     {
         var own = new GroupId("persistence.b");

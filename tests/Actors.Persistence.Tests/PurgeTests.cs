@@ -8,7 +8,7 @@ public sealed class PurgeTests : JournalNode
 {
     private const string Secret = "street-and-birthday";
 
-    [Fact]
+    [Fact, Gate]
     public async Task After_a_purge_no_file_has_a_deleted_event_or_snapshot()
     {
         await StartAsync(groups: 2);

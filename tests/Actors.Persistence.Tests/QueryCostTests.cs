@@ -33,7 +33,7 @@ public sealed class QueryCostTests
         Assert.InRange(_machine.MostRows, 1, 2_001);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("", 5)]
     [InlineData("common", 5)]
     [InlineData("rare", 1)]
@@ -67,7 +67,7 @@ public sealed class QueryCostTests
         Assert.InRange(_machine.MostRows, 1, 110);
     }
 
-    [Theory]
+    [Theory, Gate]
     [Seeds(20)]
     public async Task The_last_events_are_those_at_the_end_of_a_whole_query(int seed)
     {

@@ -14,7 +14,7 @@ public sealed class QueryTests : JournalNode
     private static readonly JournalPlugins Plugins = JournalPlugins.Replicated;
     private static readonly string Large = new('x', 2 * Content.MaxInline);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_projection_with_an_offset_from_before_a_restore_gets_all_new_events()
     {
         using var backup = new MemoryStream();
@@ -55,7 +55,7 @@ public sealed class QueryTests : JournalNode
         Assert.Equal([10, 11], rest.SkipWhile(number => number <= 3));      // the sink and the query each read one event ahead
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, "2")]
     [InlineData(2, "2.0")]
     public async Task An_unreadable_event_is_named_after_the_events_before_it(int groups, string offset)
@@ -80,7 +80,7 @@ public sealed class QueryTests : JournalNode
         Assert.Contains("snapshot 2 of 'cart' cannot be read: ", load.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(3)]
     public async Task A_query_from_the_end_begins_with_the_last_events_of_all_groups(int groups)
@@ -103,7 +103,7 @@ public sealed class QueryTests : JournalNode
             => events.Select(item => $"{item.PersistenceId} {item.SequenceNr}").Order(StringComparer.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_health_checks_of_Akka_fail_while_actors_do()
     {
         await StartAsync();
@@ -121,7 +121,7 @@ public sealed class QueryTests : JournalNode
         });
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_health_checks_name_a_wrong_number_of_groups_although_the_extra_group_cannot_start()
     {
         await StartAsync();

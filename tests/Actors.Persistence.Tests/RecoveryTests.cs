@@ -5,7 +5,7 @@ public sealed class RecoveryTests : JournalNode
 {
     private const long All = long.MaxValue;
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("akka.persistence.journal.replicated.replay-filter.mode = fail")]
     public async Task A_recovery_gets_its_range_and_the_highest_number(string settings)

@@ -22,7 +22,7 @@ public sealed class RestoredJournalTests : JournalNode
 
     private BackupRepository Backups => new(new FolderTarget(Path.Combine(Folder, "backups")));
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_new_cluster_restores_all_plugin_ids_and_starts_again_without_the_backup()
     {
         var seen = await BackUpAndContinueAsync(groups: 1);
@@ -38,7 +38,7 @@ public sealed class RestoredJournalTests : JournalNode
         Assert.Empty(Sys.GetClusterAdmin().BackupStatus.AwaitedRestore);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task One_journal_of_two_groups_is_restored_alone_and_wakes_its_live_queries()
     {
         var seen = await BackUpAndContinueAsync(groups: 2);
@@ -54,7 +54,7 @@ public sealed class RestoredJournalTests : JournalNode
         Assert.Equal(0, await HighestAsync(Second));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_is_not_ready_until_an_operator_restores_in_the_place_of_a_wrong_setting()
     {
         var seen = await BackUpAndContinueAsync(groups: 1);

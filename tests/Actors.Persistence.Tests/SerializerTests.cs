@@ -12,7 +12,7 @@ public sealed class SerializerTests : JournalNode
         akka.actor { serializers.own = "{{typeof(MoneySerializer).AssemblyQualifiedName}}", serialization-bindings."System.Object" = own }
         """;
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_binding_of_all_objects_is_used_and_earlier_records_stay_readable()
     {
         var client = await StartClientAsync("");

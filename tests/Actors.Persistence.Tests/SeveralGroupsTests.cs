@@ -9,7 +9,7 @@ public sealed class SeveralGroupsTests : JournalNode
 {
     private static readonly string[] Ids = [.. "abcdefghijkl".Select(letter => $"{letter}")];
 
-    [Fact]
+    [Fact, Gate]
     public async Task Queries_read_all_groups_and_continue_after_every_offset()
     {
         await StartAsync(groups: 3);
@@ -30,7 +30,7 @@ public sealed class SeveralGroupsTests : JournalNode
         Assert.Throws<ArgumentException>(() => Queries.AllEvents(GroupOffsets.Parse("1.2")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Another_number_of_groups_is_refused_and_harms_nothing()
     {
         await StartAsync(groups: 2);

@@ -21,7 +21,7 @@ public sealed class SharedClusterTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-shared-").FullName;
     private readonly int _port = Ports.Free();
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_persistent_singleton_with_a_lease_moves_from_one_client_node_to_the_next()
     {
         using var node = await StartAsync(hasDisk: true, "store");
@@ -38,7 +38,7 @@ public sealed class SharedClusterTests : IDisposable
         await node.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_gets_its_role_when_the_application_names_no_roles()
     {
         using var node = await StartAsync(hasDisk: true);

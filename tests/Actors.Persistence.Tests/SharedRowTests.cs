@@ -92,7 +92,7 @@ public sealed class SharedRowTests
         Assert.Equal(16, (await _journal.ReadAsync("cart", 1, 16)).Events.Count);
     }
 
-    [Theory]
+    [Theory, Gate]
     [Seeds(30)]
     public async Task A_journal_that_reaches_the_level_answers_like_a_list_and_keeps_nothing_that_is_deleted(int seed)
     {

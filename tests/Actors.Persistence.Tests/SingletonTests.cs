@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Carts;
-using Actors.Cluster.Tests;
 using Actors.Networks;
 using Actors.Tests;
 using Xunit.Abstractions;

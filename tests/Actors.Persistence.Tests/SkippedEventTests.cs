@@ -14,7 +14,7 @@ public sealed class SkippedEventTests : JournalNode
 
     private IJournalView View => Assert.Single(JournalViews.Of(Sys));
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(2)]
     public async Task Recovery_and_all_queries_pass_over_a_skipped_event_until_the_mark_is_taken_back(int groups)
@@ -39,7 +39,7 @@ public sealed class SkippedEventTests : JournalNode
         Assert.StartsWith("event 2 of 'cart' cannot be read", await AddAsync("cart 4"), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_backup_keeps_the_marks_and_a_copy_leaves_out_skipped_events()
     {
         using var backup = new MemoryStream();
@@ -57,7 +57,7 @@ public sealed class SkippedEventTests : JournalNode
         Assert.Equal([1, 3], (await Client(Sql).ReplayAsync("cart", 1, 3, 3)).Events.Select(copied => copied.SequenceNr));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_copy_keeps_the_number_of_a_skipped_last_event()
     {
         await StartAsync(settings: """akka.persistence.journal.b.class = "Actors.Persistence.ReplicatedJournal, Actors.Persistence" """);
@@ -71,7 +71,7 @@ public sealed class SkippedEventTests : JournalNode
         Assert.Equal((2, 3), (events.Count, highest));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Each_plugin_id_with_its_own_groups_is_a_journal_of_its_own()
     {
         await StartAsync(groups: 2, settings: """

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Actors.Cluster.Tests;
 using Actors.Tests.Manual;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -66,7 +65,7 @@ public sealed partial class SnippetTests
     private static readonly MetadataReference[] References =
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(file => MetadataReference.CreateFromFile(file))];
 
-    [LongTheory]
+    [Theory, Gate]
     [InlineData("docs/start/from-sql.md", "Akka.Streams.Dsl Npgsql System.Data")]
     [InlineData("docs/develop/changing-your-code.md", "Actors.Persistence.Projections")]
     [InlineData("docs/develop/client-nodes.md")]

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>The commands for the backups of a cluster on real processes, also on bad days.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class BackupCommandsTests(ITestOutputHelper output) : IDisposable
 {
     private const string Keyspace = "actors.keyspaces.k { by = range }";

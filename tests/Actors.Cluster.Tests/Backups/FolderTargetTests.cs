@@ -57,7 +57,7 @@ public sealed class FolderTargetTests : IDisposable
         await WriteAsync();
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_full_disk_keeps_the_old_file_and_nothing_else()
     {
         Needs.RootAndMounts();

@@ -40,7 +40,7 @@ public sealed class S3AnswersTests : IAsyncLifetime
         await Targets.FailsAsync("the bucket 'backups' does not exist", target.DeleteAsync("404/NoSuchBucket", default));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(503, "SlowDown", true)]
     [InlineData(403, "AccessDenied", false)]
     [InlineData(403, "InvalidObjectState", false)]
@@ -79,7 +79,7 @@ public sealed class S3AnswersTests : IAsyncLifetime
         Assert.Equal([true, true, false, false], (await target.ListEntriesAsync("", default)).Select(entry => entry.IsReadable));
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_command_signs_with_the_role_of_an_SSO_profile()
     {
         Needs.GnuTools();

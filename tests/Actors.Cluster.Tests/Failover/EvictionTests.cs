@@ -9,6 +9,16 @@ namespace Actors.Cluster.Tests.Failover;
 [Trait("Part", "failover")]
 public sealed class EvictionTests(ITestOutputHelper output)
 {
+    [SkippableFact, Gate]
+    public Task A_frozen_member_is_evicted_and_its_entities_stay_linearizable() => AccountsCluster.WithAsync(output, new(), async cluster =>
+    {
+        await FreezeAndThawAsync(cluster, cluster.Oldest);
+
+        var states = await Task.WhenAll(cluster.Nodes.Select(node => node.StateAsync()));
+        Assert.Contains(states, state => state?.Evictions > 0);
+        await cluster.RequireSafetyAsync();
+    });
+
     [LongFact]
     public Task Entities_stay_linearizable_through_a_cut_and_a_freeze() => AccountsCluster.WithAsync(output, new(), async cluster =>
     {

@@ -24,9 +24,13 @@ internal sealed partial record ShownCommand(string Line, string Output)
     }
 
     private static List<string> Lines(string text) =>
-        [.. text.Split('\n').Select(line => Spaces().Replace(Figures().Replace(WithoutIds(line), "#"), " ").Trim()).Where(line => line.Length > 0)];
+        [.. text.Split('\n').Select(Words).Where(line => line.Length > 0)];
 
-    private static string WithoutIds(string line) => Build().Replace(Id().Replace(line, "0"), "");
+    private static string Words(string line)
+    {
+        var withoutIds = Build().Replace(Id().Replace(line, "0"), "");
+        return Spaces().Replace(Figures().Replace(withoutIds, "#"), " ").Trim();
+    }
 
     /// <summary>What follows the number of a release, as in <c>0.3.0-dev.1400+4be01c7</c>.</summary>
     [GeneratedRegex(@"(?<=\d\.\d+\.\d+)(-dev[\w.]*)?\+\w{7}")]

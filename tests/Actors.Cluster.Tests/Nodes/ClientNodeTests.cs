@@ -14,6 +14,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Cluster.Tests;
 
 /// <summary>Applications without a name or a disk, beside plain processes of <c>actors node</c>.</summary>
+[Gate]
 public sealed class ClientNodeTests(ITestOutputHelper output)
 {
     private const string Groups = "actors { groups.ledger.protocol = chain, keyspaces.orders.shards = 3 }";

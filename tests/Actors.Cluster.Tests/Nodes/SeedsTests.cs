@@ -8,6 +8,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Nodes that find each other by seeds, as processes.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class SeedsTests(ITestOutputHelper output)
 {
     private const string Small = "actors.keyspaces.orders.shards = 2";

@@ -1,6 +1,4 @@
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Actors.Cluster.Tests;
 
@@ -11,18 +9,14 @@ internal sealed class SizedOrigin(WebApplication server) : IAsyncDisposable
 
     public static async Task<SizedOrigin> StartAsync()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        var (server, block) = (builder.Build(), new byte[1 << 16]);
-        server.Run(async context =>
+        var block = new byte[1 << 16];
+        var server = await LoopbackServer.StartAsync(async context =>
         {
             var (response, left) = (context.Response, int.Parse(context.Request.Path.Value!.Split('/')[1], null));
             (response.ContentLength, response.Headers.CacheControl, response.Headers.ETag) = (left, "max-age=3600", "\"1\"");
             for (; left > 0; left -= block.Length)
                 await response.Body.WriteAsync(block.AsMemory(0, Math.Min(left, block.Length)), context.RequestAborted);
         });
-        await server.StartAsync();
         return new SizedOrigin(server);
     }
 

@@ -12,6 +12,9 @@ internal static class ReleasedArchive
     /// <summary>The archive with a root, backups of a cluster, and both samples.</summary>
     public const string Third = $"data-{ReleasedCommit.Third}.tar.gz";
 
+    /// <summary>The archive with an edge that has rules, and with an application from the template.</summary>
+    public const string Fourth = $"data-{ReleasedCommit.Fourth}.tar.gz";
+
     public static string Folder => Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "Released");
 
     /// <summary>Unpacks an archive and returns its one folder.</summary>

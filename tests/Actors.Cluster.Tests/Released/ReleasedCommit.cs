@@ -16,7 +16,10 @@ internal static class ReleasedCommit
     /// <summary>The third release, with store formats 6 to 8 and group level 4. It added the root and the backups of a cluster.</summary>
     public const string Third = "b994a23";
 
-    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
+    /// <summary>Release 0.2.0, with group level 5. It added running once, named types, effect handlers and fast failover.</summary>
+    public const string Fourth = "077d928";
+
+    private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(20);
     private static readonly string[] Sources = ["src", "config", "Directory.Build.props", "Directory.Packages.props", "README.md"];
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = [];
 

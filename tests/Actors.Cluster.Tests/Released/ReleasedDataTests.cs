@@ -3,6 +3,7 @@ namespace Actors.Cluster.Tests;
 /// <summary>Data and backups that earlier versions have written: this version reads all of it, and reads the same.</summary>
 /// <remarks>There is one archive for each released format of the store. The README of this folder says what is in it and how to make the next one.</remarks>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public class ReleasedDataTests(ITestOutputHelper output)
 {
     private const int Messages = 10;

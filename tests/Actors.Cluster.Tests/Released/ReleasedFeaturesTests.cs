@@ -7,6 +7,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>Keyspaces, a created group, broadcast and an edge, as <c>kill -9</c> of the second release left them.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class ReleasedFeaturesTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>The stored distribution has this origin.</summary>

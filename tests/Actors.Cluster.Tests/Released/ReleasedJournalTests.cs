@@ -5,6 +5,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>The sample with carts keeps its journal of each release.</summary>
 [Collection(nameof(MostlyWaiting))]
+[Gate]
 public sealed class ReleasedJournalTests : IDisposable
 {
     private const int Carts = 12;
@@ -33,14 +34,16 @@ public sealed class ReleasedJournalTests : IDisposable
     [LongTheory]
     [InlineData(ReleasedCommit.Second)]
     [InlineData(ReleasedCommit.Third)]
+    [InlineData(ReleasedCommit.Fourth)]
     public async Task A_rolling_upgrade_keeps_every_confirmed_event(string release)
     {
         var items = new List<string>();
         StartAll([NodeProgram.DotNet, "exec", await ReleasedCommit.BuildCartsAsync(release)], _scratch.Path);
         await AddAtEachNodeAsync();
+        var readsDeclaredNames = release is not (ReleasedCommit.Second or ReleasedCommit.Third);
         for (var node = 0; node < _nodes.Length; node++)
         {
-            Start(node, CurrentInOldForm, _scratch.Path);      // a release does not read declared names
+            Start(node, readsDeclaredNames ? Current : CurrentInOldForm, _scratch.Path);
             await AddAtEachNodeAsync();
         }
 

@@ -4,6 +4,7 @@ namespace Actors.Cluster.Tests;
 
 /// <summary>A running cluster of the released program becomes one of the current program, node by node, while clients at every node continue.</summary>
 /// <remarks>Old and new nodes serve one group together, each of them as primary too. <see cref="Workload"/> checks what the clients were told.</remarks>
+[Collection(nameof(Undisturbed))]
 public class RollingUpgradeTests(ITestOutputHelper output)
 {
     private const string News = "actors.broadcast.news { reliability = uniform, ordering = total, ordered-by = log, faults = crash-recovery }";
@@ -14,6 +15,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [LongTheory]
     [InlineData(ReleasedCommit.Second)]
     [InlineData(ReleasedCommit.Third)]
+    [InlineData(ReleasedCommit.Fourth)]
     public async Task A_keyspace_is_split_during_a_rolling_upgrade_and_loses_nothing(string release) => await RealCluster.WithAsync(
         output,
         async cluster =>
@@ -41,6 +43,10 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         settings: Orders,
         build: await ReleasedCommit.BuildAsync(release));
 
+    [SkippableFact, Gate]
+    public Task A_rolling_upgrade_from_the_latest_release_loses_nothing() =>
+        A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(ReleasedCommit.Fourth, links: 0);
+
     /// <param name="release">The commit that the nodes run at first.</param>
     /// <param name="links">The length of the chain; 0 for primary and backups.</param>
     [LongTheory]
@@ -50,6 +56,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData(ReleasedCommit.Second, 5)]
     [InlineData(ReleasedCommit.Third, 0)]
     [InlineData(ReleasedCommit.Third, 5)]
+    [InlineData(ReleasedCommit.Fourth, 5)]
     public async Task A_rolling_upgrade_under_load_loses_nothing_and_applies_nothing_twice(string release, int links)
     {
         var released = await ReleasedCommit.BuildAsync(release);

@@ -41,7 +41,7 @@ public sealed class CallTests
         Assert.False((await map.GetAsync("k", CancellationToken.None)).EnsureSuccess().Found);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_cancellation_ends_the_waiting_and_the_caller_may_reuse_its_buffer()
     {
         using var nodes = new SimulatedNodes(seed: 1, Protocol.PrimaryBackup, _ => new KeyValueMachine());

@@ -32,7 +32,7 @@ public sealed class AuthorityTests : RealTimeTest
         _middle = _root.Issue("middle", Authority, days: 500);
     }
 
-    [SkippableTheory]
+    [SkippableTheory, Gate]
     [InlineData(Pkcs1, "*.shop.default.svc")]
     [InlineData(Pkcs8, "shop-0.shop.default.svc")]
     [InlineData(Ec, "shop-0")]
@@ -45,14 +45,14 @@ public sealed class AuthorityTests : RealTimeTest
         Assert.True(identity.Certificate.HasPrivateKey);
     }
 
-    [SkippableTheory]
+    [SkippableTheory, Gate]
     [InlineData("subjectAltName=DNS:shop-01.shop", 90, "is not for shop-0, but for [shop-01.shop]: it needs the DNS name shop-0")]
     [InlineData(Wildcard + " extendedKeyUsage=serverAuth", 90, "*.shop.default.svc needs the usages 'server auth' and 'client auth'")]
     [InlineData(Wildcard, -1, "*.shop.default.svc expired on")]
     public void An_unusable_certificate_is_refused_with_the_reason(string extensions, int days, string reason) =>
         Refused(_middle.Issue("", extensions, days: days).Mount(_root), reason);
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public void An_authority_that_is_no_root_lets_in_only_what_it_has_signed()
     {
         Load(_middle.Issue("own").Mount(_middle));
@@ -63,7 +63,7 @@ public sealed class AuthorityTests : RealTimeTest
         Refused(_middle.Issue("node").Issue("other").Mount(_middle), "CN=other");
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public void A_list_gains_an_authority_only_by_the_file_of_the_authorities()
     {
         var issued = Load(_root.Issue("issued").Mount(_root)).Certificate;
@@ -77,7 +77,7 @@ public sealed class AuthorityTests : RealTimeTest
         Assert.All([issued, Load(_folder.Data).Certificate], each => Assert.Null(CertificateTrust.Load(_folder.Data).Refusal(each, [])));
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task Nodes_with_different_intermediates_connect_on_both_transports_and_download_nothing()
     {
         using var downloads = new TcpListener(IPAddress.Loopback, 0);
@@ -93,7 +93,7 @@ public sealed class AuthorityTests : RealTimeTest
             Start(Load(_root.Issue(middle, $"{Authority} {links}").Issue("", $"{Wildcard} {links}", key).Mount(_root)));
     }
 
-    [SkippableTheory]
+    [SkippableTheory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_node_talks_to_the_transport_of_Akka(bool nodeBegins)
@@ -109,7 +109,7 @@ public sealed class AuthorityTests : RealTimeTest
         Assert.Equal(texts, await Task.WhenAll(texts.Select(text => echo.Ask<string>(text, RemainingOrDefault))));
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_node_of_another_authority_is_refused_until_the_folder_is_renewed()
     {
         var (clock, folder, next) = (new AheadClock(), _middle.Issue("old", days: 40).Mount(_root), Root(_folder.Root));
@@ -129,7 +129,7 @@ public sealed class AuthorityTests : RealTimeTest
         Assert.Null(await RefusalOfCommandAsync(identity, folder, "127.0.0.1"));
     }
 
-    [SkippableTheory]
+    [SkippableTheory, Gate]
     [InlineData(Wildcard, "shop-0.shop.default.svc", null)]
     [InlineData(Wildcard, "127.0.0.1", null)]
     [InlineData(Wildcard, "[::1]", null)]
@@ -142,7 +142,7 @@ public sealed class AuthorityTests : RealTimeTest
         Assert.Equal(refusal, await RefusalOfCommandAsync(Load(_middle.Issue("node", names).Mount(_root)), _folder.Root, host));
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_command_refuses_a_node_of_another_authority()
     {
         File.WriteAllText(Path.Combine(_folder.Root, "ca.crt"), Root(_folder.Root).Pem);
@@ -152,7 +152,7 @@ public sealed class AuthorityTests : RealTimeTest
         Assert.StartsWith("CN=node is not from an authority", refusal, StringComparison.Ordinal);
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_node_that_the_command_adds_to_an_authority_needs_no_change_on_the_others()
     {
         Assert.Equal(0, (await TestTerminal.RunAsync("certs", "new", _folder.Data, "--authority")).ExitCode);

@@ -28,7 +28,7 @@ public sealed class BroadcastHostingTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_delivers_its_own_broadcast()
     {
         using var host = await StartOrdersAsync(Ports.Free(), UniformTotal);
@@ -50,7 +50,7 @@ public sealed class BroadcastHostingTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_listener_that_was_too_slow_continues_without_a_gap_at_the_position_in_its_error()
     {
         using var host = await StartOrdersAsync(Ports.Free(), UniformTotal);
@@ -73,7 +73,7 @@ public sealed class BroadcastHostingTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_group_that_a_log_orders_continues_after_a_restart_where_it_was()
     {
         var port = Ports.Free();
@@ -126,7 +126,7 @@ public sealed class BroadcastHostingTests : IDisposable
         Assert.DoesNotContain('\n', error.Message);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("reliability = uniform, ordering = total, ordered-by = log, faults = crash-recovery")]
     [InlineData("faults = byzantine, keys = only-members-have-keys")]

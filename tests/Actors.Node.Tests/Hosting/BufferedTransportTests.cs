@@ -15,7 +15,7 @@ public sealed class BufferedTransportTests(ITestOutputHelper output) : RealTimeT
 {
     private static readonly string Buffered = $"{typeof(StreamTransport).FullName}, Actors.Hosting";
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(true, true)]

@@ -16,7 +16,7 @@ public sealed class CheckedSerializersTests() : RealTimeTest(Loopback.Node)
         new Resume(new Friend()),
         new Failed(ActorRefs.Nobody, new Friend(), 1));
 
-    [Fact]
+    [Fact, Gate]
     public void A_type_that_is_not_a_Protobuf_message_is_not_created()
     {
         Assert.Throws<SerializationException>(() => Sys.Serialization.Deserialize([], 2, typeof(Gadget).AssemblyQualifiedName));
@@ -24,7 +24,7 @@ public sealed class CheckedSerializersTests() : RealTimeTest(Loopback.Node)
         Assert.False(Gadget.WasCreated);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Exceptions))]
     public void A_type_that_is_not_an_exception_is_not_created_as_one(object message)
     {

@@ -8,7 +8,7 @@ public sealed class ClusterFoundingTests
 {
     private static readonly Gen<(int Nodes, int Seed)> Clusters = Gen.Select(Gen.Int[1, 7], Gen.Int[0, int.MaxValue]);
 
-    [Fact]
+    [Fact, Gate]
     public void Any_majority_of_restarted_nodes_forms_one_cluster() => Clusters.Sample((nodes, seed) =>
     {
         var there = (nodes / 2) + 1 + new Random(seed).Next((nodes + 1) / 2);
@@ -22,7 +22,7 @@ public sealed class ClusterFoundingTests
         Assert.Equal(0, world.Restarts);
     });
 
-    [Fact]
+    [Fact, Gate]
     public void A_minority_of_restarted_nodes_founds_no_cluster() => Clusters.Where(c => c.Nodes > 1).Sample((nodes, seed) =>
     {
         var world = new World(nodes, seed, there: nodes / 2);
@@ -33,7 +33,7 @@ public sealed class ClusterFoundingTests
     });
 
     /// <summary>Each founder has a majority of the votes, and a vote lasts longer than the answers of a founder count.</summary>
-    [Fact]
+    [Fact, Gate]
     public void Two_clusters_are_never_founded_within_the_time_of_a_vote() => Clusters.Sample((nodes, seed) =>
     {
         var random = new Random(seed);
@@ -55,7 +55,7 @@ public sealed class ClusterFoundingTests
         Assert.Single(world.Foundings);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_other_nodes_of_a_new_cluster_wait_for_the_first() => Clusters.Where(c => c.Nodes > 1).Sample((nodes, seed) =>
     {
         var world = new World(nodes, seed, there: nodes - 1, isNew: true, withFirst: false);
@@ -65,7 +65,7 @@ public sealed class ClusterFoundingTests
         Assert.Empty(world.Foundings);
     });
 
-    [Fact]
+    [Fact, Gate]
     public void A_node_leaves_its_cluster_when_most_nodes_are_in_another_one() => Clusters.Where(c => c.Nodes > 2).Sample((nodes, seed) =>
     {
         var world = new World(nodes, seed, there: nodes);

@@ -15,7 +15,7 @@ public sealed class ConnectionTests
 {
     private static readonly ConnectionOptions Impatient = new() { Client = new() { RequestTimeout = TimeSpan.FromMilliseconds(300) } };
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_connection_reads_what_the_services_wrote_and_outlives_its_only_seed()
     {
         await using var nodes = await new EmbeddedNodes(3, AddGroups).StartAsync();
@@ -38,7 +38,7 @@ public sealed class ConnectionTests
         await Assert.ThrowsAsync<ObjectDisposedException>(() => cluster.KeyValue("default").GetAsync("k"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_wrong_name_or_type_is_refused_and_a_map_of_a_connection_serves_once_it_is_created()
     {
         await using var nodes = await new EmbeddedNodes(1, options => options.AddGroup<Stock, Stock.Receive, long>("stock")).StartAsync();
@@ -62,7 +62,7 @@ public sealed class ConnectionTests
         Assert.StartsWith("no node of cluster 'shop' serves: ", other.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_cluster_with_TLS_serves_only_a_connection_with_a_certificate()
     {
         using var certs = new TemporaryFolder();
@@ -74,7 +74,7 @@ public sealed class ConnectionTests
         await Assert.ThrowsAsync<OperationFailedException>(() => ReplicationClient.ConnectAsync(nodes.AddressOf(1), Impatient));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_connection_to_a_stopped_cluster_fails_with_the_address_or_is_cancelled()
     {
         var address = $"127.0.0.1:{Ports.Free(1)[0]}";

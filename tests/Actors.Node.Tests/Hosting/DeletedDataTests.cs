@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Cluster.Tests;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Membership;
@@ -19,7 +18,7 @@ public sealed class DeletedDataTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private static readonly byte[] Key = Bytes($"customer-{Secret}");
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_application_creates_a_group_with_its_own_machine_and_no_file_has_it_after_a_deletion_and_a_purge()
     {
         await using var nodes = await new EmbeddedNodes(1, options => options.StateMachines["own"] = () => new KeyValueMachine())
@@ -37,7 +36,7 @@ public sealed class DeletedDataTests
         Assert.Equal(Outcome.Failed, (await keys.GetAsync(Key)).Outcome);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_purge_cleans_every_member_and_names_the_nodes_that_may_still_have_the_data()
     {
         await using var nodes = await new EmbeddedNodes(3).StartAsync();
@@ -70,7 +69,7 @@ public sealed class DeletedDataTests
         Assert.Contains("n3 was removed and still has its data (default)", (await nodes[1].PurgeAsync(Limit, default)).Remains);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_purge_also_cleans_the_group_of_a_shard_that_was_merged_away()
     {
         await using var nodes = await new EmbeddedNodes(1, options =>
@@ -88,7 +87,7 @@ public sealed class DeletedDataTests
         Assert.Empty(StoredFiles.With(nodes.FolderOf(1), Secret));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_purge_shortens_the_replies_of_more_tokens_than_one_step_reads()
     {
         await using var nodes = await new EmbeddedNodes(1).StartAsync();

@@ -7,7 +7,7 @@ namespace Actors.Tests.HostingTests;
 
 public sealed class DeploymentRefusedTests(ITestOutputHelper output) : RealTimeTest("akka.loglevel = WARNING", output: output)
 {
-    [Fact]
+    [Fact, Gate]
     public async Task Another_system_cannot_create_an_actor_on_a_node()
     {
         using var node = ActorSystem.Create("node", Loopback.Node);

@@ -32,7 +32,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
 
     private static Config Remoting(int port) => Loopback.Remoting(port).WithFallback(ActorsConfig.Default);
 
-    [Fact]
+    [Fact, Gate]
     public async Task Messages_change_to_a_direct_connection_and_stay_in_order()
     {
         var replica = ReplicaOn(StartOther());
@@ -45,7 +45,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
             Assert.Equal(number, await ReceiveAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_counts_as_closed_only_when_its_side_has_ended_the_connection()
     {
         var other = StartOther();
@@ -66,7 +66,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         });
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Connections_are_made_after_an_extension_has_added_its_defaults()
     {
         var other = StartOther();
@@ -79,7 +79,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         await ConnectAsync(ReplicaOn(other));
     }
 
-    [Theory, Seeds(1)]
+    [Theory, Gate, Seeds(1)]
     public async Task Messages_stay_in_order_while_connections_break(int seed)
     {
         var random = new Random(seed);
@@ -110,7 +110,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Messages_reach_a_process_that_has_restarted()
     {
         var other = StartOther();
@@ -138,7 +138,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         Assert.False(Here.To(Loopback.AddressOf(_others[0])).IsConnected(SystemClock.Instance.Elapsed));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Connections_use_the_certificates_of_Akka_Remote()
     {
         using var folder = new TemporaryFolder();
@@ -163,7 +163,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("GET / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")]
     [InlineData("actors direct 1\nthis is the greeting for another process, 56 bytes")]
     public async Task A_stranger_is_disconnected(string greeting)
@@ -197,7 +197,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         Assert.False(connection.IsAlive(TimeSpan.FromSeconds(4.1)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Idle_connections_take_no_threads_and_do_not_keep_a_peer_out()
     {
         var other = StartOther();
@@ -210,7 +210,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         idle.ForEach(connection => connection.Dispose());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_connection_on_which_no_ping_comes_is_closed()
     {
         using var listener = new ConnectionListener(
@@ -224,7 +224,7 @@ public sealed class DirectConnectionsTests : RealTimeTest
         await Assert.ThrowsAnyAsync<IOException>(() => stream.ReadExactlyAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task With_direct_connections_switched_off_no_port_is_open_and_messages_arrive()
     {
         var other = StartOther(settings: "actors.direct.enabled = off");

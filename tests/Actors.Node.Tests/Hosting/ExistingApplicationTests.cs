@@ -43,7 +43,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         _folder.Dispose();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Nodes_on_port_0_find_each_other_in_the_cluster_also_after_a_crash()
     {
         var first = await JoinAsync(1);
@@ -63,14 +63,14 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_address_from_the_cluster_needs_a_cluster()
     {
         var e = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(akka => akka.WithRemoting("127.0.0.1", 0).WithReplication(Options(1, FromCluster))));
         Assert.StartsWith("actors.nodes.n1 = cluster needs Akka.Cluster", e.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_behind_a_port_mapping_does_not_listen_on_its_public_address()
     {
         using var mapping = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
@@ -80,7 +80,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         Assert.Equal(1, await SubmitAsync(await StartAsync(akka => akka.WithRemoting("127.0.0.1", 0, "127.0.0.1", port).WithReplication(Options(1, $"127.0.0.1:{port}")))));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Nodes_replicate_over_the_TLS_of_the_application()
     {
         var (pem, key) = DevelopmentCertificates.SelfSigned("shop", [], DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
@@ -108,7 +108,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         Assert.Throws<ConfigurationException>(() => ReplicationOptions.Read($"{Node}\n{Tls}\nactors.http {{ host = 10.0.0.1, port = 8081 }}"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_block_in_the_manual_undoes_every_change_to_the_settings_of_remoting()
     {
         var undo = UndoBlock().Match(ManualPage.Read("docs/reference/hosting.md")).Value;
@@ -121,7 +121,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
         static IEnumerable<string> Paths(string path, HoconValue value) => value.IsObject() ? value.GetObject().Items.SelectMany(item => Paths($"{path}.{item.Key}", item.Value)) : [path];
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_replicated_actor_answers_commands_and_repeats_only_an_effect_that_failed()
     {
         var host = await SingleAsync("");

@@ -48,7 +48,7 @@ public class HoconTests
     [InlineData("include base.conf", "a.conf:1: include takes a file name in quotes: write include \"base.conf\", or include required(\"base.conf\") for a file that must be there")]
     public void An_error_in_a_text_is_reported_with_its_line(string text, string message) => Assert.Equal(message, Refusal(text));
 
-    [Fact]
+    [Fact, Gate]
     public void The_depth_of_nested_blocks_is_limited()
     {
         var names = string.Join('.', Enumerable.Repeat("a", 100_000));
@@ -59,7 +59,7 @@ public class HoconTests
     }
 
     /// <summary>Each step doubles the value, or adds one more step to resolve.</summary>
-    [Theory]
+    [Theory, Gate]
     [InlineData("a{0} = ${{a{1}}}${{a{1}}}", "a0 = ten-letters", "a text of more than 1048576 letters")]
     [InlineData("a{0} = ${{a{1}}}", "a0 = 1", "more than 200 nested substitutions and blocks")]
     [InlineData("a{0} {{ b = ${{a{1}}}, c = ${{a{1}}} }}", "a0 = 1", "substitutions make more than 1000000 values")]

@@ -17,7 +17,7 @@ public sealed class JoinSerializerTests : IDisposable
     public void A_message_is_equal_after_encoding_and_decoding() => Messages.Sample(message =>
         Assert.Equal(message, _serializer.FromBinary(_serializer.ToBinary(message), _serializer.Manifest(message))));
 
-    [Fact]
+    [Fact, Gate]
     public void A_truncated_message_is_refused() => Messages.Sample(message =>
     {
         var bytes = _serializer.ToBinary(message);

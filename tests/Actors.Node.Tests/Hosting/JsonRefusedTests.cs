@@ -33,7 +33,7 @@ public class JsonRefusedTests : RealTimeTest
     public void A_type_without_codec_is_not_sent() =>
         Assert.ThrowsAny<SerializationException>(() => Sys.Serialization.FindSerializerFor(new NoCodec("x")).ToBinary(new NoCodec("x")));
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_message_in_JSON_from_another_system_reaches_no_actor()
     {
         using var sender = ActorSystem.Create("sender", Loopback.Remoting(logLevel: "OFF"));

@@ -14,7 +14,7 @@ public sealed class LargeAnswerTransportTests
 {
     private static readonly GroupId Group = new("pages");
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("on")]
     [InlineData("off")]
     public async Task Each_node_and_a_client_node_get_large_answers(string direct)

@@ -1,4 +1,3 @@
-using Actors.Cluster.Tests;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Typed;
@@ -11,7 +10,7 @@ public sealed class LargeChangeTransportTests
     private static readonly GroupId Group = new("bulk");
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    [Fact]
+    [Fact, Gate]
     public Task A_large_and_a_slow_change_commit_and_survive_a_restart() => RunAsync(Protocol.PrimaryBackup, "on", 3_000, 2_000_000);
 
     [LongTheory]

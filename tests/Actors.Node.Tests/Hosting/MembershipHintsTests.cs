@@ -74,7 +74,7 @@ public class MembershipHintsTests : RealTimeTest
         await ExpectMsgAsync(new PeerHint(Self, false));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_hints_include_events_of_the_cluster()
     {
         Sys.EventStream.Unsubscribe(_hints, typeof(AssociatedEvent));    // so that only the cluster can tell of the other node

@@ -11,7 +11,7 @@ public sealed class MemoryTests
 {
     private const int ValueBytes = 60_000;
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_groups_of_a_node_share_the_memory_for_histories()
     {
         await using var nodes = await new EmbeddedNodes(1, options =>

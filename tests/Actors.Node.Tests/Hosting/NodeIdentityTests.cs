@@ -76,7 +76,7 @@ public sealed class NodeIdentityTests(ITestOutputHelper output) : RealTimeTest("
         Assert.All(all, certificate => Assert.Null(trusted.Refusal(certificate)));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_client_that_knows_only_the_root_gets_the_intermediate_certificates(bool leafLast)
@@ -101,7 +101,7 @@ public sealed class NodeIdentityTests(ITestOutputHelper output) : RealTimeTest("
         Assert.True(checkedBy.Build(shown), string.Join(", ", checkedBy.ChainStatus.Select(status => status.StatusInformation)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Replaced_files_are_used_without_a_restart_once_they_fit_together()
     {
         var clock = new AheadClock();

@@ -42,7 +42,7 @@ public sealed class RefusedPeersTests : IDisposable
         RefusesTheClient,
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Peer.SpeaksNoTls, "akka.loglevel = WARNING")]
     [InlineData(Peer.SpeaksNoTls, "akka.loglevel = OFF")]
     [InlineData(Peer.IsUnknown, "")]
@@ -61,7 +61,7 @@ public sealed class RefusedPeersTests : IDisposable
     }
 
     /// <summary>A shutdown that begins and is taken back would swallow a call of <c>Terminate</c> at that moment.</summary>
-    [Theory]
+    [Theory, Gate]
     [InlineData("WARNING")]
     [InlineData("OFF")]
     public async Task A_refused_handshake_begins_no_shutdown_at_all(string level)
@@ -79,7 +79,7 @@ public sealed class RefusedPeersTests : IDisposable
         await system.Terminate().WaitAsync(Limit);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Reliable_links_survive_refused_handshakes()
     {
         await using var listener = new RefusingListener(_folder.Root, Peer.SpeaksNoTls);
@@ -92,7 +92,7 @@ public sealed class RefusedPeersTests : IDisposable
         await system.Terminate().WaitAsync(Limit);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Reliable_links_of_a_host_survive_refused_handshakes_and_end_with_the_host()
     {
         await using var listener = new RefusingListener(_folder.Root, Peer.SpeaksNoTls);

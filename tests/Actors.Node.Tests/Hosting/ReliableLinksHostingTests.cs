@@ -39,7 +39,7 @@ public sealed class ReliableLinksHostingTests
         await host.StopAsync();
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_receiver_is_found_under_any_spelling_of_its_IPv6_address()
     {
         Skip.IfNot(Socket.OSSupportsIPv6);

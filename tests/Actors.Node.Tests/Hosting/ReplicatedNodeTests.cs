@@ -32,7 +32,7 @@ public sealed class ReplicatedNodeTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_application_forms_its_Akka_cluster_from_the_file_and_keeps_its_roles_resolver_and_serializer()
     {
         var ports = Ports.Free(1);
@@ -54,7 +54,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_single_node_finds_its_data_again_after_a_restart()
     {
         var config = Config(Ports.Free(1));
@@ -72,7 +72,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("on")]
     [InlineData("off")]
     public async Task A_system_that_has_ended_has_released_its_data_folder(string isCoordinated)
@@ -92,7 +92,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         opened.SetResult();
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_node_behind_a_port_mapping_listens_on_its_own_ports_and_gets_messages_through_the_public_ones()
     {
         Needs.MoreLoopbackAddresses();
@@ -114,7 +114,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await Task.WhenAll(mapped.StopAsync(), other.StopAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_directory_stays_on_its_node_when_the_names_of_new_nodes_come_first()
     {
         var ports = Ports.Free(2);
@@ -138,7 +138,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         Assert.Equal("n1 n2 n3 n4 n5", string.Join(' ', settings.Groups.Single(group => group.Id == GroupSettings.Directory).InitialMembers));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_joins_a_cluster_without_a_downing_provider()
     {
         using var host = await StartedAsync(Config(Ports.Free(1)));
@@ -150,7 +150,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_single_node_founds_its_cluster_at_every_start()
     {
         var config = Config(Ports.Free(1));
@@ -163,7 +163,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_status_of_a_node_has_its_process_and_its_HTTP_address()
     {
         using var host = await StartedAsync(Config(Ports.Free(1), "actors.http.port = 8085"));
@@ -175,7 +175,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_node_with_the_only_copy_cannot_stop_but_a_client_node_can()
     {
         var port = Ports.Free();
@@ -197,7 +197,7 @@ public sealed class ReplicatedNodeTests : IDisposable
                 .Entries["replication-can-stop"];
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_client_node_that_asks_a_node_at_two_addresses_loses_no_answer()
     {
         const int Visits = 200;
@@ -220,7 +220,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await Task.WhenAll(jobs.StopAsync(), node.StopAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_without_a_quorum_is_live_but_not_ready()
     {
         using var host = await StartedAsync(Config(Ports.Free(3)));
@@ -234,7 +234,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_primary_hands_its_role_over_before_it_stops()
     {
         var ports = Ports.Free(3);
@@ -280,7 +280,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         Assert.False(Directory.Exists(DataOf(1)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Of_two_nodes_that_start_on_one_port_at_the_same_moment_one_runs()
     {
         var port = Ports.Free(1);
@@ -295,7 +295,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_starts_while_others_test_its_port()
     {
         var port = Ports.Free(1);
@@ -314,7 +314,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_data_folder_in_use_is_named()
     {
         using var holder = RocksDbStore.Open(DataOf(1), new StoreIdentity("demo", new NodeId("n1")), new Random(1));
@@ -351,7 +351,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         Assert.StartsWith("akka.remote.dot-netty.tcp.hostname = \"\" (all addresses) is refused", e.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_application_can_configure_its_own_group_in_code()
     {
         var port = Ports.Free();
@@ -364,7 +364,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task HOCON_can_name_the_applications_own_state_machines()
     {
         var config = Config(Ports.Free(1), "actors.groups.default.state-machine = mine");
@@ -376,7 +376,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         await host.StopAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Replication_without_remoting_says_what_is_missing()
     {
         var port = Ports.Free();

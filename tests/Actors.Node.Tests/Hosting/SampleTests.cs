@@ -5,7 +5,7 @@ namespace Actors.Tests.HostingTests;
 
 public class SampleTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task The_sample_application_prints_the_expected_output()
     {
         using var folder = new TemporaryFolder();

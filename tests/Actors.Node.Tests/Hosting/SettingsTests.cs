@@ -30,7 +30,7 @@ public class SettingsTests
 
     private static readonly Dictionary<string, Func<IStateMachine>> OwnMachines = new() { ["inventory"] = () => new Inventory() };
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("cluster = demo", "", "actors.cluster is missing: the name of the cluster, such as demo")]
     [InlineData("node = n1", "", "actors.node is missing: the name of this node, such as n1")]
     [InlineData("data-directory = \"data/n1\"", "", "actors.data-directory is missing: the folder of this node's log and state, such as data/n1")]

@@ -7,7 +7,7 @@ namespace Actors.Tests.HttpHostingTests;
 /// <summary>Commands that change a whole application, so each test has one of its own.</summary>
 public sealed class ApplicationCommandsTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task The_commands_for_keys_groups_and_shards_work_below_a_prefix()
     {
         await using var node = new WebNode

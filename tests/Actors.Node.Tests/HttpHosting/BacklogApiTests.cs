@@ -11,7 +11,7 @@ namespace Actors.Tests.BacklogTests;
 /// <summary>The manual's wallets in an application with default settings.</summary>
 public sealed class BacklogApiTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task A_payment_arrives_or_comes_back_and_an_operator_sees_and_drops_a_timer()
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));

@@ -44,7 +44,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         Assert.Contains(reason, Assert.Single((await RunAsync(line, 2)).TrimEnd().Split('\n')));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Commands_without_a_target_use_that_of_the_settings()
     {
         await StartAsync();
@@ -63,7 +63,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         Assert.Equal("old", (await RunAsync("get a --group earlier")).TrimEnd());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_lent_folder_is_encrypted_pruned_and_checked()
     {
         await StartAsync();
@@ -88,7 +88,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain(Node.Lines, line => line.Contains("/requests", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_backup_repairs_the_bad_chunks_of_a_lent_folder_and_uploads_no_good_one_again()
     {
         await StartAsync();
@@ -113,7 +113,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         Assert.Equal(repaired, await File.ReadAllBytesAsync(chunk));        // each upload has another nonce
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_replaced_key_acts_without_a_restart_and_the_old_one_opens_the_earlier_backups()
     {
         var key = Path.Combine(Root, "backup.key");
@@ -139,7 +139,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_lent_target_is_asked_again_after_a_transient_failure()
     {
         await StartAsync();
@@ -163,7 +163,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_run_names_no_target_and_ends_by_a_failure_or_a_cancellation()
     {
         await StartAsync();
@@ -186,7 +186,7 @@ public sealed class BackupsApiTests : IAsyncLifetime, IDisposable
         Assert.Contains("tape: it is torn", $"{await JsonAsync($"GET {runs[1]}?wait-ms=5000")}");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_files_of_all_shards_are_restored_together_but_not_with_a_gap_or_an_overlap()
     {
         await StartAsync();

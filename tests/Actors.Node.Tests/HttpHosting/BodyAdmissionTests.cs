@@ -61,7 +61,7 @@ public sealed class BodyAdmissionTests
         await next;
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_write_without_room_gets_429_before_it_sends_its_body_and_reads_continue()
     {
         await using var node = await NodeServer.StartAsync();
@@ -80,7 +80,7 @@ public sealed class BodyAdmissionTests
         await node.PutAsync("a", "2");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Malformed_bodies_give_their_room_back()
     {
         await using var node = await NodeServer.StartAsync();

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using Actors.Cluster.Tests;
 using Actors.Hosting.Http;
 using Actors.Node.Commands;
 using Actors.Persistence;
@@ -14,7 +13,7 @@ namespace Actors.Tests.HttpHostingTests;
 /// <summary>The routes and commands that create and delete groups and keyspaces, in an application.</summary>
 public sealed class CatalogApiTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("group", "commit=majority")]
     [InlineData("keyspace", "shards=2")]
     public async Task A_name_is_created_deleted_and_created_again_without_its_keys(string kind, string setting)
@@ -42,7 +41,7 @@ public sealed class CatalogApiTests
         await node.ReadyAsync("");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Wrong_names_and_settings_are_refused_in_one_line()
     {
         await using var node = await StartAsync();
@@ -78,7 +77,7 @@ public sealed class CatalogApiTests
         await RunAsync(node, "group show carts", 2, "there is no group 'carts'");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_group_that_waits_for_a_member_leaves_the_node_ready()
     {
         var ports = Ports.Free(2);
@@ -98,7 +97,7 @@ public sealed class CatalogApiTests
         await RunAsync(n2, "group delete carts --yes", 0, "is deleted");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task What_the_program_no_longer_has_is_listed_and_fails_a_purge_until_it_is_deleted()
     {
         await using var first = new WebNode

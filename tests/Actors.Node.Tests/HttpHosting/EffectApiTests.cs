@@ -41,7 +41,7 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _limit.Dispose();
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_card_is_charged_and_an_operator_sees_and_drops_a_failing_effect_and_returns_stray_messages()
     {
         IReplication replication = null!;
@@ -70,7 +70,7 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain("backlog", await RunAsync("status"));
     }
 
-    [Theory, MemberData(nameof(Mistakes), DisableDiscoveryEnumeration = true)]
+    [Theory, Gate, MemberData(nameof(Mistakes), DisableDiscoveryEnumeration = true)]
     public async Task A_wrong_registration_fails_the_start_with_one_line(Action<AkkaConfigurationBuilder> add, string line) =>
         Assert.Contains(line, (await Assert.ThrowsAsync<ConfigurationException>(() => _node.StartWorkerAsync(add))).Message);
 

@@ -11,7 +11,7 @@ public sealed class GuardedApiTests
 {
     private static readonly (string, string) Ann = (WebNode.Login, "ann");
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("alone")]
     [InlineData("beside guarded routes")]
     [InlineData("with a policy that AllowAnonymous takes back")]
@@ -32,7 +32,7 @@ public sealed class GuardedApiTests
         await Assert.ThrowsAsync<HttpRequestException>(() => node.SendAsync("GET /actors/v1/status"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("/ops")]
     public async Task Routes_without_a_prefix_of_their_own_leave_the_paths_of_the_application_alone(string group)
@@ -52,7 +52,7 @@ public sealed class GuardedApiTests
         Assert.Equal("x", await WebNode.RunAsync("get", "a/b", "--at", node.Url + group));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_policy_guards_every_route_but_the_health_checks_and_foreign_pages_stay_refused()
     {
         const string Allowed = "https://admin.shop.test";
@@ -79,7 +79,7 @@ public sealed class GuardedApiTests
         Assert.Contains("user 'ann' at 127.0.0.1 requests POST /ops/actors/v1/groups/stock/verify", node.Lines);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Commands_use_tokens_at_one_prefix_while_people_log_in_at_another()
     {
         await using var node = new WebNode();

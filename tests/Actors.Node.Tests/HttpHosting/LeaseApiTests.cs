@@ -6,7 +6,7 @@ namespace Actors.Tests.HttpHostingTests;
 /// <summary>Leases in an application that has no settings for them.</summary>
 public sealed class LeaseApiTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task A_lease_has_one_owner_until_it_is_released_or_its_time_is_over()
     {
         await using var node = new WebNode();

@@ -17,7 +17,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application) : ICl
 
     private string At => Node.Url + "/actors";
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("plain", "plain")]
     [InlineData("a/b", "a/b")]
     [InlineData("c%2Fd", "c/d")]
@@ -58,7 +58,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application) : ICl
         Assert.Equal(["GET", "HEAD"], refused.Content.Headers.Allow);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Commands_work_with_the_prefix_whatever_the_limits_and_the_JSON_settings_of_the_application()
     {
         var value = new string('v', 1_000);
@@ -122,7 +122,7 @@ public sealed class MappedApiTests(MappedApiTests.Application application) : ICl
         Assert.Contains("actors_replica_role{", await (await Node.SendAsync("GET /actors/metrics")).TextAsync(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_page_gets_the_recording_of_another_node_without_a_login_there()
     {
         var ports = Ports.Free(2);

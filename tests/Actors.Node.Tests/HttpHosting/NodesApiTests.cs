@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Actors.Cluster.Tests;
 using Actors.Hosting.Http;
 using Actors.Tests.NodeTests;
 
@@ -8,7 +7,7 @@ namespace Actors.Tests.HttpHostingTests;
 /// <summary>The routes and commands for the nodes of a cluster.</summary>
 public sealed class NodesApiTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task The_only_node_is_listed_and_wrong_decommissions_are_refused_in_one_line()
     {
         await using var node = new WebNode();
@@ -37,7 +36,7 @@ public sealed class NodesApiTests
             await (await node.SendAsync("POST /v1/decommissions", body)).ProblemAsync(400, "bad-parameter");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_drain_without_another_node_says_that_nothing_moves()
     {
         await using var node = new WebNode();

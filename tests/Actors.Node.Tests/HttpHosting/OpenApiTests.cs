@@ -45,7 +45,7 @@ public sealed class OpenApiTests(MappedApiTests.Application application) : IClas
 
     private WebNode Node => application.Node;
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_document_has_the_routes_that_the_server_has_mapped()
     {
         await using var node = await NodeServer.StartAsync();
@@ -81,7 +81,7 @@ public sealed class OpenApiTests(MappedApiTests.Application application) : IClas
         Assert.True(compared >= 40, $"only {compared} routes were compared");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_client_that_NSwag_generates_from_the_document_puts_and_gets_a_key()
     {
         var document = await NSwag.OpenApiDocument.FromJsonAsync(await (await Node.SendAsync("GET /actors/v1/openapi.json")).TextAsync());

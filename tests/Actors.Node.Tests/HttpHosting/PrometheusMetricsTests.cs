@@ -8,7 +8,7 @@ namespace Actors.Tests.HttpHostingTests;
 
 public sealed class PrometheusMetricsTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task The_shards_of_a_deleted_keyspace_leave_the_metrics()
     {
         await using var node = new WebNode();
@@ -30,7 +30,7 @@ public sealed class PrometheusMetricsTests
         async Task<string> ScrapeAsync() => await (await node.SendAsync("GET /metrics")).TextAsync();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Five_thousand_groups_all_have_their_series()
     {
         using var metrics = new PrometheusMetrics("many", buckets: [1], "Actors");
@@ -85,7 +85,7 @@ public sealed class PrometheusMetricsTests
             ignoreLineEndingDifferences: true);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_metric_takes_no_series_beyond_its_limit()
     {
         using var meter = new Meter("limit");

@@ -10,7 +10,7 @@ namespace Actors.Tests.HttpHostingTests;
 /// <summary>Three applications with real stores and connections. Node n3 stores a wrong value.</summary>
 public sealed class ReplaceStateCommandTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task The_command_shows_the_keys_needs_a_yes_saves_the_old_state_and_replaces_it()
     {
         var ports = Ports.Free(3);

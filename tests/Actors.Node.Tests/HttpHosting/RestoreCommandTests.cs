@@ -41,7 +41,7 @@ public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_configured_keyspace_goes_back_to_a_backup_and_its_later_writes_stay_in_a_copy()
     {
         var good = (await RunAsync("backup --all")).Split('\n')[0];
@@ -58,7 +58,7 @@ public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
         Assert.Equal("later", await RunAsync("get b --keyspace orders-damaged"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("keyspace", "orders")]
     [InlineData("group", "default")]
     public async Task A_node_with_an_unfinished_copy_is_ready_and_the_command_in_the_status_finishes_it(string kind, string name)
@@ -78,7 +78,7 @@ public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain("unfinished", await RunAsync("status"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_run_of_the_backlog_of_a_copy_warns_of_the_live_targets()
     {
         await new TypedKeyspace<string, string>(_system.GetReplication().Keyspace("diaries")).Of("ann").SubmitAsync("emit mail");
@@ -88,7 +88,7 @@ public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
         Assert.Contains("go to the live targets", await RunAsync("backlog run paused --keyspace old-diaries"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_typed_keyspace_gets_a_copy_that_the_code_does_not_name()
     {
         await DiaryIn("diaries").SubmitAsync("note saved");

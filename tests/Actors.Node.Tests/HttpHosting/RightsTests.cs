@@ -32,7 +32,7 @@ public sealed partial class RightsTests : IDisposable
         _ => "1",
     });
 
-    [Fact]
+    [Fact, Gate]
     public async Task Every_route_admits_exactly_the_tokens_with_its_right_for_its_group()
     {
         var tokens = new List<(string Secret, int Right, string Limit)> { (First, 2, ""), ("", -1, ""), ("wrong", -1, "") };
@@ -73,7 +73,7 @@ public sealed partial class RightsTests : IDisposable
                 || route.Path is "/v1/broadcast/{group}" or "/v1/distributions/{id}/invalidations" ? 1 : 2;
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_token_for_a_keyspace_covers_its_shards_and_their_status()
     {
         await using var node = new WebNode
@@ -94,7 +94,7 @@ public sealed partial class RightsTests : IDisposable
             await TestTerminal.RunAsync("status", "--group", "default", "--at", node.Url, "--token", users));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_port_of_a_web_application_needs_the_tokens_of_its_mapped_routes()
     {
         var (port, token) = (Ports.Free(), await NewAsync("one", "read", "--group", "default"));
@@ -108,7 +108,7 @@ public sealed partial class RightsTests : IDisposable
         await WebNode.RunAsync("group", "show", "default", "--at", $"http://127.0.0.1:{port}", "--token", token);
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task The_file_of_tokens_keeps_its_owner_when_root_changes_it()
     {
         Needs.RequireOnLinux(Environment.IsPrivilegedProcess, "root");
@@ -121,7 +121,7 @@ public sealed partial class RightsTests : IDisposable
         Assert.Equal("1234:5678", await stat.StandardOutput.ReadLineAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Tokens_come_and_go_without_a_restart_and_a_revoked_one_loses_its_watch()
     {
         var old = await NewAsync("old", "read");
@@ -155,7 +155,7 @@ public sealed partial class RightsTests : IDisposable
         Assert.Equal("shop write group:default keyspace:users", await WebNode.RunAsync("token", "list", TokensFile));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("new|shop|--right|read", 2, "has a token 'shop' already")]
     [InlineData("new|token|--right|read", 2, "the name of a token must be")]
     [InlineData("new|a b|--right|read", 2, "the name of a token must be")]
@@ -173,7 +173,7 @@ public sealed partial class RightsTests : IDisposable
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("the-secret", "write NAME RIGHT")]
     [InlineData("a read the-secret", "the hash must be")]
     [InlineData("a admin HASH", "the right must be")]

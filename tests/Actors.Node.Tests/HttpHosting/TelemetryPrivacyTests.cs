@@ -22,7 +22,7 @@ public sealed class TelemetryPrivacyTests
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
-    [Fact]
+    [Fact, Gate]
     public async Task Health_checks_and_metrics_have_no_shard_key_payload_or_text_of_an_exception()
     {
         using var limit = new CancellationTokenSource(Limit);
@@ -46,7 +46,7 @@ public sealed class TelemetryPrivacyTests
             await Task.Delay(20, limit.Token);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Spans_have_no_shard_key_payload_or_text_of_an_exception()
     {
         using var limit = new CancellationTokenSource(Limit);

@@ -10,7 +10,7 @@ namespace Actors.Tests.HttpHostingTests;
 /// <summary>The API on a port of its own, in an application without a web server.</summary>
 public sealed class WorkerApiTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task A_worker_serves_the_commands_the_page_and_the_metrics_until_it_stops()
     {
         await using var node = new WebNode();
@@ -32,7 +32,7 @@ public sealed class WorkerApiTests
         await Assert.ThrowsAsync<HttpRequestException>(() => node.SendAsync("GET /healthz/live"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task With_TLS_a_worker_takes_its_port_from_the_options_and_requires_a_token_of_its_folder()
     {
         var (port, certs) = (Ports.Free(), "");
@@ -66,7 +66,7 @@ public sealed class WorkerApiTests
         await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, port));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("no port", "WithReplicationApi needs a port")]
     [InlineData("port in use", "WithReplicationApi cannot listen on 127.0.0.1:")]
     [InlineData("all addresses", "the host of WithReplicationApi = 0.0.0.0 is refused")]

@@ -28,7 +28,7 @@ public sealed class CliTests : CommandTest
         Assert.Equal((0, "x\n"), (exitCode, output));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("..")]
     [InlineData("a/../b")]
     [InlineData("/")]
@@ -88,7 +88,7 @@ public sealed class CliTests : CommandTest
         Assert.Equal(1, (await RunAsync("delete", "a")).ExitCode);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Scan_prints_a_line_for_each_key_through_all_pages()
     {
         for (var i = 0; i < 1005; i++)
@@ -183,7 +183,7 @@ public sealed class CliTests : CommandTest
         Assert.Equal((1, "", "n3 is not a member\n"), await RunAsync("transfer", "n3"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Outcome.Unavailable, 3, "the reason (not applied)\n")]
     [InlineData(Outcome.Overloaded, 3, "the reason (not applied)\n")]
     [InlineData(Outcome.Unknown, 3, "the reason (unknown whether it was applied)\n")]
@@ -233,7 +233,7 @@ public sealed class CliTests : CommandTest
         Assert.Equal((0, 1), (Node.Group.Index, other.Group.Index));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Without_an_answer_the_result_of_a_write_is_unknown_unless_it_can_be_repeated()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
@@ -244,7 +244,7 @@ public sealed class CliTests : CommandTest
         Assert.Equal(3, (await RunAsync(["get", "a", "--at", url, "--timeout", "1"])).ExitCode);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Outcome.Unavailable)]
     [InlineData(Outcome.Overloaded)]
     public async Task A_write_without_an_answer_stays_unknown_when_a_second_node_refuses_it(Outcome second)

@@ -46,7 +46,7 @@ public sealed class ConditionalRequestTests : IAsyncLifetime
         Assert.Equal("one", await (await _node.GetAsync(Keys + "a")).TextAsync());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("If-None-Match", "\"2\"", 304)]
     [InlineData("If-None-Match", "W/\"2\"", 304)]     // nginx makes it weak when it compresses
     [InlineData("If-None-Match", "\"1\", W/\"2\"", 304)]
@@ -95,7 +95,7 @@ public sealed class ConditionalRequestTests : IAsyncLifetime
         Assert.Equal("\"2\"", (await _node.GetAsync(Keys + "a")).Headers.ETag?.Tag);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Every_combination_of_conditions_holds_as_a_simple_model_says()
     {
         // A tag is the distance to the present revision, and whether it is weak; no tags are a '*'.

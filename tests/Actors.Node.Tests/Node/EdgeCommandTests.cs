@@ -52,7 +52,7 @@ public sealed class EdgeCommandTests
             (exitCode, error));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("memroy = 1 GiB", "edge.memroy is not a setting; did you mean memory?")]
     [InlineData("memory = 1 GB RAM", "edge.memory = 1 GB RAM is not a number of bytes: write such as 65536, 64 KiB or 16 MiB")]
     [InlineData("memory = 0", "edge.memory = 0 must be above 0")]
@@ -121,7 +121,7 @@ public sealed class EdgeCommandTests
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_request_for_a_name_that_the_edge_does_not_serve_is_misdirected()
     {
         await using var origin = await StartOriginAsync(context => context.Response.WriteAsync("hello"));
@@ -136,7 +136,7 @@ public sealed class EdgeCommandTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("GET / HTTP/1.1\r\nHost: shop.test\r\nNever: ends")]
     [InlineData("POST / HTTP/1.1\r\nHost: shop.test\r\nContent-Length: 10\r\n\r\nhello")]
     public async Task A_client_that_stops_in_the_middle_of_its_request_is_told_so_and_leaves(string start)
@@ -167,7 +167,7 @@ public sealed class EdgeCommandTests
         Assert.Equal("hello", await client.GetStringAsync("/"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Clients_speak_http2_with_an_edge_that_has_a_certificate()
     {
         await using var origin = await StartOriginAsync(context =>
@@ -192,7 +192,7 @@ public sealed class EdgeCommandTests
         }
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public async Task A_running_edge_sends_a_renewed_certificate()
     {
         Needs.Unix("where each user may make symbolic links");
@@ -225,7 +225,7 @@ public sealed class EdgeCommandTests
         Assert.Equal("CN=new", disk.Certificate("site").TargetCertificate.Subject);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_running_edge_purges_and_ends_after_the_responses_in_flight()
     {
         var release = new TaskCompletionSource();

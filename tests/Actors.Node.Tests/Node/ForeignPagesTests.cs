@@ -10,7 +10,7 @@ public sealed class ForeignPagesTests
     private const string Shop = "http://localhost:3000";
     private const string Settings = $"origins = [\"{Shop}/\"], hosts = [Store.test]";
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("cross-site", "script", "http://other.test/", HttpStatusCode.Forbidden)]
     [InlineData("same-site", "script", "http://localhost:3001/", HttpStatusCode.Forbidden)]
     [InlineData("cross-site", "iframe", "", HttpStatusCode.Forbidden)]
@@ -57,7 +57,7 @@ public sealed class ForeignPagesTests
         Assert.Equal([Shop], answer.Headers.GetValues("Access-Control-Allow-Origin"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(null, Settings, "store.test:8081", HttpStatusCode.NoContent)]
     [InlineData(null, Settings, "other.test", HttpStatusCode.MisdirectedRequest)]
     [InlineData("secret", Settings, "store.test", HttpStatusCode.NoContent)]

@@ -35,7 +35,7 @@ public sealed class GroupsApiTests : IAsyncLifetime
         Assert.Equal("waiting it is", (await answer.JsonAsync()).GetProperty("detail").GetString());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("exists", 409, "group-exists")]
     [InlineData("invalid", 400, "bad-parameter")]
     [InlineData("unavailable", 503, "unavailable")]
@@ -46,7 +46,7 @@ public sealed class GroupsApiTests : IAsyncLifetime
         Assert.Equal($"{name} it is", problem.GetProperty("detail").GetString());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("null")]
     [InlineData("{}")]

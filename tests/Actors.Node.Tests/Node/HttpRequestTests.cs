@@ -13,7 +13,7 @@ public sealed class HttpRequestTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/healthz/live")]
     [InlineData("/healthz/ready")]
     [InlineData("/metrics")]
@@ -55,7 +55,7 @@ public sealed class HttpRequestTests : IAsyncLifetime
         Assert.False(asked);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("HTTP/1.0\r\n")]
     [InlineData("HTTP/1.1\r\n")]
     [InlineData("HTTP/1.1\r\nUser-Agent: a load balancer\r\n")]
@@ -100,7 +100,7 @@ public sealed class HttpRequestTests : IAsyncLifetime
         Assert.StartsWith("HTTP/1.1 421 ", await _node.SendRawAsync("GET http://evil.example/v1/status HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("/v1/groups/default/%6Beys/a%2Fb", 200)]
     [InlineData("/%761/groups/def%61ult/keys/a%2Fb", 200)]
     [InlineData("/V1/Groups/default/Keys/a%2Fb", 200)]

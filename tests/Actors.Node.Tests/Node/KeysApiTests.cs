@@ -60,7 +60,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         await (await _node.GetAsync(Keys + "a")).ProblemAsync(404, "key-not-found");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Head_answers_as_get_without_the_body_and_a_known_tag_with_304()
     {
         await _node.PutAsync("a", "hello");
@@ -70,7 +70,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync(HttpMethod.Get, Keys + "a", (string?)null, ("If-None-Match", "\"2\""))).StatusCode);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("a%2Fb", "a/b")]
     [InlineData("a/b", "a/b")]
     [InlineData("a%252Fb", "a%2Fb")]
@@ -99,7 +99,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         await (await _node.GetAsync(Keys + "%FF%FD")).ProblemAsync(404, "key-not-found");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("%")]
     [InlineData("a%4")]
     [InlineData("%zz")]
@@ -151,7 +151,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal(0, _node.Group.Submitted);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("If-Match", "1")]
     [InlineData("If-Match", "")]
     [InlineData("If-Match", "\"1")]
@@ -205,7 +205,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal([0xFF], await (await _node.GetAsync(Keys + "a")).Content.ReadAsByteArrayAsync());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("nonsense")]
     [InlineData("[]")]
@@ -222,7 +222,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal(0, _node.Group.Submitted);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("?op=incr&by=x", "by")]
     [InlineData("?op=incr&by=", "by")]
     [InlineData("?op=incr&by=1.5", "by")]
@@ -249,7 +249,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         await (await _node.SendAsync(HttpMethod.Put, Keys + "n?read=stale", "x")).ProblemAsync(400, "bad-parameter", "not-applied");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("at-least=1&max-age-ms=12", ReadMode.Stale)]
     [InlineData("at-least=2", ReadMode.Linearizable)]
     [InlineData("max-age-ms=11", ReadMode.Linearizable)]
@@ -273,7 +273,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         await (await _node.GetAsync(Keys + "a?read=lease")).ProblemAsync(400, "bad-parameter");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Outcome.Failed, 409, "refused", null, "not-applied")]
     [InlineData(Outcome.Overloaded, 429, "overloaded", "1", "not-applied")]
     [InlineData(Outcome.Unavailable, 503, "unavailable", "1", "not-applied")]
@@ -340,7 +340,7 @@ public sealed class KeysApiTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, (await _node.SendAsync(HttpMethod.Post, Keys + "n?op=incr", (string?)null, ("Origin", _node.Url))).StatusCode);
     }
 
-    [Theory, Seeds(1)]
+    [Theory, Gate, Seeds(1)]
     public async Task Random_requests_are_answered_below_500_and_the_node_goes_on(int seed)
     {
         var random = new Random(seed);

@@ -22,7 +22,7 @@ public sealed class LoadTests : CommandTest
         Assert.Empty(Node.Group.Tokens);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Load_sends_a_line_again_until_it_is_acknowledged()
     {
         foreach (var outcome in (Outcome[])[Outcome.Overloaded, Outcome.Unavailable, Outcome.Unknown])
@@ -31,7 +31,7 @@ public sealed class LoadTests : CommandTest
         Assert.Equal(3, Node.Group.Index);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Lines_with_one_key_keep_their_order_whether_or_not_the_node_knows_requests_with_many_puts(bool knows)
@@ -89,7 +89,7 @@ public sealed class LoadTests : CommandTest
         Assert.True(Node.Group.Submitted < 100);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("utf-8")]
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
@@ -149,7 +149,7 @@ public sealed class LoadTests : CommandTest
         Assert.Equal((2, "line 1 is longer than 16 MiB: this is not a text file\n"), (exitCode, error));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_line_is_sent_again_only_after_the_pause_that_the_node_asks_for()
     {
         Node.Group.Canned.Enqueue(new GroupReply(Outcome.Overloaded, default, 0, TimeSpan.Zero, "not now"));
@@ -186,7 +186,7 @@ public sealed class LoadTests : CommandTest
         });
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_output_of_scan_can_be_loaded_again_with_any_keys()
     {
         string[] keys = ["base64:eA==", "a\\b", "tab\there", "two\nlines\r", "\u001b[31mred\u0007", "\u202eabc", "\uFEFFmark", "👩‍👧 ß"];

@@ -24,7 +24,7 @@ public sealed class MapCommandTests : CommandTest
     public async Task A_wrong_command_writes_nothing(string line) =>
         Assert.Equal((2, 0), ((await RunAsync([.. line.Split(' '), "--at", Node.Url])).ExitCode, Node.Group.Submitted));
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(""), InlineData("null"), InlineData("{}"), InlineData("""{"if": [null]}"""), InlineData("""{"if": [{"key": "a"}]}""")]
     [InlineData("""{"when": [], "delete": [{"key": "a"}]}"""), InlineData("""{"delete": [{"key": "a", "revision": 1}]}""")]
     [InlineData("""{"if": [{"key": "a", "revision": -1}]}"""), InlineData("""{"if": [{"key": "a", "revision": 1, "value": ""}]}""")]
@@ -49,7 +49,7 @@ public sealed class MapCommandTests : CommandTest
         Assert.Equal("never\n", (await RunAsync("expiry", "a")).Output);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_request_deletes_one_page_of_a_prefix_and_the_command_deletes_all()
     {
         foreach (var key in Enumerable.Range(0, 2001).Select(i => $"a+/{i}").Append("a+"))

@@ -27,7 +27,7 @@ public sealed class PageTests : IAsyncLifetime
         await (await _node.SendAsync(HttpMethod.Post, "/v1/up/nodes/n1?do=kill")).ProblemAsync(401, "no-token");
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_page_of_another_site_gets_no_permission()
     {
         using var answer = await _node.SendAsync(HttpMethod.Options, "/v1/up/nodes/n1?do=kill", (byte[]?)null, ("Origin", "http://example.com"), ("Access-Control-Request-Method", "POST"));

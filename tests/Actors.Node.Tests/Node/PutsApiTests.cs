@@ -52,7 +52,7 @@ public sealed class PutsApiTests : CommandTest
         Assert.Equal(1, Node.Group.Index);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("null")]
     [InlineData("""{"key": "b"}""")]
     [InlineData("""{"key": "b", "value": 1}""")]
@@ -78,7 +78,7 @@ public sealed class PutsApiTests : CommandTest
         Assert.Equal(0, Node.Group.Submitted);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_request_has_at_most_a_thousand_puts_and_a_mebibyte()
     {
         object[] puts = [.. Enumerable.Range(0, 1001).Select(i => new { key = $"{i}", value = "" })];
@@ -92,7 +92,7 @@ public sealed class PutsApiTests : CommandTest
         Assert.Equal(1000, (await PostAsync(puts[1..])).Count(outcome => outcome.Status == 204));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_puts_of_one_request_reach_all_shards_of_a_keyspace()
     {
         await using var node = new WebNode

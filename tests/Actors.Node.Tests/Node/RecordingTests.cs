@@ -92,7 +92,7 @@ public sealed class RecordingTests : IDisposable
         Assert.Equal("n2 became the primary of stock in place of n1.", story[^1].Text);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_hand_over_is_not_told_as_a_silence()
     {
         var (group, moments) = (new GroupId("handed-over"), new List<(string, Moment)>());

@@ -69,7 +69,7 @@ public sealed class ScanApiTests : IAsyncLifetime
         Assert.Equal(ReadMode.Stale, _node.Group.LastMode);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("limit=0", "limit")]
     [InlineData("limit=1001", "limit")]
     [InlineData("limit=ten", "limit")]

@@ -1,4 +1,3 @@
-using Actors.Cluster.Tests;
 using Actors.Replication;
 
 namespace Actors.Tests.NodeTests;
@@ -25,7 +24,7 @@ public sealed class SilentNodeTests : CommandTest
         Assert.Empty(Directory.GetFiles(Folder));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_watch_leaves_a_node_that_is_cut_off_from_its_group()
     {
         await using var cutOff = await NodeServer.StartAsync();

@@ -7,7 +7,7 @@ namespace Actors.Tests.NodeTests;
 
 public sealed class SimulateCommandTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task A_sweep_ends_with_a_summary()
     {
         var (exitCode, output, error) = await RunAsync("simulate --protocol primary-backup --seeds 1-2");
@@ -18,7 +18,7 @@ public sealed class SimulateCommandTests
         Assert.Contains("linearizability 0 of 2 searches undecided", output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Links_can_be_simulated_too()
     {
         var (exitCode, output, error) = await RunAsync("simulate --protocol delivery --seeds 1-20");
@@ -27,7 +27,7 @@ public sealed class SimulateCommandTests
         Assert.Contains("violations      0", output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_JSON_document_does_not_depend_on_the_number_of_threads()
     {
         var (exitCode, output, error) = await RunAsync("simulate --seeds 1-3 --json --parallel 1");
@@ -42,7 +42,7 @@ public sealed class SimulateCommandTests
         Assert.Equal(output, (await RunAsync("simulate --seeds 1-3 --json --parallel 3")).Output);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Progress_is_shown_on_a_terminal_only()
     {
         using var screen = new StringWriter();
@@ -58,7 +58,7 @@ public sealed class SimulateCommandTests
         Assert.StartsWith("seeds           3 (1 to 3)", Encoding.UTF8.GetString(output.ToArray()), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_random_sweep_prints_its_seeds_so_that_it_can_be_repeated()
     {
         var (_, output, seeds) = await RunAsync("simulate --protocol delivery --random 2");
@@ -68,7 +68,7 @@ public sealed class SimulateCommandTests
         Assert.Equal(output, (await RunAsync($"simulate --protocol delivery {seeds.Trim()}")).Output);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_run_that_takes_too_long_names_its_seed_and_ends_the_sweep_on_request()
     {
         // The first seed has more than a million steps.

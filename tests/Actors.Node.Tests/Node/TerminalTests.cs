@@ -9,7 +9,7 @@ public sealed class TerminalTests : CommandTest
     private const string Steering = "\u001b]0;title\u0007\u009b31m\u202egpj";
     private const string Visible = @"\u001b]0;title\u0007\u009b31m\u202egpj";
 
-    [Fact]
+    [Fact, Gate]
     public async Task Text_from_others_cannot_control_the_terminal()
     {
         await RunAsync("put", Steering, Steering);
@@ -58,7 +58,7 @@ public sealed class TerminalTests : CommandTest
         Assert.Equal((0, ""), (await watch.WaitAsync(TimeSpan.FromSeconds(5)), terminal.Error));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_scan_fetches_no_more_pages_when_its_reader_is_gone()
     {
         for (var i = 0; i < 1005; i++)

@@ -64,7 +64,7 @@ public sealed class ToolPlatformTests : IDisposable
             Assert.Equal(Processes.KilledCode, tool.ExitCode);
         });
 
-    [Fact]
+    [Fact, Gate]
     public void Up_ends_in_order_when_its_reader_ends() => WithTool(
         ["up", "--nodes", "1", "--data", _folder, "--port", $"{Ports.Free(1)[0]}", "--http-port", $"{Ports.Free(1)[0]}"],
         tool =>

@@ -238,7 +238,7 @@ public sealed class UpTests : IDisposable
             await RunAsync("up", "--config", file, "--port", $"{port}", "--http-port", $"{port + 10}"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("akka.loglevel = LOUD", "Akka refuses one of its settings: Unknown LogLevel: \"LOUD\"")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 10b", "Akka refuses one of its settings: maximum-frame-size must be at least")]
     public async Task A_setting_that_Akka_refuses_gives_exit_code_2_and_one_line(string setting, string error)

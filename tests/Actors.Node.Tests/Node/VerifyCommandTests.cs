@@ -10,7 +10,7 @@ public sealed class VerifyCommandTests : CommandTest
     private static readonly NodeId N1 = new("n1");
     private static readonly NodeId N2 = new("n2");
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("verify")]
     [InlineData("verify --all")]
     public async Task Keys_that_differ_are_printed_with_their_nodes(string command)

@@ -94,7 +94,7 @@ public sealed class WatchApiTests : IAsyncLifetime
         Assert.Equal("2", (await watch.NextAsync()).Id);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_watch_from_a_revision_that_is_no_longer_kept_is_410()
     {
         await _node.PutAsync("a", "1");
@@ -134,7 +134,7 @@ public sealed class WatchApiTests : IAsyncLifetime
         await node.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(4));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_watcher_that_leaves_is_forgotten()
     {
         using (await _node.GetAsync(Watch))

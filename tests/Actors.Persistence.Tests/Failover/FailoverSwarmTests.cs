@@ -19,15 +19,16 @@ public sealed class FailoverSwarmTests
 
         Assert.All(runs, run => Assert.True(run.Failure is null, run.Failure?.Message));
         Assert.Equal(runs[0].TraceHash, Run(runs[0].Seed).TraceHash);
-        Assert.All(runs[0].Sometimes.Keys, what => Assert.Contains(runs, run => run.Sometimes[what] > 0));
+        if (runs.Count > 1)
+            Assert.All(runs[0].Sometimes.Keys, what => Assert.Contains(runs, run => run.Sometimes[what] > 0));
     });
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(7100283)]
     [InlineData(7100454)]
     public Task Members_of_separate_akka_clusters_serve_after_a_restart(long seed) => Task.Run(() => Assert.Null(Run(seed).Failure));
 
-    [Fact]
+    [Fact, Gate]
     public Task A_calm_cluster_writes_nothing_and_no_lease_lapses() => Story((simulation, roster) =>
     {
         var version = roster[Fifth].Warden.Roster!.Version;
@@ -38,7 +39,7 @@ public sealed class FailoverSwarmTests
         Assert.Equal(version, roster[Fifth].Warden.Roster!.Version);
     });
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, 1.5)]
     [InlineData(false, 4)]
     public Task A_killed_or_frozen_primary_is_evicted_soon(bool isKilled, double seconds) => Story((simulation, roster) =>
@@ -54,7 +55,7 @@ public sealed class FailoverSwarmTests
         Assert.Equal([roster[victim.Id].Self], roster.Evicted);
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task A_member_that_asks_but_gets_no_answers_is_evicted() => Story((simulation, roster) =>
     {
         Array.ForEach(SimRoster.Nodes[..3], holder => simulation.Network.CutOneWay(holder, Fifth));
@@ -64,7 +65,7 @@ public sealed class FailoverSwarmTests
         Assert.Equal([roster[Fifth].Self], roster.Evicted);
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task The_two_members_with_the_quorum_of_the_journal_evict_the_other_three() => Story((simulation, roster) =>
     {
         simulation.Network.Partition(SimRoster.Nodes[1..3]);
@@ -75,7 +76,7 @@ public sealed class FailoverSwarmTests
         Assert.Equal(SimRoster.Nodes[1..3], SimRoster.Nodes.Where(node => roster[node].Gates.Singletons.IsOpen));
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task Only_the_member_with_most_broken_links_is_evicted_and_only_late() => Story((simulation, roster) =>
     {
         var worst = roster[Fourth].Self;
@@ -89,7 +90,7 @@ public sealed class FailoverSwarmTests
         Assert.Equal([worst], roster.Evicted);
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task A_starved_member_gets_more_time_from_calm_judges_until_its_machine_is_calm() => Story((simulation, roster) =>
     {
         var node = simulation.Node(Fifth);
@@ -107,7 +108,7 @@ public sealed class FailoverSwarmTests
         Assert.Single(roster.Evicted);
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task The_lease_of_a_distant_member_grows_until_it_no_longer_lapses() => Story((simulation, roster) =>
     {
         foreach (var holder in SimRoster.Nodes[..3])

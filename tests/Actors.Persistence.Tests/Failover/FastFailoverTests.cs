@@ -18,7 +18,7 @@ public sealed class FastFailoverTests
     [Fact]
     public void This_version_of_Akka_has_the_ticks_that_hasten_a_failover() => Assert.True(Haste.IsPossible);
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_entity_answers_on_one_node_and_again_after_a_restart()
     {
         await using var fixture = await JournalFixture.StartAsync(akka => WithEchoes(akka.WithFastFailover()));
@@ -30,7 +30,7 @@ public sealed class FastFailoverTests
         await Eventually.TrueAsync("the check is healthy", () => FastFailover.Of(fixture.System).Health.Status is HealthStatus.Healthy);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Entities_singletons_and_their_children_keep_their_messages_without_a_lease_and_other_actors_work()
     {
         var gates = new Gates(SystemClock.Instance);
@@ -52,7 +52,7 @@ public sealed class FastFailoverTests
         static Task<IActorRef> Ask(IActorRef actor, string what) => actor.Ask<IActorRef>(what, Patience);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("akka.cluster.fast-failover.timeout = 1 s", "akka.cluster.fast-failover.timeout = 1 s is refused: write a time from 2 s")]
     [InlineData("akka.cluster.fast-failover.timeout = soon", "akka.cluster.fast-failover.timeout = soon is refused")]
     [InlineData("akka.cluster.downing-provider-class = \"\"", "downing-provider-class was replaced: call WithFastFailover() after")]

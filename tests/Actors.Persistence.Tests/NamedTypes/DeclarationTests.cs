@@ -65,7 +65,7 @@ public sealed class DeclarationTests
         Assert.Contains(reason, error.Message);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(typeof(IActorRef))]
     [InlineData(typeof(Tree))]
     [InlineData(typeof(Shape))]

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Actors.Carts;
-using Actors.Cluster.Tests;
 using Actors.Tests;
 using Xunit.Abstractions;
 

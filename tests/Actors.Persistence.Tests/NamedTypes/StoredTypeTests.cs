@@ -21,7 +21,7 @@ public sealed class StoredTypeTests : JournalNode
 
     private PluginClient Journal => Client(JournalPlugins.Replicated);
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_operator_sees_the_declared_name_and_plain_JSON()
     {
         await StartAsync(akka => akka.WithNamedTypes<IStored>());
@@ -33,7 +33,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Equal((1650, "basket", $$$"""{"Lines":[{{{Line}}}],"Lists":{"a":[{{{Line}}}]}}"""), await StoredAsync(RecordKind.Snapshot));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_node_that_only_reads_stores_the_same_bytes_as_one_without_the_call()
     {
         await StartAsync(_ => { });
@@ -47,7 +47,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Equal(without, await StoredAsync(RecordKind.Event, 2));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_way_back_ends_at_the_first_roll_out()
     {
         await StartAsync(akka => akka.WithNamedTypes<IStored>());
@@ -60,7 +60,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Contains("event 1 of 'cart' cannot be read: Cannot find serializer with id [1650]", await FailureAsync());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public async Task What_the_fallback_has_stored_is_read_as_the_renamed_classes(bool inSql)
@@ -83,7 +83,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Equal([Tea, Tea], [.. basket.Lines, .. basket.Lists["a"]]);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_former_name_needs_neither_its_class_nor_its_assembly()
     {
         var stored = """
@@ -107,7 +107,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.True(hasOwnSetupRun);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_fallback_does_not_write_a_class_that_would_be_read_as_another()
     {
         await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names.AddFormerName<Line>(typeof(Before.Position).FullName!)));
@@ -117,7 +117,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Contains("whose former name it has", error.Message);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_event_with_an_unknown_name_is_unreadable_until_it_is_skipped()
     {
         await StartAsync(akka => akka.WithNamedTypes<IStored>());
@@ -134,7 +134,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Equal([new Ordered(Tea)], await EventsAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_value_that_would_lose_data_or_has_no_name_is_not_stored()
     {
         await StartAsync(akka => akka.WithNamedTypes<IStored>());
@@ -149,7 +149,7 @@ public sealed class StoredTypeTests : JournalNode
         Assert.Empty(await EventsAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_codec_of_the_options_writes_and_reads()
     {
         await StartAsync(akka => akka.WithNamedTypes<IStored>(names => names.Codec = new JsonCodec(JsonSerializerOptions.Web)));

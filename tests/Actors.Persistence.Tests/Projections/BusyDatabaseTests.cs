@@ -10,7 +10,7 @@ namespace Actors.Persistence.Tests;
 /// <summary>A database at its limits must neither stall a projection nor make it skip events.</summary>
 public sealed class BusyDatabaseTests : ProjectionNode
 {
-    [Fact]
+    [Fact, Gate]
     public async Task A_batch_that_always_times_out_gets_smaller()
     {
         await using var database = new BusyDatabase(Folder) { MostEvents = 30 };
@@ -22,7 +22,7 @@ public sealed class BusyDatabaseTests : ProjectionNode
         Assert.Equal(Enumerable.Range(1, 100), database.Handled);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_refused_connection_is_not_blamed_on_the_event()
     {
         await using var database = new BusyDatabase(Folder);

@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
 using Actors.Backups;
-using Actors.Cluster.Tests;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;

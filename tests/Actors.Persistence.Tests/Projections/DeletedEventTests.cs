@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Actors.Backups;
-using Actors.Cluster.Tests;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
@@ -17,7 +16,7 @@ public sealed class DeletedEventTests : ProjectionNode
 
     public DeletedEventTests() => More = akka => akka.WithProjection<EventCounter>(Name, Source.All);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_projection_gets_them_after_a_restart_but_a_query_and_a_rebuild_do_not()
     {
         await DeleteBehindItsBackAsync();
@@ -30,7 +29,7 @@ public sealed class DeletedEventTests : ProjectionNode
         Assert.Equal(1, await CountAsync());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("0")]
     [InlineData("1 s")]
     public async Task A_projection_says_that_it_has_missed_them_when_their_time_is_up(string time)
@@ -44,7 +43,7 @@ public sealed class DeletedEventTests : ProjectionNode
         Assert.False((await Admin.RebuildAsync(Name)).Slices[0].HasMissedEvents);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_purge_waits_until_the_projection_has_them_and_then_no_file_does()
     {
         await DeleteBehindItsBackAsync(deletesAll: true);
@@ -88,7 +87,7 @@ public sealed class DeletedEventTests : ProjectionNode
         Assert.Equal(10, await ResumeAndCountAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_running_projection_keeps_no_backup_out_of_an_empty_journal()
     {
         using var file = new MemoryStream();

@@ -13,7 +13,7 @@ public sealed class FullDiskProjectionTests : ProjectionNode
 
     private TypedGroup<string, long> Model => new(new RequiredGroup<Counts>(Sys).Group);
 
-    [Fact]
+    [Fact, Gate]
     public async Task On_a_full_disk_a_lease_works_and_a_projection_waits_without_skipping()
     {
         More = akka => akka.WithReplicatedLease().WithProjection<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });

@@ -107,7 +107,7 @@ public sealed class KeptEventTests
         Assert.Equal("", await ReadAsync(Totals with { Generation = 2 }));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Many_events_are_kept_read_and_removed_in_short_steps()
     {
         const int Events = 50_000;

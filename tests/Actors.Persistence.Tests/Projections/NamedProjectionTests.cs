@@ -32,7 +32,7 @@ public sealed class NamedProjectionTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Each_endpoint_gets_the_projection_that_it_names()
     {
         Build();
@@ -45,7 +45,7 @@ public sealed class NamedProjectionTests : IAsyncLifetime
         Assert.Equal(("1", "0"), (await http.GetStringAsync("/old"), await http.GetStringAsync("/new")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_endpoint_without_a_name_fails_the_start()
     {
         Build().MapGet("/", (TypedGroup<string, int> items) => items.QueryAsync("get"));
@@ -53,7 +53,7 @@ public sealed class NamedProjectionTests : IAsyncLifetime
         Assert.Equal($"parameter 'items' in {GetType().FullName}: {Ambiguous}", await RefusalAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_controller_without_a_name_fails_the_start()
     {
         Build(services => services.AddControllers().AddApplicationPart(GetType().Assembly)).MapControllers();
@@ -69,7 +69,7 @@ public sealed class NamedProjectionTests : IAsyncLifetime
         Assert.EndsWith("has the name 'newer'; with these types there are: old, new", await RefusalAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_application_may_choose_by_its_own_registration()
     {
         Build(services => services.AddSingleton<ItemsController>()

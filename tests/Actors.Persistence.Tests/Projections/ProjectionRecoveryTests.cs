@@ -16,7 +16,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
 
     public ProjectionRecoveryTests() => Services = services => services.AddSingleton(_outage).AddLogging().AddHealthChecks();
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_state_machine_continues_by_itself_and_its_stop_degrades_a_check_that_is_not_for_readiness()
     {
         More = akka => akka.WithProjection<Totals>(Name, Source.All, Hasty).WithProjection<EventCounter>("other", Source.All);
@@ -32,7 +32,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
         await UntilAsync(CheckAsync, check => check.Status is HealthStatus.Healthy);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_handler_that_may_retry_outlasts_the_outage_and_repeats_only_the_failing_event()
     {
         More = akka => akka.WithProjection<Mails>(Name, Source.All, Hasty with { OnFailure = OnFailure.Retry });
@@ -47,7 +47,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
         Assert.Equal([1, 2, 3, 4, 5], _outage.Mails);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_slice_runs_again_when_its_failing_event_has_left_the_journal()
     {
         More = akka => akka.WithProjection<Totals>(Name, Source.All, Hasty);
@@ -58,7 +58,7 @@ public sealed class ProjectionRecoveryTests : ProjectionNode
         await SliceAsync(slice => slice is { State: ProjectionState.Running, Offset: "2" });
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_operator_skips_an_event_for_one_projection_until_its_rebuild()
     {
         More = akka => akka.WithProjection<Mails>(Name, Source.All, Hasty).WithProjection<Totals>("other", Source.All, Hasty);

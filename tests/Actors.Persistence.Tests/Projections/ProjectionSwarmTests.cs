@@ -13,7 +13,8 @@ public sealed class ProjectionSwarmTests
 
         Assert.All(runs, run => Assert.True(run.Failure is null, run.Failure?.Message));
         Assert.Equal(runs[0].TraceHash, Run(runs[0].Seed).TraceHash);
-        Assert.All(runs[0].Sometimes.Keys, what => Assert.Contains(runs, run => run.Sometimes[what] > 0));
+        if (runs.Count > 1)
+            Assert.All(runs[0].Sometimes.Keys, what => Assert.Contains(runs, run => run.Sometimes[what] > 0));
     }
 
     private static SwarmRun Run(long seed) => ProjectionSwarm.Swarm.Run(seed, new SwarmOptions(), null, new SimulationOptions());

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Actors.Backups;
-using Actors.Cluster.Tests;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
@@ -18,7 +17,7 @@ public sealed class ProjectionTests : ProjectionNode
 {
     private TypedGroup<string, long> Model => new(new RequiredGroup<Counts>(Sys).Group);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_state_machine_counts_tagged_events_and_does_not_read_while_none_comes()
     {
         More = akka => akka.WithProjection<Counts>(Name, Source.Tag("7"));
@@ -94,7 +93,7 @@ public sealed class ProjectionTests : ProjectionNode
         await CountedAsync(30);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_blamed_event_stops_its_slice_and_is_not_skipped()
     {
         More = akka => akka.WithProjection<Blamed>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
@@ -107,7 +106,7 @@ public sealed class ProjectionTests : ProjectionNode
         Assert.Equal((0, false), (stopped.Skipped, stopped.WillRetry));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Refused_unreadable_and_oversized_events_are_skipped_but_one_above_the_level_waits()
     {
         More = akka => akka.WithProjection<Counts>(Name, Source.All, Hasty with { OnFailure = OnFailure.Skip });
@@ -124,7 +123,7 @@ public sealed class ProjectionTests : ProjectionNode
         Assert.Equal((ProjectionState.Retrying, 3), (waiting.State, waiting.Skipped));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_failing_handler_is_retried_and_stops_until_it_is_resumed()
     {
         var inbox = new Inbox();

@@ -22,7 +22,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Nobody_waits_for_events_that_the_projection_does_not_read_or_for_those_of_other_ids()
     {
         More = akka => akka.WithProjection<EventCounter>(Name, Source.Tag("7"));
@@ -40,7 +40,7 @@ public sealed class ProjectionWaitTests : ProjectionNode
         Assert.Contains("counts", unknown.Message);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_projection_from_now_keeps_its_beginning_through_a_restart_and_a_rebuild()
     {
         await StartAsync(groups: 2);

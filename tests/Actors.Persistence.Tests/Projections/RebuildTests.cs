@@ -15,7 +15,7 @@ public sealed class RebuildTests : ProjectionNode
 
     private TypedGroup<string, long> Model => new(new RequiredGroup<Reminders>(Sys).Group);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_rebuild_removes_the_timers_of_events_that_are_gone()
     {
         More = akka => akka.WithProjection<Reminders>(Name, Source.All);
@@ -31,7 +31,7 @@ public sealed class RebuildTests : ProjectionNode
         Assert.Equal((2, 2), ((await BacklogAsync()).Timers, await Model.QueryAsync(Events)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Only_events_that_it_has_not_got_before_send_and_emit_also_with_another_source_and_other_slices()
     {
         More = akka => akka.WithProjection<Reminders>(Name, Source.Tag("2"), new() { Slices = 3 });
@@ -52,7 +52,7 @@ public sealed class RebuildTests : ProjectionNode
         Assert.Equal((120, 240, 240), await OutputAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_handler_has_no_messages_to_leave_out()
     {
         More = akka => akka.WithProjection<Handler>(Name, Source.All);

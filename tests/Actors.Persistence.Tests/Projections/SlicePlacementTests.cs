@@ -18,7 +18,7 @@ public sealed class SlicePlacementTests
 
     private TypedGroup<ControlRequest, ControlReply> Control => new(_group);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_stopped_slice_tries_each_node_in_turn_with_pauses_that_grow_to_ten_minutes()
     {
         _group.RaiseLevel(1);
@@ -43,7 +43,7 @@ public sealed class SlicePlacementTests
         Assert.All(pauses.Zip([32, 64, 128, 256, 512, 600, 600]), pause => Assert.InRange(pause.First, pause.Second, pause.Second + 1));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_slice_that_is_paused_or_has_no_failing_event_waits_for_the_operator(bool isPaused)
@@ -57,7 +57,7 @@ public sealed class SlicePlacementTests
             Assert.Equal(ProjectionState.Stopped, (await RoundAsync())[0].Turn.Task);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_stuck_slice_moves_and_returns_for_the_load_only_after_ten_minutes()
     {
         _group.RaiseLevel(1);

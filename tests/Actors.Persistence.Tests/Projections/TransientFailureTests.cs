@@ -52,7 +52,7 @@ public sealed class TransientFailureTests : ProjectionNode
     [InlineData(19, false)]
     public void A_busy_SQLite_is_transient(int code, bool expected) => Check(new SqliteException("text", code), expected);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_projection_skips_an_event_only_for_a_failure_that_it_does_not_call_transient(bool hasDatabase)

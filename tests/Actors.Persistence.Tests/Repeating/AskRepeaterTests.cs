@@ -36,7 +36,7 @@ public sealed class AskRepeaterTests : IDisposable
         Assert.Equal(59_000, _sent[^1]);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_overloaded_cluster_gets_a_tenth_more_messages()
     {
         for (var second = 0; second < 30; second++)

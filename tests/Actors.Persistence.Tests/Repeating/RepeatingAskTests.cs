@@ -19,7 +19,7 @@ public sealed class RepeatingAskTests
 
     private readonly ConcurrentQueue<(object Message, IActorRef Sender)> _attempts = [];
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_late_reply_to_the_first_attempt_counts()
     {
         using var system = ActorSystem.Create("shop", Quiet);
@@ -31,7 +31,7 @@ public sealed class RepeatingAskTests
         Assert.Single(_attempts.Distinct());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_time_out_of_Akka_and_a_cancellation_end_the_wait()
     {
         using var system = ActorSystem.Create("shop", Quiet + "akka.actor.ask-timeout = 100 ms");
@@ -46,7 +46,7 @@ public sealed class RepeatingAskTests
         await Assert.ThrowsAsync<ArgumentException>(() => ActorRefs.Nobody.AskRepeating<string>("question"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_removal_of_a_member_repeats_more_requests_than_a_silence_could()
     {
         const int Requests = 1000;

@@ -77,7 +77,7 @@ public sealed class RequestMemoryTests : IAsyncLifetime
         Assert.Equal(2, await CountAsync(NewId(-120)));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(2)]
     public async Task No_request_counts_twice_through_restarts_snapshots_and_jumps_of_the_clock(int seed)

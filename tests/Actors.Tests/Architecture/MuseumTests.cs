@@ -28,7 +28,7 @@ public sealed class MuseumTests
 
     private static readonly Sources OnlySample = new(new Dictionary<string, string> { ["Sample.cs"] = Sample });
 
-    [Fact]
+    [Fact, Gate]
     public void Every_mistake_fits_the_source_and_has_a_seed()
     {
         var (sources, exhibits) = (Sources.In(ManualPage.FileOf("src")), Exhibit.In(ManualPage.FileOf("tests/Museum/Mistakes")));
@@ -38,7 +38,7 @@ public sealed class MuseumTests
         Assert.Equal(exhibits.Select(exhibit => exhibit.Name), recorded.Keys);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Each_switch_turns_on_one_mistake_and_none_is_on_without_a_switch()
     {
         Exhibit[] exhibits =
@@ -62,7 +62,7 @@ public sealed class MuseumTests
         Assert.Equal([102, 202, 103, 105, 100, 98], results);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("_total", "0", "has 0 matches")]
     [InlineData("_sum", "0", "has 3 matches, in Sample.cs")]
     [InlineData("private int Twice", "private long Twice", "only bodies and constants can be switched")]

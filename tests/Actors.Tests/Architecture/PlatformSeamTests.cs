@@ -6,7 +6,7 @@ namespace Actors.Tests.Architecture;
 /// <summary>What differs between operating systems stays in the folder <c>Platform</c> of each project.</summary>
 public sealed partial class PlatformSeamTests
 {
-    [Fact]
+    [Fact, Gate]
     public void Only_the_seams_depend_on_the_operating_system()
     {
         var source = ManualPage.FileOf("src");

@@ -33,7 +33,7 @@ public sealed class BacklogTraceTests : EffectStory
         Assert.DoesNotMatch("erika|order|secret|outer|declined", shown);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_trace_of_a_timer_that_sets_itself_again_ends()
     {
         BeginWithHandlers();

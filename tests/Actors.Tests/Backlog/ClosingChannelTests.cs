@@ -18,7 +18,7 @@ public sealed class ClosingChannelTests : EffectStory
            select kind,
     ];
 
-    [Fact]
+    [Fact, Gate]
     public void Settled_messages_and_refusals_leave_no_row_at_either_end()
     {
         Begin(Diaries());
@@ -32,7 +32,7 @@ public sealed class ClosingChannelTests : EffectStory
         Assert.Empty(MessageRows);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_channel_that_is_never_idle_keeps_only_its_last_refusals()
     {
         Begin(Diaries());
@@ -46,7 +46,7 @@ public sealed class ClosingChannelTests : EffectStory
         Assert.Single(MessageRows, RowKind.Refusal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_idle_channels_of_an_earlier_level_close_after_the_upgrade()
     {
         var level = GroupLevel.Backups;
@@ -67,7 +67,7 @@ public sealed class ClosingChannelTests : EffectStory
         Assert.Empty(MessageRows);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void The_delivery_of_a_frozen_leader_is_not_applied_after_its_target_has_forgotten_the_channel(bool splits)
@@ -131,7 +131,7 @@ public sealed class ClosingChannelTests : EffectStory
         Assert.Empty(MessageRows);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public void Ten_thousand_messages_to_a_mistyped_target_go_with_one_request(bool returns)

@@ -8,7 +8,7 @@ namespace Actors.Tests.BacklogTests;
 
 public sealed class EffectHandlerTests : EffectStory
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("ann")]
     [InlineData("near")]
     [InlineData("chain")]
@@ -26,7 +26,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Null(Leader(Cluster.GroupOf(diary is "ann" ? "diaries" : diary, diary).Value).Backlog);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Shard_keys_run_side_by_side_up_to_the_limit_of_a_node()
     {
         Handler = new() { MaxConcurrency = 5 };
@@ -44,7 +44,7 @@ public sealed class EffectHandlerTests : EffectStory
         static bool RunsAtStartOf(Call call, Call other) => other.Node == call.Node && (call.At - other.At).TotalSeconds is >= 0 and < 10;
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_failing_effect_pauses_ever_longer_and_blocks_only_its_own_key()
     {
         Failing.Add("bad");
@@ -79,7 +79,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(0, Cluster.Await(Admin.DropBacklogAsync("diaries", BacklogList.Effects, item.Id)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Effects_without_a_handler_show_in_the_backlog_and_can_be_dropped()
     {
         Handler = null;
@@ -94,7 +94,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Empty(Items("diaries", BacklogList.Effects));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_call_of_minutes_continues_through_a_new_leader_and_two_splits()
     {
         BeginWithHandlers();
@@ -114,7 +114,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.All(Calls, call => Assert.Null(call.CancelledAt));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_call_that_is_cut_off_is_cancelled_before_another_node_begins_it_and_its_result_counts_once()
     {
         BeginWithHandlers();
@@ -132,7 +132,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(Calls[0].Offer.Id, Calls[1].Offer.Id);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_call_is_cancelled_at_its_time_limit_and_its_late_result_is_ignored()
     {
         Handler = new() { CallTimeout = TimeSpan.FromSeconds(20) };
@@ -162,7 +162,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(("paid", "0 note paid, next"), (Notes("ann"), Called));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_result_above_the_level_waits_for_the_upgrade_without_a_second_call_and_takes_no_room()
     {
         Handler = new() { MaxConcurrency = 1 };
@@ -179,7 +179,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(("new", "0 note new, next"), (Notes("ann", after: 5), Called));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public void A_restored_effect_keeps_its_id_and_a_new_one_gets_another(bool isWhole)
@@ -205,7 +205,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(3, Calls.DistinctBy(call => call.Offer.Id).Count());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void After_an_upgrade_the_old_effects_of_a_group_run_and_those_of_a_keyspace_wait_for_the_operator()
     {
         var level = GroupLevel.Backups;
@@ -234,7 +234,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(Calls.Count, Calls.DistinctBy(call => call.Offer.Id).Count());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_actor_and_a_handler_never_get_the_same_effect_unless_an_operator_says_so()
     {
         Handler = null;
@@ -271,7 +271,7 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.NotEmpty(Calls);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_operator_gives_the_effect_of_an_actor_that_is_gone_to_the_handler()
     {
         Handler = null;

@@ -11,7 +11,7 @@ public sealed class EffectNumberTests : DiaryStory
 {
     private readonly HashSet<(string Diary, long Number)> _known = [];
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("ann", GroupLevel.Newest)]
     [InlineData("near", GroupLevel.Backups)]
     public void A_restored_effect_keeps_its_number_and_a_new_one_gets_an_unused_number(string diary, int levelOfBackup)
@@ -33,7 +33,7 @@ public sealed class EffectNumberTests : DiaryStory
         Assert.Equal("fourth", Emit(diary, "fourth"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Shard_keys_that_the_backup_lacks_get_unused_numbers_also_after_a_split()
     {
         string[] diaries = [.. Enumerable.Range(0, 8).Select(i => $"k{i}")];
@@ -48,7 +48,7 @@ public sealed class EffectNumberTests : DiaryStory
         Assert.All(diaries, diary => Assert.Equal("new", Emit(diary, "new")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void After_a_restore_below_level_5_the_numbers_jump_with_the_upgrade()
     {
         Begin(Diaries());
@@ -67,7 +67,7 @@ public sealed class EffectNumberTests : DiaryStory
         Assert.Equal("new", Emit("near", "new"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void After_an_accepted_loss_a_new_effect_gets_an_unused_number(Protocol protocol)
@@ -89,7 +89,7 @@ public sealed class EffectNumberTests : DiaryStory
         Assert.Equal("(kept) new", Emit("near", "new"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_lost_group_that_begins_again_uses_no_number_twice()
     {
         Begin(Diaries());

@@ -9,7 +9,7 @@ namespace Actors.Tests.BacklogTests;
 
 public sealed class ExpiringKeyTests : BackupStory
 {
-    [Fact]
+    [Fact, Gate]
     public void Keys_keep_their_times_through_the_restore_of_the_whole_cluster()
     {
         Begin();

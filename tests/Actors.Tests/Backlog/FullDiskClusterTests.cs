@@ -10,7 +10,7 @@ namespace Actors.Tests.BacklogTests;
 
 public sealed class FullDiskClusterTests : EffectStory
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("ann")]
     [InlineData("chain")]
     public void Timers_wait_for_space_and_only_a_marked_command_is_taken(string diary)
@@ -28,7 +28,7 @@ public sealed class FullDiskClusterTests : EffectStory
         Assert.Equal("a", Notes(diary, after: 3));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_result_waits_for_space_without_a_second_call_and_a_shard_key_can_be_deleted_meanwhile()
     {
         BeginWithHandlers();
@@ -43,7 +43,7 @@ public sealed class FullDiskClusterTests : EffectStory
         Assert.Equal(("a", "", "5 note a"), (Notes("ann", after: 3), Notes("bob"), Called));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Messages_wait_in_order_for_a_full_target()
     {
         Begin(Diaries());
@@ -69,7 +69,7 @@ public sealed class FullDiskClusterTests : EffectStory
         Assert.Equal(1, Cluster.Await(BackUp()).Keys);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_full_group_moves_to_a_node_only_when_that_has_space()
     {
         Begin(SimSettings.Of(4).WithCopies("orders"));

@@ -19,7 +19,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal("", Notes("near"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Messages_wait_in_order_for_a_target_that_is_down_and_others_pass_them()
     {
         StopFar();
@@ -35,7 +35,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Null(Leader("near").Backlog);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_full_outbox_refuses_only_clients_that_send_and_keeps_no_token_for_them()
     {
         StopFar();
@@ -53,7 +53,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal("9", Do("far", "count"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void More_messages_than_the_leader_keeps_in_memory_all_arrive_once()
     {
         Do("far", "tell far count");
@@ -62,7 +62,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal("21002", Do("far", "count"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_refused_return_is_parked_and_later_messages_pass_it()
     {
         Do("bob", "close");
@@ -80,7 +80,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal(("back-a back-b", "c"), (Notes("ann"), Notes("bob")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_message_above_the_level_of_its_target_waits_for_the_upgrade()
     {
         Do("near", "tell far note new");
@@ -92,7 +92,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal("new later", Notes("far", after: 20));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_operator_can_drop_only_the_first_message_to_a_target()
     {
         Do("near", "tell far note new");
@@ -104,7 +104,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal("later", Notes("far", after: 5));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_message_waits_for_an_unknown_group_comes_back_from_a_map_and_is_parked_for_a_deleted_group()
     {
         var catalog = Cluster["n1"].Node.Catalog!;
@@ -119,7 +119,7 @@ public sealed class MessageTests : DiaryStory
         Assert.Equal(["message to carts: group 'carts' is deleted"], Items("near", BacklogList.Parked));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_sender_that_has_lost_the_end_of_its_log_uses_no_number_twice()
     {
         Do("near", "tell far note a");

@@ -25,7 +25,7 @@ public sealed class RestoredBacklogTests : DiaryStory
         Assert.Equal(("a new", "timer", 1), (Notes("near", after: 10), Notes("ann"), NextEffect()));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public void After_the_restore_of_a_keyspace_all_waits_through_a_split_until_it_is_run_or_dropped(bool runs)
@@ -43,7 +43,7 @@ public sealed class RestoredBacklogTests : DiaryStory
         Assert.True(runs ? NextEffect() == 1 : NextEffect() > uint.MaxValue);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_restored_sender_counts_as_a_new_one()
     {
         var first = Bucket.Backups[0].Id;

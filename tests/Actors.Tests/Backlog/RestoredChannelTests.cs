@@ -27,7 +27,7 @@ public sealed class RestoredChannelTests : DiaryStory
         Cluster.Wait(1);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_message_within_a_restored_keyspace_is_applied_once()
     {
         BackUpUnconfirmed(_sender);
@@ -39,7 +39,7 @@ public sealed class RestoredChannelTests : DiaryStory
         Assert.Equal("a b", NotesAfterRun("diaries"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Below_level_5_the_restore_warns_that_the_message_is_applied_again()
     {
         BackUpUnconfirmed(_sender);
@@ -50,7 +50,7 @@ public sealed class RestoredChannelTests : DiaryStory
         Assert.Equal("a a", NotesAfterRun("diaries"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_message_is_applied_once_when_the_backup_has_left_out_another_group()
     {
         StopFar();
@@ -62,7 +62,7 @@ public sealed class RestoredChannelTests : DiaryStory
         Assert.Equal("a", NotesAfterRun("near"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_copy_is_a_new_sender_and_warns_that_its_paused_messages_go_to_the_live_targets()
     {
         BackUpUnconfirmed(_sender);
@@ -100,7 +100,7 @@ public sealed class RestoredChannelTests : DiaryStory
         Assert.Equal((Outcome.Failed, "a b"), (reply.Outcome, NotesAfterRun("diaries")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_file_of_a_group_keeps_only_the_channel_to_that_group()
     {
         Do("near", "tell near note new");       // it waits for its level, so the channel stays open
@@ -118,7 +118,7 @@ public sealed class RestoredChannelTests : DiaryStory
         Assert.NotEqual(other, restored.Other);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_message_arrives_although_the_file_of_its_target_is_later_than_that_of_its_sender()
     {
         var files = new Dictionary<string, byte[]>();

@@ -14,7 +14,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
 
     private TypedKeyspace<string, string> Keyspace => new(Cluster["n1"].Node.Replication.Keyspace("diaries"));
 
-    [Fact]
+    [Fact, Gate]
     public void A_deleted_key_still_sends_and_pays_and_then_neither_the_state_nor_a_backup_has_it()
     {
         BeginWithHandlers();
@@ -41,7 +41,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Assert.Equal("kept", Do("ann", "note kept", token: "order-17"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_shard_that_had_a_key_before_a_split_keeps_none_of_its_tokens()
     {
         Begin(Diaries());
@@ -61,7 +61,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Assert.False(IsStored("customer-"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_key_that_was_restored_without_its_sender_goes_only_when_it_forgets_its_senders()
     {
         Begin(Diaries());
@@ -76,7 +76,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Assert.True(Cluster.Await(Keyspace.DeleteAsync(Erika, forgetSenders: true)).IsComplete);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_key_that_is_used_again_gets_the_results_of_its_new_effects_only()
     {
         BeginWithHandlers();
@@ -88,7 +88,7 @@ public sealed class ShardKeyDeletionTests : EffectStory
         Assert.Equal("fresh", Notes(Erika, after: 10));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_parked_return_goes_with_its_key()
     {
         BeginWithHandlers();

@@ -7,7 +7,7 @@ public sealed class TimerTests : DiaryStory
 {
     public TimerTests() => Begin(Diaries());
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("ann")]
     [InlineData("chain")]
     [InlineData("far")]
@@ -20,7 +20,7 @@ public sealed class TimerTests : DiaryStory
         Assert.Equal("a", Notes(diary, after: 30));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(-1, 0)]
     [InlineData(1, 0)]
     [InlineData(0, 1)]
@@ -34,7 +34,7 @@ public sealed class TimerTests : DiaryStory
         Assert.Equal(("", "a"), (Notes("near", after: 29), Notes("near", after: 2)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_view_of_two_stamps_with_the_later_clock_and_fires_by_the_earlier_one()
     {
         Cluster["n3"].Stop();
@@ -44,7 +44,7 @@ public sealed class TimerTests : DiaryStory
         Assert.Equal(("", "a"), (Notes("near", after: 29), Notes("near", after: 2)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void After_a_stop_of_days_overdue_timers_fire_and_new_ones_take_their_time()
     {
         Do("near", "after 86400 note old");

@@ -35,7 +35,7 @@ public sealed class BackupFormatTests
             Assert.True(!cipher.TryOpen(name, bytes, read) || (seed % 2 == 0 && read.Written.SequenceEqual(chunk))));
     }
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public async Task A_manifest_is_read_as_it_was_written_or_refused_with_a_line(int seed)
     {
         var random = new SeededRandom(seed);
@@ -64,7 +64,7 @@ public sealed class BackupFormatTests
             Assert.Throws<OperationFailedException>(() => Manifest.Decode(path, file, cipher)).Message;
     }
 
-    [Theory, Seeds(10)]
+    [Theory, Gate, Seeds(10)]
     public async Task Chunks_hold_all_pairs_and_depend_neither_on_pages_nor_on_distant_keys(int seed)
     {
         var random = new SeededRandom(seed);

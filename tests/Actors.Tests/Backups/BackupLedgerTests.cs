@@ -20,7 +20,7 @@ public sealed class BackupLedgerTests
         Assert.All(ofTwin, serial => Assert.True(!original.Has(serial) && twin.Has(serial)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_ledger_of_thousands_of_restarts_fits_a_message_and_has_all_backups()
     {
         var (ledger, serials) = Continue(new([]), 3 * BackupLedger.MostWriters, new SeededRandom(1).Next);

@@ -16,7 +16,7 @@ public sealed class BackupStoryTests : BackupStory
 
     private int Snapshots => Cluster.Running.Sum(member => member.Machine.Disk.OpenSnapshots);
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_that_is_down_is_named_and_a_backup_without_it_replaces_no_good_one()
     {
         Begin(Small.WithMembers("lonely", [new NodeId("n3")], group => group with { MinInView = 1 }));
@@ -36,7 +36,7 @@ public sealed class BackupStoryTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_and_a_keyspace_that_were_taken_from_all_settings_fail_no_backup()
     {
         Begin(Small.WithCopies("old").WithKeyspace("older", shards: 2));
@@ -55,7 +55,7 @@ public sealed class BackupStoryTests : BackupStory
         Assert.Equal(made.Id, Cluster["n1"].Admin.BackupStatus.LastGoodId);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("full", "bucket: no space left")]
     [InlineData("denied", "bucket: wrong credentials")]
     [InlineData("slow", "bucket has not answered within 120 s")]
@@ -90,7 +90,7 @@ public sealed class BackupStoryTests : BackupStory
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_killed_coordinator_leaves_no_frozen_state_and_no_lock()
     {
         BeginAndBackUp();
@@ -108,7 +108,7 @@ public sealed class BackupStoryTests : BackupStory
         ShouldHaveWholeBackups(2);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Writes_continue_without_a_release_and_the_backup_names_the_slowest_group()
     {
         Begin();
@@ -127,7 +127,7 @@ public sealed class BackupStoryTests : BackupStory
         ShouldFail(backup, "the groups did not stand still in 5 tries: the slowest was 'stock' .*");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_split_that_overtakes_the_hold_loses_no_key()
     {
         var shard = new GroupId("orders.s1");
@@ -146,7 +146,7 @@ public sealed class BackupStoryTests : BackupStory
         Assert.Equal(8, Cluster.Await(backup).Keys);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, true)]
     [InlineData(15, false)]
     public void The_file_of_a_shard_waits_a_limited_time_for_the_range_after_a_split(int seconds, bool hasNewRange)
@@ -189,7 +189,7 @@ public sealed class BackupStoryTests : BackupStory
         Assert.DoesNotContain(Cluster["n1"].Machine.CurrentLife!.Actors.Keys, name => name.Contains("backup-", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Only_new_chunks_are_uploaded_even_after_a_split()
     {
         Begin();
@@ -202,7 +202,7 @@ public sealed class BackupStoryTests : BackupStory
         Assert.InRange(Cluster.Await(BackUp()).UploadedBytes, 1, first.UploadedBytes / 10);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_schedule_of_a_second_cluster_removes_only_its_own_backups()
     {
         var lost = BeginAndBackUp();
@@ -217,7 +217,7 @@ public sealed class BackupStoryTests : BackupStory
         ShouldFail(Restore(), "bucket has backups of 2 clusters: name one backup.*");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_wrong_clock_at_most_doubles_the_scheduled_backups()
     {
         Begin(Small, to => new() { To = to, Every = TimeSpan.FromSeconds(20) });
@@ -247,7 +247,7 @@ public sealed class BackupStoryTests : BackupStory
         Assert.Single(Bucket.Files.Keys.Except(Chunks));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_below_level_4_asks_for_the_upgrade()
     {
         var level = GroupLevel.Backups - 1;

@@ -13,7 +13,7 @@ public sealed class BadTargetStoryTests : BackupStory
 
     public BadTargetStoryTests() => _first = BeginAndBackUp();
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_backup_uploads_only_the_chunks_that_are_cut_short_or_archived()
     {
         var sizes = Chunks.Take(2).Sum(path => Bucket.Files[path].Length);
@@ -25,7 +25,7 @@ public sealed class BadTargetStoryTests : BackupStory
         ShouldHaveWholeBackups(1);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_check_marks_every_altered_chunk_and_the_next_backup_replaces_them()
     {
         var chunks = Chunks;
@@ -52,7 +52,7 @@ public sealed class BadTargetStoryTests : BackupStory
         Assert.DoesNotContain(Chunks, Path.HasExtension);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_check_that_may_not_write_says_how_to_mark_a_bad_chunk()
     {
         Bucket.Files[Chunks[0]][0] ^= 1;
@@ -63,7 +63,7 @@ public sealed class BadTargetStoryTests : BackupStory
         Assert.Contains("with the right to write", Assert.Single(backups).Damage);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_backup_fails_and_removes_nothing_when_the_target_cuts_its_new_chunks_short()
     {
         var earlier = Chunks;
@@ -79,7 +79,7 @@ public sealed class BadTargetStoryTests : BackupStory
         ShouldHaveWholeBackups(1);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_target_that_lists_no_sizes_gets_all_chunks_again()
     {
         var repository = new BackupRepository(new NamesOnly(Bucket)) { ChunkBytes = Bucket.ChunkBytes };
@@ -87,7 +87,7 @@ public sealed class BadTargetStoryTests : BackupStory
         Assert.Equal(_first.UploadedBytes, Cluster.Await(Cluster["n1"].Admin.BackupAsync(repository, new())).UploadedBytes);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_backup_and_a_restore_succeed_although_each_request_first_fails_twice()
     {
         var tries = new Dictionary<(string, string), int>();
@@ -105,7 +105,7 @@ public sealed class BadTargetStoryTests : BackupStory
         Cluster.ShouldRead("later");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_failure_that_lasts_ends_the_backup_with_the_text_of_the_server()
     {
         Bucket.OnRequest = (verb, _) => verb == "write" ? throw new TransientTargetException("slow down") : TimeSpan.Zero;

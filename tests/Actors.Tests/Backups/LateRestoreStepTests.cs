@@ -10,7 +10,7 @@ public sealed class LateRestoreStepTests : BackupStory
 {
     private readonly List<(GroupId Group, Operation Step)> _steps = [];
 
-    [Fact]
+    [Fact, Gate]
     public void They_close_no_group_after_the_restore_was_given_up()
     {
         GiveUpAt(GroupLevel.Newest);
@@ -20,7 +20,7 @@ public sealed class LateRestoreStepTests : BackupStory
         Cluster.ShouldRead("");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Below_level_5_they_close_the_group_until_the_next_try()
     {
         GiveUpAt(GroupLevel.Backups);

@@ -18,22 +18,22 @@ public sealed class RenamedMachineTests : BackupStory
 
     private static readonly GroupId[] Groups = [new("stock"), new("chain"), new("orders.s1")];
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(typeof(Stock), typeof(KeepsOldName))]
     [InlineData(typeof(KeepsOldName), typeof(Stock))]
     [InlineData(typeof(Stock), typeof(HasNewName))]
     public void Another_release_restores_a_backup_and_backup_files(Type before, Type after) =>
         ShouldRestore(Release(before), Release(after));
 
-    [Fact]
+    [Fact, Gate]
     public void A_generic_machine_restores_the_backups_of_an_earlier_assembly_version() =>
         ShouldRestore(Release(GenericIn(version: 1)), Release(GenericIn(version: 2)));
 
-    [Fact]
+    [Fact, Gate]
     public void A_machine_with_a_declared_name_restores_backups_with_the_name_of_its_class() =>
         ShouldRestore(Release(typeof(HasNewName), GroupLevel.Backups), Release(typeof(HasNewName)));
 
-    [Fact]
+    [Fact, Gate]
     public void The_refusal_of_an_undeclared_name_gives_the_attribute()
     {
         var files = Save(Release(typeof(Stock)));
@@ -55,7 +55,7 @@ public sealed class RenamedMachineTests : BackupStory
         ShouldFail(RestoreFile(Groups[0], files[Groups[2]]), "the backup has a shard with places 0 to end, .*; the group has no shard");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_file_with_a_former_name_waits_for_the_end_of_an_upgrade()
     {
         var files = Save(Release(typeof(Stock)));
@@ -64,7 +64,7 @@ public sealed class RenamedMachineTests : BackupStory
         ShouldFail(RestoreFile(Groups[0], files[Groups[0]]), ".*: it fits when all nodes of the group have been up with this version");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(GroupLevel.Backups, GroupLevel.Backups)]
     [InlineData(GroupLevel.Backups, GroupLevel.Newest)]
     [InlineData(GroupLevel.Newest, GroupLevel.Newest)]
@@ -83,7 +83,7 @@ public sealed class RenamedMachineTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Replicas_agree_while_a_rename_is_rolled_out_and_back()
     {
         var files = Save(Release(typeof(Stock)));

@@ -9,7 +9,7 @@ namespace Actors.Tests.BackupTests;
 /// <summary>A bad release has damaged a keyspace of the configuration.</summary>
 public sealed class ReplacedKeyspaceTests : BackupStory
 {
-    [Fact]
+    [Fact, Gate]
     public void The_keyspace_goes_back_to_the_backup_and_the_other_groups_keep_their_writes()
     {
         var backup = BeginAndBackUp();
@@ -26,7 +26,7 @@ public sealed class ReplacedKeyspaceTests : BackupStory
         Assert.True(Put("orders", "k2", "new") > last);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_replacement_begins_again_after_one_that_had_opened_the_keyspace_without_recording_its_end()
     {
         var options = Replacing(BeginAndBackUp());
@@ -56,7 +56,7 @@ public sealed class ReplacedKeyspaceTests : BackupStory
         Cluster.ShouldRead("later");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_keyspace_below_level_5_asks_for_the_upgrade()
     {
         Begin(AtLevel(GroupLevel.Backups, ClusterStory.Shop(3)));
@@ -67,7 +67,7 @@ public sealed class ReplacedKeyspaceTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_emptied_keyspace_stays_closed_until_a_restore_is_complete()
     {
         Begin();

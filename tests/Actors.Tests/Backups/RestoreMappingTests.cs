@@ -17,7 +17,7 @@ public sealed class RestoreMappingTests : BackupStory
         Assert.Equal(["sales"], Cluster["n1"].Node.Replication.Keyspaces);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("stok", "other", "backup .* has no group or keyspace 'stok' to skip or map: .*")]
     [InlineData("stock", "ledger", "two parts of backup .* would be restored as 'ledger': .*")]
     public void A_wrong_map_is_refused(string old, string present, string line)
@@ -27,7 +27,7 @@ public sealed class RestoreMappingTests : BackupStory
         ShouldFail(Restore(Mapping(old, present)), line);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_interrupted_restore_continues_only_with_the_same_parts()
     {
         BeginAndBackUp();
@@ -41,7 +41,7 @@ public sealed class RestoreMappingTests : BackupStory
         Assert.Equal(("saved", ""), (Get("orders"), Get("chain")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_retired_keyspace_takes_no_restore_and_after_a_rollback_begins_empty_only_on_request()
     {
         BeginAndBackUp();

@@ -10,7 +10,7 @@ namespace Actors.Tests.BackupTests;
 
 public sealed class RestoreStoryTests : BackupStory
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(5)]
     public void A_split_keyspace_of_three_nodes_is_restored_on_five_and_uses_no_revision_again(int shards)
@@ -32,7 +32,7 @@ public sealed class RestoreStoryTests : BackupStory
         Assert.All(names, name => Assert.True(Put(name, "k1", "new") > lost));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_keyspace_with_keys_is_refused_and_can_be_restored_under_another_name()
     {
         BeginAndBackUp();
@@ -45,7 +45,7 @@ public sealed class RestoreStoryTests : BackupStory
         Assert.Equal(("saved", "later"), (Get("yesterday"), Get("orders")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Groups_and_keyspaces_that_the_cluster_lacks_are_created()
     {
         Begin();
@@ -62,7 +62,7 @@ public sealed class RestoreStoryTests : BackupStory
         Assert.Equal(["ledger", "stock", "orders"], restored.Warnings.Select(line => line.Split('\'')[1]));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("wrong key", "backup .* was made with another key, [0-9a-f]{8}: give that one")]
     [InlineData("no key", "backup .* is encrypted: give its key")]
     [InlineData("missing", "backup .* lacks the chunk .*: use another backup")]
@@ -90,7 +90,7 @@ public sealed class RestoreStoryTests : BackupStory
         Cluster.ShouldRead("");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Another_node_continues_the_restore_of_a_killed_one()
     {
         BeginAndBackUp();
@@ -107,7 +107,7 @@ public sealed class RestoreStoryTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_write_during_the_check_ends_the_restore_and_all_groups_serve()
     {
         BeginAndBackUp();
@@ -122,7 +122,7 @@ public sealed class RestoreStoryTests : BackupStory
         Assert.Equal("kept", Get("orders", "early"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_restore_that_was_killed_while_it_closed_the_groups_opens_them_when_it_cannot_continue()
     {
         BeginAndBackUp();
@@ -142,7 +142,7 @@ public sealed class RestoreStoryTests : BackupStory
         Cluster.ShouldRead("");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Restore_from_comes_before_early_writers_and_is_ignored_afterwards()
     {
         Begin();

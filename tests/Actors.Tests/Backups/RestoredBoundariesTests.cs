@@ -15,7 +15,7 @@ public sealed class RestoredBoundariesTests : BackupStory
 
     private List<string> Boundaries => [.. Map.Shards.Select(shard => Convert.ToHexString(shard.From))];
 
-    [Fact]
+    [Fact, Gate]
     public void The_boundaries_are_encrypted_and_come_back_on_more_nodes_after_a_change_of_the_key()
     {
         Bucket.Key = new byte[32];
@@ -31,7 +31,7 @@ public sealed class RestoredBoundariesTests : BackupStory
         ShouldServe(saved);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Restore_from_brings_them_back()
     {
         var saved = BackUpThreeShards();
@@ -41,7 +41,7 @@ public sealed class RestoredBoundariesTests : BackupStory
         ShouldServe(saved);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(GroupLevel.Backups)]
     [InlineData(GroupLevel.Newest)]
     public void Another_node_continues_a_restore_that_was_killed_before_it_closed_the_new_shards(int level)
@@ -58,7 +58,7 @@ public sealed class RestoredBoundariesTests : BackupStory
         ShouldServe(saved);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_backup_without_boundaries_is_divided_by_size()
     {
         var value = new string('x', 60_000);

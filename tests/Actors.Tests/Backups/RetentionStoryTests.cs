@@ -38,7 +38,7 @@ public sealed class RetentionStoryTests : BackupStory
         Cluster.Await(BackUp(ForSeconds));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("missing")]
     [InlineData("cut short")]
     public void A_failed_backup_removes_nothing_when_the_last_good_one_has_a_bad_chunk(string damage)
@@ -57,7 +57,7 @@ public sealed class RetentionStoryTests : BackupStory
         Assert.Equal(4, Bucket.Backups.Count);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("empty")]
     [InlineData("unreadable")]
     public void A_damaged_manifest_holds_up_the_removal_only_until_it_expires(string damage)
@@ -74,7 +74,7 @@ public sealed class RetentionStoryTests : BackupStory
         ShouldHaveWholeBackups(2);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_target_that_forbids_deletions_still_gets_only_new_chunks()
     {
         Bucket.Files.Remove(Bucket.Files.Keys.Except(Chunks).First());      // its chunks stay, like those of a failed backup
@@ -85,7 +85,7 @@ public sealed class RetentionStoryTests : BackupStory
         Assert.Equal(0, Cluster.Await(BackUp(ForAnHour)).UploadedBytes);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_backup_that_expires_during_its_check_is_not_called_damaged()
     {
         Cluster.Write("third");

@@ -17,7 +17,7 @@ public sealed class SharedTargetStoryTests : BackupStory
 
     private IEnumerable<string> Ids => Bucket.Backups.Select(backup => backup.Id);
 
-    [Fact]
+    [Fact, Gate]
     public void A_twin_removes_only_its_own_backups_and_no_chunk_that_production_may_need()
     {
         Save("before the clone");
@@ -38,7 +38,7 @@ public sealed class SharedTargetStoryTests : BackupStory
         Assert.Contains($"a twin with this cluster's id, such as {ofProduction[1]}", Assert.Single(last.Warnings));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_backup_of_a_twin_raises_an_alarm_until_its_manifest_is_deleted()
     {
         var twin = SaveBesideTwin();
@@ -54,7 +54,7 @@ public sealed class SharedTargetStoryTests : BackupStory
         Assert.Empty(Cluster["n1"].Admin.BackupStatus.Twin);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_restore_takes_the_newer_backup_of_a_twin_only_by_its_id()
     {
         var twin = SaveBesideTwin();
@@ -65,7 +65,7 @@ public sealed class SharedTargetStoryTests : BackupStory
         Assert.Equal(("real", "test"), (Get("newest"), Get("named")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void A_new_cluster_asks_which_of_two_twins_to_restore(bool hasProductionContinued)
@@ -78,7 +78,7 @@ public sealed class SharedTargetStoryTests : BackupStory
         ShouldFail(Restore(), "bucket has backups of cluster .* and of a clone of it: .*--backup.*");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_backup_is_not_published_when_a_new_twin_may_be_removing_its_chunks()
     {
         var clones = TakeImages();
@@ -96,7 +96,7 @@ public sealed class SharedTargetStoryTests : BackupStory
         ShouldHaveWholeBackups(2);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_cluster_knows_the_backups_of_all_its_nodes_after_a_restart()
     {
         foreach (var member in Cluster.Members)
@@ -127,7 +127,7 @@ public sealed class SharedTargetStoryTests : BackupStory
         ShouldHaveWholeBackups(1);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public void A_restore_asks_when_production_was_emptied_and_staging_has_keys(bool isStagingFirst)

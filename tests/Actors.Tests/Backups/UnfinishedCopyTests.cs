@@ -11,7 +11,7 @@ public sealed class UnfinishedCopyTests : BackupStory
 
     private Catalog Catalog => Cluster["n2"].Node.Catalog!;
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("keyspace", "orders")]
     [InlineData("group", "stock")]
     public void The_status_names_the_copy_and_it_counts_only_when_it_is_finished(string kind, string name)
@@ -35,7 +35,7 @@ public sealed class UnfinishedCopyTests : BackupStory
         ShouldCount();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_keyspace_with_the_name_of_a_dropped_copy_counts()
     {
         BeginAndBackUp();

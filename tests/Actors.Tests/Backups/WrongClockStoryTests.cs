@@ -9,7 +9,7 @@ public sealed class WrongClockStoryTests : BackupStory
 {
     private static readonly BackupOptions ForAnHour = new() { Keep = TimeSpan.FromHours(1) };
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(400)]
     [InlineData(-400)]
     public void One_wrong_clock_removes_no_backup_and_a_restore_takes_the_newest(int days)
@@ -53,7 +53,7 @@ public sealed class WrongClockStoryTests : BackupStory
         ShouldHaveWholeBackups(2);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_schedule_keeps_its_backups_after_a_clock_has_jumped_ahead()
     {
         Begin(SimSettings.Of(3).WithCopies("stock"), to => new() { To = to, Every = TimeSpan.FromSeconds(20), Keep = ForAnHour.Keep });

@@ -49,7 +49,7 @@ public sealed class PlacementTests
         Assert.All(world.Shards, shard => Assert.All(shard.Members.Where(world.Up.Contains), node => Assert.True(world.LedBy(shard.Primary) - world.LedBy(node) <= 1)));
     });
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_never_loses_a_copy_that_is_up_before_it_has_another() => AnyWorld.Sample(world =>
     {
         var fewest = world.Shards.ToDictionary(shard => shard.Id, shard => Math.Min(world.Copies, shard.Members.Count(world.Up.Contains)));

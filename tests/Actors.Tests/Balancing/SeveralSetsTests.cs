@@ -9,7 +9,7 @@ public sealed class SeveralSetsTests
 {
     private static readonly NodeId[] Nodes = SimSettings.Names(6);
 
-    [Fact]
+    [Fact, Gate]
     public void Each_set_and_the_totals_become_even_within_the_budget_and_the_steps_end() =>
         Gen.Select(Gen.Int[1, 4], Gen.Int.Select(Shuffled).Array[1, 5]).Array[1, 10].Sample(drawn =>
         {

@@ -8,7 +8,7 @@ namespace Actors.Tests.BalancingTests;
 /// <summary>Ten keyspaces with one shard each.</summary>
 public sealed class SharedNodesStoryTests
 {
-    [Fact]
+    [Fact, Gate]
     public void Small_keyspaces_begin_on_all_nodes_and_a_balanced_cluster_takes_no_step()
     {
         using var cluster = new SimCluster(1, TenKeyspaces(nodes: 6)).Begin();
@@ -20,7 +20,7 @@ public sealed class SharedNodesStoryTests
         Assert.Empty(placer.PlacementOf(cluster.Await(placer.SurveyAsync())).Plan());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void New_nodes_get_their_share_with_the_fewest_moves()
     {
         using var cluster = new SimCluster(1, TenKeyspaces(nodes: 3)).Begin();

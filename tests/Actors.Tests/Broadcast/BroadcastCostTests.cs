@@ -22,7 +22,7 @@ public sealed class BroadcastCostTests(ITestOutputHelper output)
         return data;
     }
 
-    [Theory, MemberData(nameof(Rows))]
+    [Theory, Gate, MemberData(nameof(Rows))]
     public void A_broadcast_takes_as_many_messages_as_its_specification_says(string name, int members)
     {
         var spec = BroadcastSpec.Legal().First(spec => spec.ToString() == name);
@@ -74,7 +74,7 @@ public sealed class BroadcastCostTests(ITestOutputHelper output)
     }
 
     /// <summary>The counts of Maelstrom's broadcast challenges: 25 nodes, 100 ms, and 100 operations a second, half of them reads.</summary>
-    [Fact]
+    [Fact, Gate]
     public void Direct_with_digests_takes_at_most_12_and_a_half_messages_per_operation_and_100_ms()
     {
         var (perOperation, median, _) = Measure(new BroadcastSpec(Reliability.Reliable, Ordering.None, FaultModel.Omission), s => s);
@@ -83,7 +83,7 @@ public sealed class BroadcastCostTests(ITestOutputHelper output)
         Assert.InRange(median.TotalMilliseconds, 99, 101);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_sequencer_that_batches_for_100_ms_takes_at_most_3_messages_per_operation_and_about_250_ms_in_total_order()
     {
         var (perOperation, median, longest) = Measure(

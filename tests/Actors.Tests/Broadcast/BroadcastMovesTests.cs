@@ -14,13 +14,13 @@ public sealed class BroadcastMovesTests
     private static readonly BroadcastSpec[] Specs =
         [Uniform, new(), new(Reliability.Reliable, Ordering.Causal), new(Reliability.UniformReliable, Ordering.Causal)];
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public void All_members_are_replaced_twice_while_they_broadcast(int seed) => ReplaceTwice(seed);
 
-    [Fact]
+    [Fact, Gate]
     public void A_seed_repeats_its_run() => Assert.Equal(ReplaceTwice(8), ReplaceTwice(8));
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public void A_restart_during_a_move_does_not_grow_the_group(int seed)
     {
         using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length]);
@@ -39,7 +39,7 @@ public sealed class BroadcastMovesTests
         Assert.Equal(4, story.MostMembers);
     }
 
-    [Theory, Seeds(2)]
+    [Theory, Gate, Seeds(2)]
     public void Two_dead_members_of_five_are_replaced(int seed)
     {
         using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length], founders: 5);
@@ -51,7 +51,7 @@ public sealed class BroadcastMovesTests
         story.ShouldWork(members: 5);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_group_begins_again_from_the_register_when_its_founders_are_long_gone()
     {
         using var story = new OpenGroupStory(1, Uniform);
@@ -77,7 +77,7 @@ public sealed class BroadcastMovesTests
         story.ShouldWork(members: 3, hasBegunAgain: true);
     }
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public void A_restarted_member_counts_again_without_an_operator(int seed)
     {
         using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length]);
@@ -92,7 +92,7 @@ public sealed class BroadcastMovesTests
         Assert.Equal(3, story.View!.Number);
     }
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public void A_group_continues_when_most_members_restart_at_once(int seed)
     {
         using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length]);
@@ -103,7 +103,7 @@ public sealed class BroadcastMovesTests
         story.ShouldWork(members: 3);
     }
 
-    [Theory, Seeds(4)]
+    [Theory, Gate, Seeds(4)]
     public void A_group_that_has_shrunk_grows_back_also_after_a_restart_of_all(int seed)
     {
         using var story = new OpenGroupStory(seed, Specs[seed % Specs.Length], founders: 5);
@@ -163,7 +163,7 @@ public sealed class BroadcastMovesTests
         Assert.Equal([N(2), N(3), N(4)], story.View!.Nodes);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Candidates_found_the_group_again_when_all_members_are_dead()
     {
         using var story = new OpenGroupStory(1, Uniform);
@@ -186,7 +186,7 @@ public sealed class BroadcastMovesTests
         story.ShouldWork(members: 3);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Without_a_candidate_the_group_shrinks_as_far_as_it_may()
     {
         using var story = new OpenGroupStory(1, Uniform, founders: 4);
@@ -199,7 +199,7 @@ public sealed class BroadcastMovesTests
         Assert.Contains(story.Reasons, reason => reason.Contains("a majority of 2 members", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_of_one_moves_through_more_names_than_a_set_or_a_digest_holds()
     {
         using var story = new OpenGroupStory(1, Uniform, founders: 1);
@@ -215,7 +215,7 @@ public sealed class BroadcastMovesTests
         Assert.InRange(story.LastDigestLength, 1, 67);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_moves_in_a_cluster_of_seventy_nodes()
     {
         using var story = new OpenGroupStory(1, Uniform);

@@ -137,7 +137,7 @@ public sealed class BroadcastRestartTests
         Assert.All([1, 2, 3], node => Assert.Equal(1, story.Group.MembersAt(N(node)).Number));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_restart_during_a_new_founding_leaves_the_others_with_the_same_view()
     {
         for (var at = 0; at < 40; at++)

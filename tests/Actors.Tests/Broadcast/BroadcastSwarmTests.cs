@@ -29,7 +29,7 @@ public sealed class BroadcastSwarmTests
         Assert.InRange(legal.Count, 40, SweptSeeds);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_final_check_waits_until_a_running_change_of_members_has_ended()
     {
         for (var seed = 1; seed <= 20; seed++)
@@ -58,7 +58,7 @@ public sealed class BroadcastSwarmTests
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_final_check_notices_a_removal_that_ends_while_it_asks_the_nodes()
     {
         for (var delay = TimeSpan.Zero; delay < TimeSpan.FromMilliseconds(10); delay += TimeSpan.FromMilliseconds(0.5))

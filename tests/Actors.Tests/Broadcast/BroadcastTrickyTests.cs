@@ -402,7 +402,7 @@ public sealed class BroadcastTrickyTests
         Assert.Equal([held], story.DeliveredBy(2));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Ordering.Fifo)]
     [InlineData(Ordering.Total)]
     public void A_member_that_is_away_for_too_long_is_cut_off_and_continues_later(Ordering ordering)
@@ -419,7 +419,7 @@ public sealed class BroadcastTrickyTests
         Assert.Equal(201, story.DeliveredBy(2).Count);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Ordering.Fifo, false)]
     [InlineData(Ordering.Fifo, true)]
     [InlineData(Ordering.Causal, false)]
@@ -440,7 +440,7 @@ public sealed class BroadcastTrickyTests
         Assert.Equal(202, story.Group.StateOf(N(3)).Messages.Count);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Ordering.Fifo)]
     [InlineData(Ordering.Causal)]
     [InlineData(Ordering.Total)]
@@ -547,7 +547,7 @@ public sealed class BroadcastTrickyTests
         { "a message for an unknown view", null },
     };
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(BadInput))]
     public void Bad_input_is_counted_and_never_fills_more_than_a_window(string kind, string? reason)
     {
@@ -584,7 +584,7 @@ public sealed class BroadcastTrickyTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("far ahead", "what goes before it is missing")]
     [InlineData("too long", "too long")]
     [InlineData("of an old incarnation", "an old incarnation")]

@@ -251,7 +251,7 @@ public sealed class BroadcastViewTests
         Assert.Null(story.Group.StateOf(N(4)).OutOfTurn);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void A_message_that_no_member_has_any_more_is_given_up(bool withState)

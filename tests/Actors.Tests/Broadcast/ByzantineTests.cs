@@ -20,7 +20,7 @@ public sealed class ByzantineTests
         Assert.True(Math.Max(quorums.Overlapping, quorums.MostlyCorrect) <= members - quorums.Liars);
     });
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(4, 27)]
     [InlineData(25, 1224)]
     public void A_broadcast_costs_what_the_specification_says_and_only_the_first_step_carries_the_body(int members, int messages)
@@ -71,7 +71,7 @@ public sealed class ByzantineTests
         Assert.Equal(2, broken.Where(property => property is "BRB3 integrity" or "BRB4 consistency").Distinct().Take(2).Count());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(2000, 0)]
     [InlineData(15, 65_536)]
     public void A_burst_beyond_the_buffers_is_delivered_although_a_liar_is_silent(int count, int bytes)
@@ -116,7 +116,7 @@ public sealed class ByzantineTests
         Assert.Equal(sent.Skip((int)missed), story.DeliveredBy(4));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Messages_with_forged_senders_are_refused_and_not_held()
     {
         using var story = new BroadcastStory(Spec, 4);

@@ -46,7 +46,7 @@ public sealed class LecturePicturesTests
         ["uniform, eager"] = new(Reliability.UniformReliable, Ordering.Causal, FaultModel.Omission, Dissemination.Eager),
     };
 
-    [Theory, MemberData(nameof(SpecsAndSends))]
+    [Theory, Gate, MemberData(nameof(SpecsAndSends))]
     public void The_sender_crashes_after_some_of_its_sends_and_all_others_deliver_or_none(string spec, int sends)
     {
         using var story = new BroadcastStory(Specs[spec], nodes: 4);

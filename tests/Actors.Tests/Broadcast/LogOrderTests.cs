@@ -24,7 +24,7 @@ public sealed class LogOrderTests
         story.ShouldLackNothing();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void After_a_crash_of_all_members_they_deliver_old_and_new_messages()
     {
         using var story = new BroadcastStory(Log);
@@ -141,7 +141,7 @@ public sealed class LogOrderTests
         Assert.Equal((1, true), (view.Number, view.IsWhole));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_message_of_a_crashed_sender_is_delivered_by_all_members_or_by_none()
     {
         for (var steps = 0; steps < 12; steps++)

@@ -1,5 +1,4 @@
 using Actors.Broadcast;
-using Actors.Cluster.Tests;
 using Actors.Membership;
 using Actors.TestKit;
 using Actors.Tests.SimulationTests;
@@ -64,7 +63,7 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void When_all_members_send_at_once_each_message_still_takes_one_copy_for_each_member()
     {
         using var story = new BroadcastStory(Spec, 30);
@@ -84,7 +83,7 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
         story.ShouldLackNothing();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Two_halves_with_full_views_find_each_other_after_a_partition()
     {
         using var story = new BroadcastStory(Spec, 12);
@@ -100,7 +99,7 @@ public sealed class PlumtreeTests(ITestOutputHelper output)
         story.ShouldLackNothing();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_restarted_member_fetches_the_kept_messages_and_is_told_of_the_forgotten_ones()
     {
         using var story = new BroadcastStory(Spec, 8, settings => settings with { StabilityTimeout = TimeSpan.FromSeconds(10) });

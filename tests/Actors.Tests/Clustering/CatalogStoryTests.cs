@@ -32,7 +32,7 @@ public sealed class CatalogStoryTests : IDisposable
         Assert.Equal(Three[..2], ReplicaStatus.LeaderIn(cluster.Await(cluster["n1"].Admin.StatusAsync(Carts)))!.Nodes.Order());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("members")]
     [InlineData("copies")]
     [InlineData("chain")]
@@ -66,7 +66,7 @@ public sealed class CatalogStoryTests : IDisposable
         Assert.DoesNotContain(cluster.Members, HasRows);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("members")]
     [InlineData("chain")]
     public void A_group_begins_without_a_node_that_is_down_and_takes_it_in_once(string kind)
@@ -150,7 +150,7 @@ public sealed class CatalogStoryTests : IDisposable
         Assert.Equal(Applier.Deleted.Text, cluster.Await(Keys("n2").PutAsync("k", "new")).Error);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("chain")]
     [InlineData("keyspace")]
     public void A_deletion_happens_entirely_or_not_at_all_whenever_all_nodes_crash(string kind)
@@ -275,7 +275,7 @@ public sealed class CatalogStoryTests : IDisposable
         Assert.DoesNotContain(cluster.Members, HasRows);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_entry_of_the_released_catalog_reaches_the_root_and_stays_deleted()
     {
         var listed = new SimSettings { Listed = Three };
@@ -304,7 +304,7 @@ public sealed class CatalogStoryTests : IDisposable
         }
     }
 
-    [Theory, Seeds(3)]
+    [Theory, Gate, Seeds(3)]
     public void Generations_never_mix_while_all_nodes_create_delete_crash_and_lose_messages(int seed)
     {
         var cluster = Begin(Shop, seed);

@@ -28,7 +28,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         Assert.Equal(["1"], Count(pod));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_client_node_with_one_seed_outlives_all_machines()
     {
         _cluster.Begin();
@@ -59,7 +59,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         Assert.Equal(["2"], Count(pod));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_second_cluster_at_the_same_addresses_gets_no_request_until_the_process_ends()
     {
         _cluster.Begin();
@@ -75,7 +75,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         Assert.Equal(["1"], Count(pod));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_thousand_client_nodes_leave_no_row_in_the_root_and_no_session()
     {
         _cluster.Begin();
@@ -139,7 +139,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         Assert.Equal(["1"], Count(pod));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_client_node_leaves_a_replaced_process_that_still_answers_it()
     {
         _cluster.Begin();
@@ -160,7 +160,7 @@ public sealed class ClientNodeStoryTests : IDisposable
         Assert.Equal(["2"], Count(pod));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_client_node_forgets_what_the_root_has_lost()
     {
         _cluster.Begin();

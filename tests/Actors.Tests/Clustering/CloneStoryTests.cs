@@ -26,7 +26,7 @@ public sealed class CloneStoryTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -86,7 +86,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_refused_clone_stays_refused_while_its_original_is_down()
     {
         var clone = Clone(1)[0];
@@ -101,7 +101,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(2, false)]
     [InlineData(2, true)]
     [InlineData(3, true)]
@@ -121,7 +121,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_clone_of_another_quorum_does_not_replace_an_original_that_is_down()
     {
         CloneBehindFirewall(2);
@@ -135,7 +135,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Clones_of_another_quorum_stay_out_when_all_of_production_restarts()
     {
         CloneBehindFirewall(2);
@@ -150,7 +150,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_clone_of_a_disk_that_was_replaced_since_stays_out()
     {
         var clones = CloneBehindFirewall(2);
@@ -164,7 +164,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, true, 0.1)]
     [InlineData(1, false, 2)]
     [InlineData(3, true, 0.1)]
@@ -182,7 +182,7 @@ public sealed class CloneStoryTests : IDisposable
         ShouldBeUnharmed();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_operator_chooses_the_original_after_a_clone_has_replaced_it()
     {
         _rules.Clones.Clear();
@@ -229,7 +229,7 @@ public sealed class CloneStoryTests : IDisposable
         _cluster.ShouldRead("production");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Originals_that_have_stored_the_rows_of_their_clones_continue_when_they_are_chosen()
     {
         var clones = CloneBehindFirewall(3);

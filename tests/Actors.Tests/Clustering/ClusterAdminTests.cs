@@ -108,7 +108,7 @@ public sealed class ClusterAdminTests
         Assert.Contains("balancing is off", cluster.Await(cluster.Admin.ExplainAsync(FirstShard)), StringComparison.Ordinal);
     });
 
-    [Fact]
+    [Fact, Gate]
     public Task The_balancer_empties_a_drained_node_and_continues_under_another_leader() => WithCluster(cluster =>
     {
         var drained = cluster.PrimaryOf(FirstShard).Node;

@@ -12,7 +12,7 @@ public sealed class ClusterSwarmTests
     public async Task Every_rule_holds_on_all_seeds() =>
         await (await Sweeps.RunAsync(Swarm.Cluster, SweptSeeds)).ShouldCoverAllCasesAsync(SweptSeeds);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("stock", true)]
     [InlineData("other", false)]
     public void Only_the_group_whose_loss_was_announced_may_lose_writes(string announced, bool passes)

@@ -38,7 +38,7 @@ public sealed class DamagedStoreStoryTests : IDisposable
         Assert.Equal(1, Examine().Weakest!.Survives);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_damaged_node_serves_until_its_groups_can_do_without_it()
     {
         _cluster["n3"].Stop();
@@ -56,7 +56,7 @@ public sealed class DamagedStoreStoryTests : IDisposable
         _cluster.ShouldRead("more");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Two_damaged_nodes_do_not_count_on_each_other()
     {
         Damage("n2");
@@ -68,7 +68,7 @@ public sealed class DamagedStoreStoryTests : IDisposable
         Assert.Equal(ServedBy("n1"), ServedBy("n3"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_copies_of_a_damaged_node_move_to_a_new_one()
     {
         Damage("n2");

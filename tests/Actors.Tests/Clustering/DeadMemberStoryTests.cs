@@ -10,7 +10,7 @@ public sealed class DeadMemberStoryTests
 {
     private static readonly GroupId Stock = new("stock");
 
-    [Fact]
+    [Fact, Gate]
     public void A_node_that_dies_during_the_reboot_of_another_is_replaced_without_a_loss_when_it_is_declared_dead()
     {
         using var cluster = WithoutThirdNode(1, ClusterStory.Shop(3));
@@ -34,7 +34,7 @@ public sealed class DeadMemberStoryTests
         Assert.Empty(cluster.Await(cluster["n1"].Admin.ExamineAsync()).Replicas.SelectMany(replica => replica.Losses));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, true, false)]
     [InlineData(2, false, false)]
     [InlineData(3, true, true)]

@@ -125,7 +125,7 @@ public sealed class DiskAdviceTests
         Assert.Contains("n1 still has its data", plan.Warning);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_progress_of_a_state_transfer_rises_until_it_ends()
     {
         var settings = SimSettings.Of(3).WithCopies(

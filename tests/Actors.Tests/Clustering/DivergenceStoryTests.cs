@@ -15,7 +15,7 @@ public sealed class DivergenceStoryTests : BackupStory
 {
     private static readonly string[] Groups = ["chain", "orders.s1", "stock"];
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("other value")]
     [InlineData("other reply")]
     [InlineData("refused")]
@@ -35,7 +35,7 @@ public sealed class DivergenceStoryTests : BackupStory
         Cluster.ShouldRead("later");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_order_of_the_writes_in_a_command_is_no_difference()
     {
         BeginMixed();
@@ -45,7 +45,7 @@ public sealed class DivergenceStoryTests : BackupStory
         ShouldReport();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_difference_is_still_reported_after_an_idle_time_a_check_and_a_restart_of_all_nodes()
     {
         BeginDiverged();
@@ -58,7 +58,7 @@ public sealed class DivergenceStoryTests : BackupStory
         ShouldReport(Groups);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_check_ends_the_report_when_all_replicas_are_equal_again()
     {
         BeginDiverged();
@@ -75,7 +75,7 @@ public sealed class DivergenceStoryTests : BackupStory
         ShouldReport(Groups);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_check_without_the_differing_replica_does_not_end_the_report()
     {
         BeginDiverged();
@@ -88,7 +88,7 @@ public sealed class DivergenceStoryTests : BackupStory
         ShouldReport(Groups);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void After_a_purge_a_node_with_an_empty_folder_gets_the_state_of_the_others_and_the_report_ends()
     {
         BeginDiverged();
@@ -104,7 +104,7 @@ public sealed class DivergenceStoryTests : BackupStory
         Assert.All(Groups, group => Assert.True(Verify(group).Agree));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_upgrade_to_the_level_of_running_hashes_raises_no_alarm()
     {
         Begin(AtLevel(GroupLevel.Backups, Release(isChanged: false)));
@@ -134,7 +134,7 @@ public sealed class DivergenceStoryTests : BackupStory
         Assert.Contains("Equal Running Hashes", failure.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("stock", "stock")]
     [InlineData("chain", "chain")]
     [InlineData("orders", "orders.s1")]
@@ -154,7 +154,7 @@ public sealed class DivergenceStoryTests : BackupStory
         Assert.NotEqual(found[1].Hashes[new("n1")], found[1].Hashes[new("n3")]);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_check_names_only_the_first_ten_keys()
     {
         BeginMixed();

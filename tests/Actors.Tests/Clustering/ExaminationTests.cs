@@ -11,7 +11,7 @@ public sealed class ExaminationTests
 {
     private static readonly GroupId Stock = new("stock");
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, CommitRule.Majority, 2, 2)]
     [InlineData(Protocol.PrimaryBackup, CommitRule.All, 2, 2)]
     [InlineData(Protocol.PrimaryBackup, CommitRule.All, 4, 1)]

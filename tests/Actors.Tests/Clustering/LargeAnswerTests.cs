@@ -44,7 +44,7 @@ public sealed class LargeAnswerTests : IDisposable
         _cluster.Simulation.Network.Drops = (to, message) => _drops(message) || IsOverFrame(to, message);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(ReadMode.Linearizable, 4 * MiB)]
     [InlineData(ReadMode.Barrier, Frame - 50)]
     [InlineData(ReadMode.Stale, 3 * LargeAnswer.PartBytes)]
@@ -58,7 +58,7 @@ public sealed class LargeAnswerTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void One_byte_over_the_limit_is_refused_at_once()
     {
         AssertAnswered(LargeAnswer.MaxBytes, Ask(LargeAnswer.MaxBytes));
@@ -69,7 +69,7 @@ public sealed class LargeAnswerTests : IDisposable
         Assert.Equal("the answer of 16777217 bytes is over the limit of 16777216: ask for it in pages", reply.Error);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Parts_may_be_lost_repeated_and_reordered()
     {
         _cluster.Simulation.Network.Faults = new LinkFaults { Loss = 0.05, Duplicate = 0.1, Reorder = 0.2 };
@@ -77,7 +77,7 @@ public sealed class LargeAnswerTests : IDisposable
         Assert.All(AskMany(20, MiB), answer => AssertAnswered(MiB, answer));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void The_query_runs_again_when_the_holder_crashes(bool restarts)
@@ -96,7 +96,7 @@ public sealed class LargeAnswerTests : IDisposable
         AssertAnswered(4 * MiB, answer);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_full_node_refuses_large_answers_until_abandoned_ones_expire()
     {
         _drops = message => message is FetchAnswer;
@@ -112,7 +112,7 @@ public sealed class LargeAnswerTests : IDisposable
             AssertAnswered(16 * MiB, Ask(16 * MiB));        // together over the limit, so each must be released
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_replica_computes_a_large_batch_in_portions()
     {
         _runs = 0;
@@ -128,7 +128,7 @@ public sealed class LargeAnswerTests : IDisposable
     public void Many_long_refusals_are_split_into_frames() =>
         Assert.All(AskMany(500, -1), answer => Assert.Equal(Outcome.Failed, _cluster.Await(answer).Outcome));
 
-    [Fact]
+    [Fact, Gate]
     public void An_outside_client_gets_a_large_answer_through_a_relay()
     {
         _cluster.Add("n4");

@@ -1,4 +1,3 @@
-using Actors.Cluster.Tests;
 using Actors.Clustering;
 using Actors.Replication;
 using Actors.TestKit;
@@ -10,7 +9,7 @@ public sealed class LargeClusterTests
 {
     private const int Zones = 5;
 
-    [Fact]
+    [Fact, Gate]
     public void The_idle_messages_of_the_root_grow_no_faster_than_the_nodes()
     {
         var (few, many) = (IdleTrafficOf(nodes: 10), IdleTrafficOf(nodes: 40));

@@ -23,7 +23,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
 
     private SimMember Last => _cluster.Running.Last();
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, "")]
     [InlineData(3, "n1 n2 n3")]
     public void Added_and_created_groups_get_three_copies_and_serve_after_a_restart_of_all_nodes(int initial, string retired)
@@ -45,7 +45,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
             member.Node.AddGroup(_file.LaterGroup(new GroupId("journal"), () => new KeyValueMachine(), SimSettings.Patient));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("", false)]
     [InlineData("min-in-view = 1", true)]
     public void A_chain_in_a_cluster_that_has_grown_from_one_node_writes_to_one_copy_only_on_request(string setting, bool writes)
@@ -72,7 +72,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         ShouldServe("again");
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Seeds))]
     public void A_lossy_group_becomes_whole_when_nodes_restart_during_its_move(int seed)
     {
@@ -90,7 +90,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         ShouldServe("moved");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("")]
     [InlineData("groups.cache.members = [n1, n2, n3]")]
     [InlineData("groups.cache.copies = 1")]
@@ -106,7 +106,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         ShouldServe("again");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("n1 n2")]
     [InlineData("n1 n2 n3")]
     public void Other_nodes_found_a_broadcast_group_with_agreed_views_in_place_of_those_that_are_gone(string retired)
@@ -119,7 +119,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         ShouldDeliverAtThreeMembers();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("broadcast.news { }", "n1 n2 n3")]
     [InlineData(ByLog, "n1 n2")]
     public void A_broadcast_group_whose_fixed_members_are_gone_names_the_setting_that_helps(string group, string retired)
@@ -137,7 +137,7 @@ public sealed class LaterGroupsStoryTests : IDisposable
         ShouldDeliverAtThreeMembers();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_broadcast_group_that_a_log_orders_takes_other_members_before_a_decommission()
     {
         Begin(3, "", first: ByLog);

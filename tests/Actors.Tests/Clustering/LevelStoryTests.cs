@@ -9,7 +9,7 @@ namespace Actors.Tests.ClusteringTests;
 /// <summary>A cluster between two releases. The second one raises a level of the library, or of the state machine.</summary>
 public sealed class LevelStoryTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, "level 2 of the state machine waits in orders.s1 (now 1): ")]
     [InlineData(false, "level 5 of the library waits in orders.s1, actors.cluster, actors.keyspaces (now 4): ")]
     public void The_report_names_the_nodes_that_a_level_waits_for(bool isOfMachine, string wait)
@@ -47,7 +47,7 @@ public sealed class LevelStoryTests
         });
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true, "level 1 of the state machine, and the data needs level 2")]
     [InlineData(false, "level 4 of the library, and the data needs level 5")]
     public void No_range_and_no_copy_moves_to_a_lower_level_and_a_new_shard_reaches_the_level(bool isOfMachine, string why)
@@ -75,7 +75,7 @@ public sealed class LevelStoryTests
         int Shards() => cluster.Await(cluster["n3"].Node.Balancers[0].Keyspace.Table!.ReadAsync()).Shards.Count;
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_shard_that_runs_once_gets_no_copy_on_a_node_of_the_earlier_release_although_the_levels_are_equal()
     {
         using var cluster = new SimCluster(1, Of(AppRelease.Everywhere)).Begin();

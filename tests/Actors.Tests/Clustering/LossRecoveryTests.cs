@@ -13,7 +13,7 @@ public sealed class LossRecoveryTests
     private static readonly GroupId Stock = new("stock");
     private static readonly SimSettings Released = new() { Listed = SimSettings.Names(3), IsReleased = true };
 
-    [Fact]
+    [Fact, Gate]
     public void The_root_comes_first_then_the_directory_and_the_maps_and_then_all_others()
     {
         var settings = SimSettings.Of(3).WithCopies("stock").WithCopies("chain", ShortChain).WithKeyspace("orders", shards: 1);
@@ -91,7 +91,7 @@ public sealed class LossRecoveryTests
         Assert.Single(cluster.Await(admin.StatusAsync(Stock)).Single(ReplicaStatus.Leads).Losses);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_shard_that_begins_again_serves_the_range_that_the_map_gives_it()
     {
         var settings = SimSettings.Of(3).WithKeyspace("orders", shards: 2);
@@ -109,7 +109,7 @@ public sealed class LossRecoveryTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("n1")]
     [InlineData("n4")]
     public void A_root_and_a_directory_without_replicas_come_back_from_what_the_nodes_know(string asked)
@@ -131,7 +131,7 @@ public sealed class LossRecoveryTests
         Assert.Equal(first, cluster["n5"].Local.Copy.Groups[Stock].First!.Value.Hash);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_maps_do_not_begin_again_while_there_are_shards()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(4).WithKeyspace("orders", shards: 1)).Begin();

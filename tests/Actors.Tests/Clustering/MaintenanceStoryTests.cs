@@ -10,7 +10,7 @@ namespace Actors.Tests.ClusteringTests;
 /// <summary>Machines come and go, and the cluster keeps its data.</summary>
 public sealed class MaintenanceStoryTests
 {
-    [Fact]
+    [Fact, Gate]
     public void A_new_machine_gets_shards_under_the_name_of_a_node_that_was_drained_and_decommissioned()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(4).WithKeyspace("orders", shards: 4)).Begin();
@@ -24,7 +24,7 @@ public sealed class MaintenanceStoryTests
         Assert.Contains(cluster["n4"].Node.Balancers[0].Keyspace.Shards, cluster["n4"].Holds);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void All_machines_are_replaced_one_after_the_other()
     {
         using var cluster = Written(Shop(3));
@@ -40,7 +40,7 @@ public sealed class MaintenanceStoryTests
         Assert.All(cluster.Root.Groups.Keys, group => Assert.Equal("n4 n5 n6", cluster.NodesOf(group.Value)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Drained_first_members_with_new_disks_do_not_begin_their_shard_again()
     {
         using var cluster = Written(SimSettings.Of(6).WithKeyspace("orders", shards: 1));
@@ -61,7 +61,7 @@ public sealed class MaintenanceStoryTests
         RestartAll(cluster);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void New_nodes_whose_names_sort_first_begin_nothing_while_the_cluster_is_away()
     {
         using var cluster = Written(Shop(3));
@@ -75,7 +75,7 @@ public sealed class MaintenanceStoryTests
         RestartAll(cluster);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_cluster_that_has_shrunk_from_five_nodes_to_three_survives_one_more_failure()
     {
         using var cluster = Written(Shop(5));
@@ -92,7 +92,7 @@ public sealed class MaintenanceStoryTests
         cluster.Write("more");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_lost_machine_is_replaced_in_all_groups_without_a_command_and_stays_a_node()
     {
         var shop = Shop(4) with { ReplaceAfter = TimeSpan.FromSeconds(10) };
@@ -119,7 +119,7 @@ public sealed class MaintenanceStoryTests
         cluster.ShouldRead("kept");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_roll_out_adds_a_group_and_a_keyspace_while_a_node_is_down()
     {
         using var cluster = new SimCluster(1, SimSettings.Of(3)).Begin();
@@ -139,7 +139,7 @@ public sealed class MaintenanceStoryTests
         cluster.ShouldRead("kept");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_first_start_waits_for_all_initial_nodes_and_names_the_missing_one()
     {
         using var cluster = new SimCluster(1, Shop(3));
@@ -165,7 +165,7 @@ public sealed class MaintenanceStoryTests
         cluster.Settle();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_decommissioned_folder_is_refused_and_its_name_returns_with_an_empty_disk()
     {
         using var cluster = Written(Shop(4));
@@ -182,7 +182,7 @@ public sealed class MaintenanceStoryTests
         Assert.Equal(4, cluster.Root.Usable.Count());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_old_image_is_refused_even_if_it_counts_its_starts_as_the_original_did()
     {
         using var cluster = Written(Shop(3));
@@ -198,7 +198,7 @@ public sealed class MaintenanceStoryTests
         Assert.Contains("is an old image", added.Refusal, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_learner_of_a_second_process_does_not_keep_groups_from_moving()
     {
         using var cluster = Written(Shop(4));
@@ -216,7 +216,7 @@ public sealed class MaintenanceStoryTests
         Assert.Equal("n1 n3 n4", cluster.NodesOf(ReservedGroups.Root.Value));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_with_members_keeps_its_size_when_the_leaving_node_is_only_a_learner()
     {
         using var cluster = Written(Shop(4));

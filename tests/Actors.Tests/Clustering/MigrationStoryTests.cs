@@ -1,4 +1,3 @@
-using Actors.Cluster.Tests;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -25,7 +24,7 @@ public sealed class MigrationStoryTests
         RollBack,
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Accident.CrashOfAll)]
     [InlineData(Accident.RollBack)]
     public void A_cluster_without_system_groups_survives_an_accident_after_each_step(Accident accident) =>
@@ -39,7 +38,7 @@ public sealed class MigrationStoryTests
     public void A_grown_cluster_whose_lists_differ_survives_an_accident_after_each_step(Accident accident) =>
         AfterEachStep(accident, Grown);
 
-    [Fact]
+    [Fact, Gate]
     public void The_upgrade_waits_for_a_node_that_only_some_lists_name()
     {
         using var cluster = Grown();
@@ -87,7 +86,7 @@ public sealed class MigrationStoryTests
         Assert.Contains("was decommissioned", cluster["n4"].Refusal, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("n4 n1 n2", null)]
     [InlineData("n1 n2 n4", null)]
     [InlineData("n1 n4 n2", 3)]
@@ -118,7 +117,7 @@ public sealed class MigrationStoryTests
         Assert.Equal(copies is null ? "n1 n2" : "n1 n2 n3", cluster.NodesOf("late"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void A_group_of_a_dead_node_is_also_lost_when_it_starts_after_the_census(bool restarts)
@@ -156,7 +155,7 @@ public sealed class MigrationStoryTests
         cluster.Write("new");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_dead_member_is_replaced_after_the_upgrade()
     {
         using var cluster = Written(Full with { Listed = SimSettings.Names(4) });

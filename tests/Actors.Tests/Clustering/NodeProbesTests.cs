@@ -36,7 +36,7 @@ public sealed class NodeProbesTests : IDisposable
         Assert.Equal(["n1 reaches no other node"], WhyNotServing("n1"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_without_a_leader_takes_no_node_out_of_service()
     {
         _cluster.Simulation.Network.Drops = (_, message) => message is ReplicaMessage m && m.Group == Stock;
@@ -47,7 +47,7 @@ public sealed class NodeProbesTests : IDisposable
         Assert.All(_cluster.Running, member => Assert.Empty(WhyNotServing(member.Name.Value)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_others_may_stop_only_when_a_node_with_a_new_disk_serves_again()
     {
         Assert.Empty(WhyNeeded("n1"));

@@ -22,7 +22,7 @@ public sealed class OutsideClientStoryTests
         Assert.Contains(NodeThatAnswers(cluster, known), SimSettings.Names(known));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void A_client_that_knows_all_nodes_finds_the_leader(Protocol protocol)

@@ -24,7 +24,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 24)];
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Groups))]
     [InlineData("lossy")]
     public void Each_replica_takes_the_state_of_each_other_one_under_load_and_the_report_ends(string group)
@@ -44,7 +44,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
         Assert.All(_writes, write => Assert.Equal("", Cluster.Await(write).Error));
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Groups))]
     public void A_later_member_does_not_build_the_wrong_state_from_the_log(string group)
     {
@@ -58,7 +58,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
         ShouldBeRepaired();
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Groups))]
     public void A_wrong_replica_that_was_down_meanwhile_gets_the_right_state_when_it_is_back(string group)
     {
@@ -74,7 +74,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
         ShouldBeRepaired();
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Seeds))]
     public void A_crash_leaves_the_old_or_the_new_state_and_loses_no_confirmed_write(int seed)
     {
@@ -100,7 +100,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
         ShouldBeRepaired();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_replica_keeps_entries_that_only_it_and_a_lost_primary_have_acknowledged()
     {
         BeginWith("stock");
@@ -127,7 +127,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
             Cluster["n3"].Machine.Disk.Get(Storage.Table.Meta, key(new GroupKeys(new GroupId("stock"))));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_purge_during_the_copy_leaves_the_entries_that_the_new_state_needs()
     {
         BeginWith("stock");

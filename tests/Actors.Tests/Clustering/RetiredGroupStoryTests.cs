@@ -18,7 +18,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
 
     private ClusterReport Report => Cluster.Await(Cluster["n1"].Admin.ExamineAsync());
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Kinds))]
     public void The_release_passes_all_probes_and_backups_and_a_rollback_brings_the_data_back(string kind)
     {
@@ -40,7 +40,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Kinds))]
     public void A_deletion_frees_every_disk_also_that_of_a_node_that_was_down(string kind)
     {
@@ -59,7 +59,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Cluster.ShouldRead("saved");
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Kinds))]
     public void A_decommission_names_the_command_and_ends_after_it(string kind)
     {
@@ -77,7 +77,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Cluster.Retire("n3");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_silent_node_keeps_the_group_from_retiring_until_it_is_declared_dead()
     {
         BeginWith("group");
@@ -116,7 +116,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Assert.Equal([new NodeId("n2")], Report.Retired.Single().Awaited);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_that_the_program_starts_later_is_not_retired()
     {
         Begin(Without.WithCopies("tenant").WithCopies("old"));
@@ -127,7 +127,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Assert.Equal("old", Assert.Single(Report.Retired).Name);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Kinds))]
     public void The_release_gets_through_a_cluster_with_more_nodes_than_copies(string kind)
     {
@@ -157,7 +157,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         ShouldFail(Delete(), "group 'old' stays: it is still in the program of n4");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("group")]
     [InlineData("keyspace")]
     public void The_last_backup_that_has_it_stays_until_it_is_deleted(string kind)
@@ -183,7 +183,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         ShouldHaveWholeBackups(1);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("group")]
     [InlineData("chain")]
     public void A_deleted_group_that_returns_begins_empty_also_on_a_node_that_missed_the_deletion(string kind)
@@ -227,7 +227,7 @@ public sealed class RetiredGroupStoryTests : BackupStory
         Assert.Equal("", Get("old"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_purge_includes_the_groups_that_only_other_nodes_have()
     {
         BeginWith("keyspace");

@@ -63,7 +63,7 @@ public sealed class RootCodecTests
         static void ReadOrRefuse(Func<object> read) => Assert.Null(Record.Exception(read) is { } e and not MalformedException ? e : null);
     });
 
-    [Fact]
+    [Fact, Gate]
     public void Pages_of_any_copies_in_any_order_end_in_the_latest_rows() => ForAll(any =>
     {
         List<RootCopy> copies = [RootCopy.Empty];

@@ -6,7 +6,7 @@ namespace Actors.Tests.ClusteringTests;
 /// <summary>The number of shards of a keyspace without the setting <c>shards</c>.</summary>
 public sealed class ShardNumberStoryTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(3, 6)]
     [InlineData(1, 4)]
     public void A_keyspace_has_one_shard_for_each_node_also_after_nodes_have_joined(int first, int later)
@@ -36,7 +36,7 @@ public sealed class ShardNumberStoryTests
         Assert.Equal((3, 3), (MapOf(cluster).Founding.Count, MapOf(cluster).Shards.Count));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public void A_keyspace_that_began_with_more_shards_keeps_them(bool isListed)

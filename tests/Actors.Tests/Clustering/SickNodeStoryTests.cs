@@ -11,7 +11,7 @@ public sealed class SickNodeStoryTests : IDisposable
 
     public SickNodeStoryTests() => _cluster.Write("kept");
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("full")]
     [InlineData("frozen")]
     public void A_node_with_a_failed_disk_loses_its_copies(string disk)
@@ -26,7 +26,7 @@ public sealed class SickNodeStoryTests : IDisposable
         _cluster.ShouldRead("more");
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("full")]
     [InlineData("frozen")]
     public void A_decommission_passes_over_a_node_with_a_failed_disk(string disk)

@@ -26,7 +26,7 @@ public sealed class KilledProcessTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
     private static readonly DeliverySettings Settings = new() { Guarantee = Guarantee.EffectivelyOnce, Level = AckLevel.Processed };
 
-    [Fact]
+    [Fact, Gate]
     public void Kill_9_of_either_side_loses_no_stored_message_and_applies_none_twice()
     {
         using var sent = new TemporaryFolder();

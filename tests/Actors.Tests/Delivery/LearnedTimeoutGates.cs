@@ -33,7 +33,7 @@ public sealed class LearnedTimeoutGates(ITestOutputHelper output)
         [Thirty] = (0, 180),
     };
 
-    [Fact]
+    [Fact, Gate]
     public void A_learned_time_out_suits_all_networks_and_a_fixed_one_does_not()
     {
         var learned = Networks.Keys.ToDictionary(network => network, network => Measure(network, "learned", new DeliverySettings()));

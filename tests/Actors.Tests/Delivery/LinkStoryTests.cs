@@ -485,7 +485,7 @@ public sealed class LinkStoryTests
         Assert.All(story.Wire.Select(w => w.Message).OfType<Refused>(), r => Assert.DoesNotContain('\n', r.Detail));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("far ahead", "TooFar")]
     [InlineData("of another session", "UnknownSession")]
     [InlineData("of an earlier incarnation", "Replaced")]

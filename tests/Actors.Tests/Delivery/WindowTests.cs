@@ -9,7 +9,7 @@ public sealed class WindowTests
 {
     private const int W = 64;
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(W)]
     [InlineData(2 * W)]
     public void A_receive_window_agrees_with_a_set_of_all_numbers(int capacity) => Gen.Select(Gen.Int[1, 300], Gen.Int[0, 19]).List[0, 300].Sample(steps =>
@@ -372,7 +372,7 @@ public sealed class WindowTests
         Assert.Equal((20, 20), (ring.First, ring.End));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_ring_agrees_with_a_dictionary_and_its_new_slots_are_empty() =>
         Gen.Select(Gen.Int[0, 1], Gen.Int[0, 40]).Array[1, 60].Sample(steps =>
         {

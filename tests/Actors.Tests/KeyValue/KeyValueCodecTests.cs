@@ -85,7 +85,7 @@ public sealed class KeyValueCodecTests
         Assert.Equal("02" + "0100" + "0100" + "6B" + "0900000000000000", Hex(Written(w => KeyValueCodec.WritePage(w, records, more: false, keysOnly: true))));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Garbage_is_rejected_by_the_machine_and_never_breaks_it()
     {
         var seen = new OutcomeCount();
@@ -94,7 +94,7 @@ public sealed class KeyValueCodecTests
         seen.ShouldHoldBoth();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Garbage_is_rejected_by_the_readers_of_replies_and_events_and_never_breaks_them()
     {
         var seen = new OutcomeCount();

@@ -26,7 +26,7 @@ public sealed partial class KeyValueModelTests
         Gen.Enum<Verb>(), GenKey, Gen.Enum<Asks>(), GenValue, GenValue, Gen.OneOf(Gen.Long[-2, 2], Gen.OneOf(long.MinValue, long.MaxValue)), Gen.Int[1, 4],
         (verb, key, asks, expected, value, delta, limit) => new Step(verb, key, asks, expected, value, delta, limit));
 
-    [Fact]
+    [Fact, Gate]
     public Task Every_answer_and_the_state_agree_with_a_naive_model() => GenStep.Array[0, 60].SampleAsync(
         async steps =>
         {

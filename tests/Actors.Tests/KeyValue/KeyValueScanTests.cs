@@ -70,7 +70,7 @@ public sealed class KeyValueScanTests
         Assert.Equal(["k1 k2 k3 k4"], await Pages(keysOnly: true));
     }
 
-    [Fact]
+    [Fact, Gate]
     public Task All_pages_together_are_complete_and_each_stays_within_its_limits() =>
         Gen.Select(GenKey.Array[0, 80], GenKey, Gen.Int[0, 30_000].Array[1, 10], Gen.Int[1, 9]).SampleAsync(
             async (keys, prefix, sizes, limit) =>
@@ -94,7 +94,7 @@ public sealed class KeyValueScanTests
             },
             iter: 200);
 
-    [Fact]
+    [Fact, Gate]
     public Task Unchanged_keys_are_read_exactly_once_while_others_are_added_and_removed() =>
         Gen.Select(GenKey.Array[1, 40], Gen.Select(GenKey, Gen.Bool).Array[0, 60], Gen.Int[1, 5]).SampleAsync(
             async (staying, writes, limit) =>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Cluster.Tests;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
@@ -11,10 +10,10 @@ public sealed class MapUnderFaultsTests
 
     public static TheoryData<string> EachKind => [.. Kinds];
 
-    [Theory, MemberData(nameof(EachKind))]
+    [Theory, Gate, MemberData(nameof(EachKind))]
     public void Readers_and_watchers_see_only_whole_transactions(string kind) => Count(kind, seed: 1);
 
-    [Theory, MemberData(nameof(EachKind))]
+    [Theory, Gate, MemberData(nameof(EachKind))]
     public void A_key_expires_once_and_never_early_although_one_clock_is_wrong(string kind) => Expire(kind, seed: 1);
 
     [LongFact]

@@ -153,7 +153,7 @@ public sealed class TransactionTests
         Assert.Null((await Map.GetWithExpiryAsync("a")).ExpiresAt);
     }
 
-    [Theory, InlineData(0, false), InlineData(1, false), InlineData(1, true)]
+    [Theory, Gate, InlineData(0, false), InlineData(1, false), InlineData(1, true)]
     public async Task A_prefix_is_deleted_in_all_shards_by_commands_of_bounded_size(int parts, bool isSorted)
     {
         var orders = Keyspace(new PlaceOrder(parts, isSorted));

@@ -8,7 +8,7 @@ namespace Actors.Tests.Manual;
 /// <summary>The example in <c>docs/messaging/reliable-links.md</c>, between two systems with real remoting.</summary>
 public sealed class ReliableLinksPageTests
 {
-    [Fact]
+    [Fact, Gate]
     public async Task The_example_does_what_it_says()
     {
         var ports = Ports.Free(2);

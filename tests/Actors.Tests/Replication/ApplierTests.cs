@@ -259,7 +259,7 @@ public sealed class ApplierTests
         Gen.OneOf("count c", "count d", "set a 1", "set a 2 then throw", "reject no", "require a", "reply 9000", "reply 10", "delete a", "register"),
         Gen.Frequency((3, Gen.Const("")), (1, Gen.OneOf("t1", "t2", "t3", "t4", "t5"))), Gen.Int[0, 300]);
 
-    [Fact]
+    [Fact, Gate]
     public void Two_replicas_are_equal_at_every_index_even_when_one_crashes_and_reloads() =>
         Gen.Select(GenRequest, Gen.Int[0, 5]).Array[1, 50].Sample(steps =>
         {

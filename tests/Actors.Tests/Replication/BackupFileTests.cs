@@ -82,7 +82,7 @@ public sealed class BackupFileTests
         await Assert.ThrowsAsync<InvalidDataException>(() => BackupFile.CheckAsync(new MemoryStream(without), default));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_backup_takes_the_longest_value_that_can_be_restored_and_refuses_a_longer_one()
     {
         byte[] key = [StateSpace.MachineSpace, 1];

@@ -10,7 +10,7 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class BusyMachineStoryTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void Under_a_quota_a_primary_that_stalls_for_a_second_stays(bool isIdle)
@@ -26,7 +26,7 @@ public sealed class BusyMachineStoryTests
         Assert.Equal(epoch, story.Epoch);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void A_sudden_pause_of_the_primary_starts_an_election_only_on_a_quiet_machine(bool isBusy)
@@ -44,7 +44,7 @@ public sealed class BusyMachineStoryTests
         Assert.Equal(isBusy, story.Epoch == epoch);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false, false, false)]
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]

@@ -76,7 +76,7 @@ public sealed class ChainLeaseTests
         Assert.InRange(get.Took, story.Settings.KickAfter, story.Settings.KickAfter * 2 + Promise(story));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_tail_reads_by_its_own_lease_when_the_lease_of_the_earlier_tail_has_expired()
     {
         using var story = Begin();
@@ -149,7 +149,7 @@ public sealed class ChainLeaseTests
         Assert.InRange(Assert.Single(outside.Replies).AgeMs, 1, 3 * story.Settings.ElectionTimeout.TotalMilliseconds);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1.0, 1.1, false)]       // the clock of the new tail is as much too fast as the setting allows
     [InlineData(0.91, 1.0, false)]      // the clock of the old tail is as much too slow as the setting allows
     [InlineData(1.0, 2.0, true)]        // the clock of the new tail is faster than the setting allows

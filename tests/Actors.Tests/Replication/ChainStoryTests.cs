@@ -32,7 +32,7 @@ public sealed class ChainStoryTests
             story.Statuses(N(1)).OrderBy(s => s.Node).Select(s => s.Role));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -57,7 +57,7 @@ public sealed class ChainStoryTests
         Assert.Equal("1", story.Value(story.Get(N(link), "k")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, 2)]
     [InlineData(2, 3)]
     [InlineData(4, 5)]
@@ -208,7 +208,7 @@ public sealed class ChainStoryTests
         Assert.Equal("2", story.Value(story.Get(N(1), "begin")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_head_whose_disk_stalls_falls_silent_and_its_successor_takes_over()
     {
         using var story = Chain(3).Begin();

@@ -19,15 +19,15 @@ public sealed class ChainSwarmTests
             Assert.InRange(sweep.Sometimes[JoinInvariants.Remnant], 1, long.MaxValue);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(993)]       // a member that was given up answers stale reads before and after it puts its log aside
     [InlineData(4851)]      // the last node of the directory waits to join again when all others are lost
     public void A_chain_gets_over_rare_cases_of_an_accepted_loss(int seed) => Assert.Null(GroupSwarm.Run(seed, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_tail_may_repeat_an_old_result_while_it_waits_for_the_lease_of_the_old_tail() => Assert.Null(GroupSwarm.Run(9637, new SwarmOptions { Protocol = Protocol.Chain }).Failure);
 
-    [Fact]
+    [Fact, Gate]
     public void A_chain_goes_on_without_the_members_that_never_recover()
     {
         var run = GroupSwarm.Run(1, new SwarmOptions { Protocol = Protocol.Chain, Nodes = 5, Down = 2 });

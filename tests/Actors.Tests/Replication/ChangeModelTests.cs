@@ -4,10 +4,10 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class ChangeModelTests(ITestOutputHelper output)
 {
-    [Fact]
+    [Fact, Gate]
     public void In_every_state_a_leader_that_serves_has_the_present_rule_and_all_committed_entries()
     {
-        var entries = Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") == "1" ? 3 : 2;
+        var entries = Tiers.Current is Tier.Long ? 3 : 2;
 
         var (states, changes, violation) = new ChangeModel(ChangeMistake.None, entries, maxEpoch: 3).Search();
 
@@ -15,7 +15,7 @@ public sealed class ChangeModelTests(ITestOutputHelper output)
         Assert.Equal((entries - 1, null), (changes, violation));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(ChangeMistake.HeldByAMajorityOnly)]
     [InlineData(ChangeMistake.ElectionBesideTheDirectory)]
     [InlineData(ChangeMistake.DecidedTwice)]

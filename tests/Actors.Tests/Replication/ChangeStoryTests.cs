@@ -21,7 +21,7 @@ public sealed class ChangeStoryTests
         await sweep.ShouldCoverAllCasesAsync(SweptSeeds);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Each_mode_changes_to_each_other_without_a_time_out_an_election_a_state_transfer_or_the_end_of_a_watch()
     {
         using var story = Begin();

@@ -5,7 +5,7 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class ChangedRowsTests
 {
-    [Fact]
+    [Fact, Gate]
     public void A_scan_shows_the_rows_of_its_moment_whatever_is_changed_or_sorted_later() =>
         Gen.Select(Gen.Int[0, 9], Gen.Byte[0, 30], Gen.Byte[0, 30]).Array[1, 400].Sample(steps =>
         {

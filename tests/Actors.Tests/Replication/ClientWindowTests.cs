@@ -9,7 +9,7 @@ public sealed class ClientWindowTests
 
     private static readonly string Value = new('x', 60_000);
 
-    [Fact]
+    [Fact, Gate]
     public void Commands_beyond_the_window_wait_for_their_turn()
     {
         using var story = new Story(3, settings => settings with { MaxPendingBytes = 5 << 20 }).Begin();

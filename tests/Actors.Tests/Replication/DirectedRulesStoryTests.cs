@@ -10,7 +10,7 @@ public sealed class DirectedRulesStoryTests
 {
     private static readonly NodeId[] Directory = [new("d1"), new("d2"), new("d3")];
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.Chain, 1)]
     [InlineData(Protocol.Chain, 2)]
     [InlineData(Protocol.PrimaryBackup, 1)]
@@ -59,7 +59,7 @@ public sealed class DirectedRulesStoryTests
         Assert.Equal("1", story.Value(story.Get(N(1), "n")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_client_without_a_link_reads_at_all_links_except_while_its_key_is_written_all_the_time()
     {
         using var story = new Story(3, s => s with { Protocol = Protocol.Chain, Reads = ReadGuard.Any }, spares: 1).Begin();
@@ -88,7 +88,7 @@ public sealed class DirectedRulesStoryTests
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_chain_in_doubt_serves_without_leases_until_a_neighbour_is_silent()
     {
         using var story = Begin(Protocol.Chain, nodes: 3, s => s with { Reads = ReadGuard.Lease });
@@ -116,7 +116,7 @@ public sealed class DirectedRulesStoryTests
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.Chain)]
     [InlineData(Protocol.PrimaryBackup)]
     public void Members_that_serve_and_a_learner_that_hears_them_refuse_to_accept_a_loss(Protocol protocol)
@@ -155,7 +155,7 @@ public sealed class DirectedRulesStoryTests
         Assert.Equal("", AcceptLoss(story, N(2)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_middle_member_stores_its_state_before_it_lends_it_when_the_tail_has_cut_more_of_the_log()
     {
         var wiring = new SimGroupOptions { SettingsAt = (node, s) => node.Id == N(2) ? s with { StateFlushInterval = Seconds(60) } : s };
@@ -167,7 +167,7 @@ public sealed class DirectedRulesStoryTests
         story.Whole();
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_middle_member_lends_a_newer_state_when_a_restarted_tail_has_cut_more_of_its_log()
     {
         using var story = Begin(Protocol.Chain, nodes: 4, s => WithSlowTransfers(s) with { KickAfter = Seconds(5) });
@@ -183,7 +183,7 @@ public sealed class DirectedRulesStoryTests
         story.Whole();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.Chain, 1)]
     [InlineData(Protocol.PrimaryBackup, 2)]
     public void A_state_transfer_ends_with_its_view_and_continues_in_the_next_one(Protocol protocol, int removed)

@@ -7,7 +7,7 @@ namespace Actors.Tests.ReplicationTests;
 
 public sealed class EntryPartTests
 {
-    [Fact]
+    [Fact, Gate]
     public void Parts_in_any_order_and_with_copies_give_the_entry_when_none_is_missing() =>
         Gen.Select(Gen.OneOf(Gen.Int[LogEntry.HeaderBytes, 300_000], Gen.Const(LogEntry.MaxBytes)), Gen.Int).Sample(
             (bytes, seed) =>

@@ -13,7 +13,7 @@ public sealed class FullDiskStoryTests
     [Fact]
     public async Task No_disk_overflows_and_the_group_makes_progress_on_all_seeds() => await Sweeps.RunAsync(Swarm.FullDisks, 12);
 
-    [Theory, MemberData(nameof(Modes))]
+    [Theory, Gate, MemberData(nameof(Modes))]
     public void Full_disks_refuse_data_survive_a_restart_and_take_data_again_after_deletions(string mode)
     {
         using var story = Begin(mode);
@@ -40,7 +40,7 @@ public sealed class FullDiskStoryTests
         Assert.Equal(Outcome.Ok, story.Ended(story.Put(story.Backup, "again", Value)).Outcome);
     }
 
-    [Theory, MemberData(nameof(Modes))]
+    [Theory, Gate, MemberData(nameof(Modes))]
     public void One_full_node_of_three_fails_no_write_and_returns_when_it_has_space(string mode)
     {
         for (var place = 0; place < 3; place++)
@@ -60,7 +60,7 @@ public sealed class FullDiskStoryTests
         }
     }
 
-    [Theory, MemberData(nameof(Modes))]
+    [Theory, Gate, MemberData(nameof(Modes))]
     public void Rare_writes_do_not_use_up_the_reserve_of_a_node_that_was_left_out(string mode)
     {
         using var story = Begin(mode);

@@ -161,7 +161,7 @@ public sealed class GroupClientTests
         Assert.Equal([1, 50, 50], sizes);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, false, 1)]
     [InlineData(61, false, 5)]
     [InlineData(61, true, 5)]

@@ -11,7 +11,7 @@ public sealed class GroupLevelTests
         { Protocol.Chain, ViewAuthority.Directory },
     };
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Kinds))]
     public void The_level_rises_when_the_last_node_runs_a_program_that_knows_it(Protocol protocol, ViewAuthority authority)
     {

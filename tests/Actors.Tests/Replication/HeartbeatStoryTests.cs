@@ -21,7 +21,7 @@ public sealed class HeartbeatStoryTests
         Assert.InRange(heartbeats, 2, 4);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_primary_that_sends_entries_all_the_time_still_hears_backups_whose_disks_pause()
     {
         using var story = new Story(3).Begin();

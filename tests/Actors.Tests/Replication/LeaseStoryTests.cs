@@ -84,7 +84,7 @@ public sealed class LeaseStoryTests
         Assert.Equal(Outcome.Unavailable, story.Ended(story.Get(story.Primary, "begin")).Outcome);      // the request to take over may still arrive
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(0.1, 1.0, 1.1, false)]      // the clocks of the voters are as much too fast as the setting allows
     [InlineData(0.1, 0.91, 1.0, false)]     // the clock of the primary is as much too slow as the setting allows
     [InlineData(0.5, 0.8, 1.2, false)]      // both together

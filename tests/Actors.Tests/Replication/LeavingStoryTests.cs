@@ -13,7 +13,7 @@ public sealed class LeavingStoryTests
 
     public static TheoryData<string, int> Places => EachKindWith(0, 1, 3);
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Places))]
     public void Three_of_six_nodes_stop_at_once_and_the_others_continue_until_they_return(string kind, int first)
     {
@@ -29,7 +29,7 @@ public sealed class LeavingStoryTests
         story.Whole();
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Sizes))]
     public void All_nodes_stop_at_once_and_start_again(string kind, int nodes)
     {
@@ -43,7 +43,7 @@ public sealed class LeavingStoryTests
         Assert.Equal("1", story.Value(story.Get(all[0], "begin")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Places))]
     public void A_node_that_has_left_delays_no_write_and_does_not_join_again_while_it_stops(string kind, int place)
     {
@@ -84,7 +84,7 @@ public sealed class LeavingStoryTests
     }
 
     // The balancer sees that the node leads nothing now, and would give it a group back.
-    [Theory]
+    [Theory, Gate]
     [InlineData("all")]
     [InlineData("majority")]
     public void A_node_that_is_ready_to_stop_does_not_take_over_again_and_delays_no_write(string kind)
@@ -163,7 +163,7 @@ public sealed class LeavingStoryTests
         Assert.Equal(["n1", "n2", "n3", "n5"], story.Status(new NodeId("n1")).Members.Select(node => node.Value).Order());
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Places))]
     public void A_node_that_reaches_no_other_does_not_wait_long(string kind, int place)
     {
@@ -190,7 +190,7 @@ public sealed class LeavingStoryTests
         Assert.Equal((primary, epoch), (request.Target, story.Epoch));
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Places))]
     public void The_removal_of_a_live_member_fails_no_request_on_any_node(string kind, int place)
     {
@@ -202,7 +202,7 @@ public sealed class LeavingStoryTests
         Assert.Equal(ReplicaRole.Outside, story.Status(node).Role);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Places))]
     public void A_member_that_is_removed_from_an_idle_group_is_soon_outside(string kind, int place)
     {

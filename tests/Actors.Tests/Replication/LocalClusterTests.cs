@@ -25,7 +25,7 @@ public sealed class LocalClusterTests(ITestOutputHelper output) : RealTimeTest(A
         Assert.Equal(3, statuses.Count);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_killed_primary_is_replaced_and_comes_back_as_a_member()
     {
         var cluster = new LocalCluster(Sys, 3);

@@ -133,7 +133,7 @@ public sealed class LossStoryTests
         Assert.Null(story.Value(story.Get(other, "lost")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, 0, 0)]
     [InlineData(Protocol.PrimaryBackup, 25, 0)]
     [InlineData(Protocol.PrimaryBackup, 25, 1_000)]
@@ -171,7 +171,7 @@ public sealed class LossStoryTests
             Assert.Equal(Outcome.Ok, story.Ended(story.Put(at, key, $"{i}".PadLeft(length))).Outcome);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void A_directory_that_has_lost_its_latest_views_gets_them_from_the_members(Protocol protocol)
@@ -186,7 +186,7 @@ public sealed class LossStoryTests
         Assert.Empty(story.Status(N2).Losses);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, true)]
     [InlineData(Protocol.PrimaryBackup, false)]
     [InlineData(Protocol.Chain, true)]

@@ -14,7 +14,7 @@ public sealed class LostDiskStoryTests
     [Fact]
     public async Task No_answered_write_is_lost_with_one_disk_of_two_on_all_seeds() => await Sweeps.RunAsync(Swarm.Disks, 30);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(3, CommitRule.All, false)]
     [InlineData(3, CommitRule.All, true)]
     [InlineData(2, CommitRule.All, false)]

@@ -7,7 +7,7 @@ namespace Actors.Tests.ReplicationTests;
 /// <summary>Stories of operators that take nodes in and remove them.</summary>
 public sealed class MembersStoryTests
 {
-    [Fact]
+    [Fact, Gate]
     public void A_removed_node_stays_out_until_an_operator_takes_it_in_and_then_catches_up_while_writes_go_on()
     {
         using var story = new Story(4).Begin();
@@ -167,7 +167,7 @@ public sealed class MembersStoryTests
         Assert.Equal("this node has no replica of group 'story': ask a node that belongs to the group", story.AcceptLoss(spare, default));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void A_node_that_is_cut_off_while_it_is_taken_in_joins_later_even_if_the_group_is_idle(Protocol protocol)

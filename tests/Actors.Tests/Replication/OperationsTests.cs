@@ -14,7 +14,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_backup_is_restored_into_another_group_with_its_revisions_and_later_writes_have_higher_ones()
     {
         var from = new LocalCluster(Sys, 3);
@@ -46,7 +46,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Equal(3, check.Replicas.Count(r => r.Check?.Index == check.Index));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(GroupLevel.Newest)]
     [InlineData(GroupLevel.First)]      // one node still runs version 0.1.0, or is not there yet
     public async Task Two_restores_of_one_backup_use_neither_revisions_of_the_original_cluster_nor_those_of_each_other(int levelOfLast)
@@ -84,7 +84,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Contains("correct the clock first", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_cut_backup_and_a_group_that_is_not_empty_are_refused_and_nothing_changes()
     {
         var from = new LocalCluster(Sys, 1);
@@ -102,7 +102,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Equal(before + 1, await PointAsync(to));     // no other entry in between
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_backup_of_another_state_machine_is_refused()
     {
         var from = new LocalCluster(Sys, 1, s => s with { StateMachine = () => new Other() });
@@ -112,7 +112,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Contains("KeyValueMachine", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_group_serves_nothing_after_an_interrupted_restore_and_the_restore_continues_where_it_was()
     {
         var from = new LocalCluster(Sys, 1);
@@ -137,7 +137,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.True((await Operations(to, "n1").CheckAsync(Limit, default)).Agree);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_restore_removes_the_rest_of_another_backup()
     {
         var first = new LocalCluster(Sys, 1);
@@ -156,7 +156,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Equal(["second"], scan.Entries.Select(e => Encoding.UTF8.GetString(e.Key.Span)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_check_of_the_group_finds_a_replica_whose_state_differs()
     {
         var cluster = new LocalCluster(Sys, 3);
@@ -172,7 +172,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         Assert.Single(check.Replicas.Select(r => r.Check!.LogHash).Distinct());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_check_of_the_group_takes_a_replica_with_a_flipped_bit_in_an_old_log_entry_out_of_service()
     {
         var cluster = new LocalCluster(Sys, 3);
@@ -196,7 +196,7 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
         await OkAsync(() => KeyValue(cluster, check.Replicas.First(r => r.Node != backup).Node.Value).PutAsync("a", "after"));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(CommitRule.All)]
     [InlineData(CommitRule.Majority)]
     public async Task A_group_that_has_lost_its_quorum_goes_on_from_one_replica_with_its_whole_log(CommitRule rule)

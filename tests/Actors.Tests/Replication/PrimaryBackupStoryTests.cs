@@ -401,7 +401,7 @@ public sealed class PrimaryBackupStoryTests
         Assert.Equal("1", story.Value(story.Get(node, "n")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_client_with_a_full_window_on_its_way_keeps_its_session()
     {
         using var story = new Story(3).Begin();
@@ -598,7 +598,7 @@ public sealed class PrimaryBackupStoryTests
         Assert.True(silent >= Ms(250), $"{silent}");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_old_primary_that_votes_for_the_new_one_stays_in_the_view_while_the_third_member_is_cut_off()
     {
         var replaced = 0;

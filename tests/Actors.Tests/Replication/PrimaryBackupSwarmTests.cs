@@ -19,7 +19,7 @@ public sealed class PrimaryBackupSwarmTests
         Assert.InRange(sweep.FewestFaults, 3, long.MaxValue);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_result_of_a_sweep_does_not_depend_on_the_number_of_threads()
     {
         var (one, two) = (new SwarmSweep(1, 8) { Threads = 1 }, new SwarmSweep(1, 8) { Threads = 2 });
@@ -30,7 +30,7 @@ public sealed class PrimaryBackupSwarmTests
         Assert.Equal((one.TraceHash, one.Steps, one.Operations), (two.TraceHash, two.Steps, two.Operations));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_same_seed_gives_the_same_run_in_another_process()
     {
         var seeds = Enumerable.Range(1, 20).ToArray();
@@ -42,7 +42,7 @@ public sealed class PrimaryBackupSwarmTests
         Assert.Equal(ours, (await theirs).Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_group_goes_on_without_a_minority_that_never_recovers()
     {
         var run = GroupSwarm.Run(1, new SwarmOptions { Nodes = 5, Down = 2 });

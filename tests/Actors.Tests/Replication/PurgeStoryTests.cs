@@ -13,7 +13,7 @@ public sealed class PurgeStoryTests
 {
     private const string Secret = "street-and-birthday";
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(GroupLevelTests.Kinds), MemberType = typeof(GroupLevelTests))]
     public void A_member_that_was_away_purges_when_it_is_back(Protocol protocol, ViewAuthority authority)
     {

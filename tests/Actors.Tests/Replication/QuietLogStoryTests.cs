@@ -13,7 +13,7 @@ public sealed class QuietLogStoryTests
     private const int ValueBytes = 5_000;
     private const int Puts = 40;
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(GroupLevelTests.Kinds), MemberType = typeof(GroupLevelTests))]
     public void Every_replica_trims_its_log_and_a_watch_still_resumes_after_a_restart(Protocol protocol, ViewAuthority authority)
     {
@@ -28,7 +28,7 @@ public sealed class QuietLogStoryTests
         story.Repeatedly(() => watch.Count == Puts);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(GroupLevelTests.Kinds), MemberType = typeof(GroupLevelTests))]
     public void All_replicas_keep_the_entries_for_a_node_that_is_away(Protocol protocol, ViewAuthority authority)
     {
@@ -79,7 +79,7 @@ public sealed class QuietLogStoryTests
         Assert.Equal(0, appends);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_busy_group_keeps_its_log_and_a_trickle_of_writes_counts_as_quiet()
     {
         using var story = Begun();
@@ -103,7 +103,7 @@ public sealed class QuietLogStoryTests
         AssertLogs(story, Kept / 2, Kept);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void The_swarm_trims_quiet_logs_between_its_faults(Protocol protocol)

@@ -272,7 +272,7 @@ public sealed class ReplicationCodecTests
             },
             iter: 5_000);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(int.MaxValue)]
     [InlineData(100_000_000)]
     [InlineData(1_000)]

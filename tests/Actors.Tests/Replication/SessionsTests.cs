@@ -122,7 +122,7 @@ public sealed class SessionsTests
         Assert.False(sessions.Open(At(1, 7), 5 + InUse, maxSessions: 2));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_replica_that_reloads_from_its_store_forgets_the_same_sessions_as_one_that_does_not() =>
         Gen.Select(Gen.Int[0, 9], Gen.Int[0, 9], Gen.Int[0, 40], Gen.Bool).Array[1, 60].Sample(steps =>
         {

@@ -12,7 +12,7 @@ public sealed class SlowDiskStoryTests
     [Fact]
     public async Task Groups_with_slow_disks_stay_calm_and_answer_on_all_seeds() => await Sweeps.RunAsync(Swarm.SlowDisks, 15);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
@@ -38,7 +38,7 @@ public sealed class SlowDiskStoryTests
         story.Whole();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void Writes_wait_for_a_member_again_after_its_disk_has_become_well_in_a_quiet_time(Protocol protocol)
@@ -56,7 +56,7 @@ public sealed class SlowDiskStoryTests
         Assert.True(Write(story, Ms(1)) >= Slow);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("setting", Protocol.PrimaryBackup)]
     [InlineData("setting", Protocol.Chain)]
     [InlineData("two members", Protocol.PrimaryBackup)]
@@ -105,7 +105,7 @@ public sealed class SlowDiskStoryTests
         Assert.Contains($"the disk of {slow} is slow", story.Transfer(story.Primary, slow), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void A_member_that_is_left_out_for_a_very_slow_disk_does_not_come_and_go(Protocol protocol)
@@ -135,7 +135,7 @@ public sealed class SlowDiskStoryTests
         Assert.True(Write(story, Seconds(5)) >= Ms(900));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void A_group_settles_when_all_syncs_take_longer_than_kick_after(Protocol protocol)

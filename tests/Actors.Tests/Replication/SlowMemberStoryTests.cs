@@ -6,7 +6,7 @@ namespace Actors.Tests.ReplicationTests;
 /// <summary>Stories of members that answer but are too slow.</summary>
 public sealed class SlowMemberStoryTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("time")]
     [InlineData("entries")]
     [InlineData("bytes")]
@@ -25,7 +25,7 @@ public sealed class SlowMemberStoryTests
         story.Whole();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, false)]
     [InlineData(Protocol.PrimaryBackup, true)]
     [InlineData(Protocol.Chain, true)]

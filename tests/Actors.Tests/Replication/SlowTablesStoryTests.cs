@@ -10,7 +10,7 @@ public sealed class SlowTablesStoryTests
     [Fact]
     public void The_time_of_a_long_query_does_not_count_as_a_stall_of_the_disk() => Assert.Null(GroupSwarm.Run(7300910).Failure);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, CommitRule.All, 3)]
     [InlineData(Protocol.PrimaryBackup, CommitRule.Majority, 1)]
     [InlineData(Protocol.Chain, CommitRule.All, 3)]

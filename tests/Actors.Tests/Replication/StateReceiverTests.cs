@@ -19,7 +19,7 @@ public sealed class StateReceiverTests(ITestOutputHelper output) : RealTimeTest(
 
     private readonly InMemoryStore _store = new();
 
-    [Fact]
+    [Fact, Gate]
     public void A_range_that_this_transfer_has_reported_as_held_is_not_fetched_again()
     {
         var (receiver, replica, fetches) = Start();

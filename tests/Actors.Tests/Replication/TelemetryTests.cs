@@ -51,7 +51,7 @@ public sealed class TelemetryTests
         Assert.Equal(0, traces);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Metrics_show_commits_the_lag_of_a_member_and_its_kick()
     {
         using var figures = new Figures("measured");
@@ -113,7 +113,7 @@ public sealed class TelemetryTests
         Assert.Equal([0.001, 0.009, 0.003], seen);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_lease_gauge_is_1_at_the_primary_while_it_has_a_lease()
     {
         using var figures = new Figures("leased");
@@ -131,7 +131,7 @@ public sealed class TelemetryTests
         Assert.Equal(0, figures.Of("actors.lease.held"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_tail_of_a_chain_reports_its_lease_until_the_directory_stops_renewing_it()
     {
         using var figures = new Figures("leased-chain");
@@ -144,7 +144,7 @@ public sealed class TelemetryTests
         Assert.Equal(0, figures.Of("actors.lease.held"));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_new_primary_of_a_lossy_group_counts_the_entries_that_are_known_to_be_lost()
     {
         using var figures = new Figures("forgetful");

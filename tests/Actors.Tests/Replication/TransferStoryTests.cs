@@ -31,7 +31,7 @@ public sealed class TransferStoryTests
         Assert.Equal(Outcome.Ok, story.Ended(story.Put(away, "after", "1")).Outcome);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_stored_state_of_a_machine_that_catches_up_is_never_ahead_of_its_stored_log()
     {
         using var story = new Story(3, s => s with { StateFlushInterval = TimeSpan.FromHours(1) }).Begin();
@@ -66,7 +66,7 @@ public sealed class TransferStoryTests
         Assert.Equal("1", story.Value(story.Get(wiped, "n")));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Writes_that_all_members_must_hold_do_not_wait_for_a_machine_that_still_lacks_the_state()
     {
         using var story = new Story(3, s => Small(s) with { Commit = CommitRule.All, TransferBytesPerSecond = 100_000 }).Begin();
@@ -86,7 +86,7 @@ public sealed class TransferStoryTests
         Assert.InRange(slowest, TimeSpan.Zero, story.Settings.MaxLagTime / 2);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, CommitRule.All, 3)]
     [InlineData(Protocol.PrimaryBackup, CommitRule.Majority, 3)]
     [InlineData(Protocol.Chain, CommitRule.All, 3)]     // the tail sends the state
@@ -109,7 +109,7 @@ public sealed class TransferStoryTests
         AssertSame(story, away);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_log_is_not_kept_for_ever_for_a_machine_that_fails_after_it_got_the_state()
     {
         using var story = new Story(3, s => Slow(s) with { Commit = CommitRule.Majority }).Begin();
@@ -148,7 +148,7 @@ public sealed class TransferStoryTests
         AssertSame(story, away);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_state_transfer_continues_after_a_crash_of_the_receiver()
     {
         using var story = new Story(3, Small).Begin();
@@ -167,7 +167,7 @@ public sealed class TransferStoryTests
         Assert.InRange(chunks - before, Keys - before, Keys - before + 8);     // one value each; the first window differs, and the last one may not have reached the disk
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_state_transfer_continues_with_the_next_primary_after_a_crash_of_the_sender()
     {
         using var story = new Story(5, Small).Begin();
@@ -191,7 +191,7 @@ public sealed class TransferStoryTests
         Assert.True(same > 2, "everything was sent again");
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_value_that_is_longer_than_a_chunk_is_sent_in_pieces()
     {
         using var story = new Story(3, s => s with { LogLimitBytes = 20_000 }).Begin();
@@ -210,7 +210,7 @@ public sealed class TransferStoryTests
         AssertSame(story, away);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_link_that_copies_messages_does_not_multiply_the_messages_of_a_state_transfer()
     {
         using var story = new Story(3, s => Small(s) with { TransferChunkBytes = 200 }).Begin();
@@ -235,7 +235,7 @@ public sealed class TransferStoryTests
         AssertSame(story, away);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_log_that_is_cut_stays_within_its_limit_on_every_disk()
     {
         using var story = new Story(3, Small).Begin();

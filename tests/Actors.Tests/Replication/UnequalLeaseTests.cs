@@ -17,7 +17,7 @@ public sealed class UnequalLeaseTests
 
     private readonly Dictionary<NodeId, (int Ms, ReadGuard Reads)> _settings = [];
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(ReadGuard.Lease, 3)]
     [InlineData(ReadGuard.Any, 3)]
     [InlineData(ReadGuard.Any, 2)]
@@ -29,7 +29,7 @@ public sealed class UnequalLeaseTests
         Assert.InRange(ReadWhileRemoved(story, N(holder)), 0, Short / ReadEveryMs);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(ReadGuard.Lease, ReadGuard.Barrier, 3)]
     [InlineData(ReadGuard.Any, ReadGuard.Lease, 2)]
     public void A_link_has_no_lease_that_the_others_would_not_wait_for(ReadGuard own, ReadGuard others, int holder)
@@ -47,7 +47,7 @@ public sealed class UnequalLeaseTests
         Assert.True(ReadWhileRemoved(story, N(3), afterTheCut: () => Restart(story, N(2))) > 0);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void After_a_rolling_change_a_failover_waits_only_for_the_new_time()
     {
         using var story = Begin(_ => (Long, ReadGuard.Lease), nodes: 4);

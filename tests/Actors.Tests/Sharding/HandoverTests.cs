@@ -29,7 +29,7 @@ public sealed class HandoverTests
         Assert.Contains("the map of keyspace 'orders' would be over its limit of 65536 bytes", refusal.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public Task A_keyspace_answers_like_one_group_while_its_shards_are_split_and_merged() =>
         Gen.Select(AnyOrder, AnySteps).SampleAsync(async (order, steps) =>
         {
@@ -38,7 +38,7 @@ public sealed class HandoverTests
             await RequireEqualAsync(orders, group);
         });
 
-    [Fact]
+    [Fact, Gate]
     public Task After_its_latest_changes_were_lost_the_map_agrees_with_the_shards_again() =>
         Gen.Select(AnyOrder, AnySteps, Gen.Int[0, 25], Gen.Int[0, 40], Gen.Bool).SampleAsync(async (order, steps, left, choice, isSplit) =>
         {
@@ -108,7 +108,7 @@ public sealed class HandoverTests
         Assert.StartsWith("no split would divide the writes of orders.s1", e.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_range_that_changes_faster_than_its_source_can_note_stays_there_with_all_its_keys()
     {
         var (orders, written) = (new MovingKeyspace(new PlaceOrder(1), noteBytes: 500), 0);
@@ -166,7 +166,7 @@ public sealed class HandoverTests
         Assert.Equal(Outcome.TokenReused, (await orders.Keys.IncrementAsync("count"u8.ToArray(), 2, "t"u8.ToArray())).Outcome);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Revisions_of_a_key_grow_across_hand_overs()
     {
         var orders = new MovingKeyspace();
@@ -194,7 +194,7 @@ public sealed class HandoverTests
         Assert.Equal("1", (await orders.Keys.GetAsync("a")).Value.ToText());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_large_range_moves_in_many_chunks_and_nothing_of_it_stays_behind()
     {
         var orders = new MovingKeyspace();

@@ -16,7 +16,7 @@ public sealed class LogBudgetTests
     [InlineData(1_000, 4)]
     public void Shards_have_equal_parts_down_to_a_least_one(int shards, long part) => Assert.Equal(part * MiB, LogBudget.ShareOf(shards));
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(48, false, true)]
     [InlineData(48, true, false)]
     [InlineData(3, false, false)]

@@ -113,7 +113,7 @@ public sealed class NearCopiesTests
         Assert.Equal("2", await ReadAsync());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Copies_become_older_while_a_shard_no_longer_serves_the_range_in_the_map_of_this_node()
     {
         await Keys.PutAsync(Key, "1"u8.ToArray());
@@ -128,7 +128,7 @@ public sealed class NearCopiesTests
         Assert.InRange((await _copies.GetAsync(Key, _ => CutOffAsync(), null)).Age, TimeSpan.FromSeconds(4), TimeSpan.MaxValue);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task Copies_stay_fresh_when_the_map_changes_and_no_range_moves()
     {
         await Keys.PutAsync(Key, "1"u8.ToArray());

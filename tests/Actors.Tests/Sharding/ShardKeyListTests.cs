@@ -17,7 +17,7 @@ public sealed class ShardKeyListTests
     private static readonly Gen<string[]> AnyKeys = Gen.Select(Gen.Int[0, 2], Gen.String[Gen.Char["ab\0ÿ"], 0, 3])
         .Select((home, rest) => $"{home}/{rest}").ArrayUnique[0, 30];
 
-    [Fact]
+    [Fact, Gate]
     public Task Each_key_comes_once_although_shards_split_and_merge_between_the_pages() =>
         Gen.Select(AnyOrder, AnyKeys, Gen.Int[1, 7], Gen.Select(Gen.Bool, Gen.Int[0, 40]).Array[30]).SampleAsync(
             async (order, keys, limit, changes) =>
@@ -45,7 +45,7 @@ public sealed class ShardKeyListTests
                 Assert.Equal(keys.Order(StringComparer.Ordinal), inOrder);
             });
 
-    [Fact]
+    [Fact, Gate]
     public void Each_list_is_whole_while_a_cluster_splits_a_shard_and_loses_a_node()
     {
         var settings = SimSettings.Of(3).WithKeyspace("customers", 2);

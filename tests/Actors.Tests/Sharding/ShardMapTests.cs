@@ -35,7 +35,7 @@ public sealed class ShardMapTests
         Assert.True(holds.Max() - holds.Min() <= settings.Copies);
     });
 
-    [Fact]
+    [Fact, Gate]
     public void A_map_is_read_back_with_all_its_fields() => AnySettings.Sample(settings =>
     {
         var founded = ShardMap.Found(settings);
@@ -84,7 +84,7 @@ public sealed class ShardMapTests
         Assert.Equal(map.Shards.Select(Text), ShardMap.Decode("orders", map.Encode()).Shards.Select(Text));
     });
 
-    [Fact]
+    [Fact, Gate]
     public void A_map_can_name_more_nodes_than_a_group_can_have()
     {
         var map = ShardMap.Decode("orders", ShardMap.Found(Settings(100, 3, 1_000).Validated()).Encode());

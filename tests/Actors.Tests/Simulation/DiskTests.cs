@@ -37,7 +37,7 @@ public class DiskTests
         Assert.Equal(Enumerable.Range(0, survived.Count), survived);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_seed_chooses_how_many_unsynced_writes_survive()
     {
         var survived = Enumerable.Range(1, 100).Select(seed =>
@@ -305,7 +305,7 @@ public class DiskTests
         Assert.Equal(Ms(100), started);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_store_is_an_ordered_map_and_a_scan_does_not_see_later_changes() =>
         Gen.Select(Gen.Int[0, 3], Gen.String[Gen.Char['a', 'c'], 0, 3], Gen.String[Gen.Char['a', 'c'], 0, 3], Gen.Int).Array[0, 400].Sample(operations =>
         {

@@ -49,7 +49,7 @@ public class EngineTests
         Assert.Equal([("at once", "n1", TimeSpan.Zero), ("again", "n1", TimeSpan.Zero), ("at the end", "n1", Ms(5))], seen);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_seed_chooses_among_actors_that_have_messages()
     {
         var orders = Enumerable.Range(1, 50).Select(seed =>

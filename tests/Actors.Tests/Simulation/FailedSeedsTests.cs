@@ -7,7 +7,7 @@ namespace Actors.Tests.SimulationTests;
 /// </summary>
 public sealed class FailedSeedsTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("bank", 6000152)]           // a shard that ran once got a copy on a node with the release before the switch
     [InlineData("slow-disks", 74)]      // a slow learner kept its place from a node that returned
     [InlineData("slow-disks", 1661)]    // a client left the slow head of a chain for a dead node, again and again

@@ -162,7 +162,7 @@ public class FaultPlanTests
         Assert.True(Five.All(a => Five.All(b => sim.Network.Connects(a, b))));
     }
 
-    [Theory, Seeds(20)]
+    [Theory, Gate, Seeds(20)]
     public void Healing_ends_a_plan_at_any_moment(int seed)
     {
         using var sim = FiveNodes(seed);

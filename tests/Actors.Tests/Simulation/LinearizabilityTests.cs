@@ -154,7 +154,7 @@ public class LinearizabilityTests
         Assert.Equal(expected, Linearizability.Check(new KeyValueModel(), history, maxStates: 100).Verdict);
     }
 
-    [Theory, Seeds(10)]
+    [Theory, Gate, Seeds(10)]
     public void A_long_history_of_a_correct_store_is_linearizable_and_one_wrong_read_in_it_is_found(int seed)
     {
         var good = Concurrent(seed, operations: 5_000, keys: 5, clients: 10, wrongReadAt: -1);
@@ -164,7 +164,7 @@ public class LinearizabilityTests
         Assert.Equal(LinearizabilityVerdict.NotLinearizable, Check(bad).Verdict);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_verdict_on_short_histories_matches_a_search_through_every_order()
     {
         var verdicts = new int[2];

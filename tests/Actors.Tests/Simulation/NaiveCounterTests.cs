@@ -21,7 +21,7 @@ public class NaiveCounterTests
         Assert.True(smaller.Events.Count <= 1, smaller.ToString());
     }
 
-    [Theory, Seeds(20)]
+    [Theory, Gate, Seeds(20)]
     public void The_mended_counter_keeps_every_acknowledged_increment(int seed) => Run(seed, PlanOf(seed), Mended);
 
     /// <summary>The faults of a seed: crashes, pauses, cuts and stalls at random times. As with Akka.Remote, links lose and delay messages but never duplicate them.</summary>

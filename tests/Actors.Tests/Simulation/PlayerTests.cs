@@ -27,7 +27,7 @@ public sealed class PlayerTests
         Assert.Equal(["delivers 'a'", "delivers 'b'"], recording.Notes.Where(note => note.Node == "shop").Select(note => note.What));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("primary-backup", "")]
     [InlineData("view-change", "primary")]
     [InlineData("chain", "")]
@@ -64,7 +64,7 @@ public sealed class PlayerTests
             run.GetProperty("messages").EnumerateArray().Where(message => message[7].GetArrayLength() > 0).Select(message => $"{nodes[message[2].GetInt32()]} {kinds[message[4].GetInt32()]} {nodes[message[3].GetInt32()]}").Order());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_recording_does_not_change_the_run_and_no_text_of_it_ends_the_script()
     {
         var recording = new RunRecording();

@@ -17,11 +17,13 @@ public sealed class SeedsAttribute(int count) : DataAttribute
     public static IReadOnlyList<int> Chosen(int count, int first = 1)
         => FromEnvironment("SEED") is { } one ? [one] : [.. Enumerable.Range(first, FromEnvironment("SEEDS") ?? count)];
 
-    /// <summary>The seeds of a sweep: a fifth of <paramref name="count"/> from 1, or all with <c>ACTORS_LONG_TESTS=1</c>.</summary>
+    /// <summary>The seeds of a sweep: one by default, a fifth of <paramref name="count"/> in the gate, and all in a long run.</summary>
     /// <remarks>A long sweep should find something new. So it begins at a random seed, or at <c>FIRST_SEED</c>, and prints it.</remarks>
     public static IReadOnlyList<int> Swept(int count)
     {
-        if (Environment.GetEnvironmentVariable("ACTORS_LONG_TESTS") != "1")
+        if (Tiers.Current is Tier.Default)
+            return Chosen(1);
+        if (Tiers.Current is Tier.Gate)
             return Chosen(count / 5);
         var seeds = Chosen(count, FromEnvironment("FIRST_SEED") ?? Random.Shared.Next(1_000_000, 1_000_000_000));
         Console.WriteLine($"a sweep of {seeds.Count} seeds begins at seed {seeds[0]}");

@@ -25,7 +25,7 @@ public sealed class SwarmSweepTests
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_run_that_is_stuck_in_one_step_fails_with_its_seed()
     {
         var released = new TaskCompletionSource();
@@ -54,7 +54,7 @@ public sealed class SwarmSweepTests
         Assert.Empty(sweep.NeverSeen);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1, 1)]
     [InlineData(25, 0)]
     public async Task A_sweep_misses_a_rare_event_only_after_enough_full_runs(int fullRunEvery, int missed)

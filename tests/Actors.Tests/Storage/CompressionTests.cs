@@ -16,7 +16,7 @@ public sealed class CompressionTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void Text_takes_less_than_half_of_its_size_and_counts_in_full_also_after_a_restart(bool isInLastLevel)
@@ -31,7 +31,7 @@ public sealed class CompressionTests : IDisposable
         Assert.Equal(0, again.EstimateBytes(Table.State, Key('b', 0), Key('c', 0)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Each_range_counts_with_the_ratio_of_its_own_files()
     {
         var random = new Random(1);
@@ -45,7 +45,7 @@ public sealed class CompressionTests : IDisposable
         AssertAbout(Bytes * 3 / 2, tables.EstimateBytes(Table.State, Key('a', 0), Key('b', Rows / 2)));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void A_deleted_row_shows_in_the_decoded_file_and_not_in_its_plain_bytes(bool isInLastLevel)
@@ -61,7 +61,7 @@ public sealed class CompressionTests : IDisposable
         Assert.Equal(-1, Portable.ReadOpenFile(file).AsSpan().IndexOf(Text(Rows - 10)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_wrong_bit_in_a_compressed_block_is_damage()
     {
         using (var tables = Open())

@@ -13,7 +13,7 @@ public sealed class DataFolderTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, Gate]
     public void A_folder_in_use_is_refused_and_the_process_named()
     {
         using var store = _folder.OpenStore();
@@ -24,7 +24,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.Equal(3, store.Entries());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_folder_of_another_node_or_cluster_is_refused_with_both_names()
     {
         _folder.OpenStore().Dispose();
@@ -43,7 +43,7 @@ public sealed class DataFolderTests : IDisposable
     public void A_cluster_name_is_one_line_of_text(string cluster) =>
         Assert.ThrowsAny<ArgumentException>(() => new StoreIdentity(cluster, new NodeId("n1")));
 
-    [Fact]
+    [Fact, Gate]
     public void A_folder_with_groups_above_the_first_level_says_so_and_stays_the_same_folder()
     {
         _folder.Create(Actors.Storage.IdentityFile.FirstFormat);
@@ -58,7 +58,7 @@ public sealed class DataFolderTests : IDisposable
         _folder.OpenStore().Dispose();
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(false)]
     [InlineData(true)]
     public void A_folder_whose_groups_have_left_the_first_level_gets_a_write_ahead_log_at_the_next_start(bool wasInterrupted)
@@ -83,7 +83,7 @@ public sealed class DataFolderTests : IDisposable
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(3, 7)]
     [InlineData(5, 8)]
     [InlineData(6, 8)]
@@ -105,7 +105,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.Equal("actors data folder, format 8", File.ReadLines(Path.Combine(killed.Data, "store", "identity")).First());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_folder_of_an_unknown_format_is_refused()
     {
         _folder.OpenStore().Dispose();
@@ -115,7 +115,7 @@ public sealed class DataFolderTests : IDisposable
             Assert.Throws<DataFolderException>(() => _folder.OpenStore()).Message);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_flipped_bit_anywhere_in_the_identity_is_reported()
     {
         _folder.OpenStore().Dispose();
@@ -130,7 +130,7 @@ public sealed class DataFolderTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_folder_keeps_its_incarnation_and_a_wiped_folder_gets_another_one()
     {
         Incarnation first, second;
@@ -145,7 +145,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.NotEqual(default, first);
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public void Only_the_owner_can_read_a_new_folder()
     {
         Needs.Unix("for modes of files");
@@ -156,7 +156,7 @@ public sealed class DataFolderTests : IDisposable
         static UnixFileMode Mode(string path) => OperatingSystem.IsWindows() ? UnixFileMode.None : File.GetUnixFileMode(path);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_folder_with_an_interrupted_creation_is_created_again()
     {
         var unfinished = Directory.CreateDirectory(Path.Combine(_folder.Data, "store.new", "db")).FullName;
@@ -167,7 +167,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.False(Directory.Exists(Path.Combine(_folder.Data, "store.new")));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("db")]
     [InlineData("db/CURRENT")]
     [InlineData("identity")]
@@ -184,7 +184,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.Throws<StoreFailedException>(() => _folder.OpenStore());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_quarantine_keeps_every_byte_and_the_folder_opens_as_a_new_one()
     {
         Incarnation first;

@@ -12,7 +12,7 @@ public sealed class FailingDiskTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public void A_full_disk_fails_all_later_writes_and_loses_no_acknowledged_one()
     {
         using var disk = Disk.Memory(_folder, megabytes: 24);
@@ -41,7 +41,7 @@ public sealed class FailingDiskTests : IDisposable
         Assert.InRange(reopened.Entries(size: MiB), readable, written + 1);
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public void Overwritten_values_do_not_fill_a_small_volume()
     {
         using var disk = Disk.Memory(_folder, megabytes: 200);
@@ -61,7 +61,7 @@ public sealed class FailingDiskTests : IDisposable
         Assert.InRange(store.Volume.CompactionBytes(), 6 * MiB, 200 * MiB);
     }
 
-    [SkippableFact]
+    [SkippableFact, Gate]
     public void After_a_failed_sync_all_writes_are_refused()
     {
         // A disk with missing blocks: a write reaches only the page cache, and the sync fails.
@@ -74,7 +74,7 @@ public sealed class FailingDiskTests : IDisposable
         Assert.Contains("takes no more writes", Assert.Throws<StoreFailedException>(() => store.Append(1, 1)).Message, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [SkippableTheory, Gate]
     [InlineData(true)]
     [InlineData(false)]
     public void Synced_data_survives_a_power_failure(bool each)

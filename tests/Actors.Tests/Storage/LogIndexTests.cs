@@ -14,7 +14,7 @@ public class LogIndexTests
 
     private static readonly Gen<byte[]> Bound = Gen.OneOf(Key, Gen.OneOf<byte>(0, 1).Array[0, 12]);
 
-    [Fact]
+    [Fact, Gate]
     public void The_index_behaves_like_a_sorted_dictionary() =>
         Gen.Select(Gen.Bool, Key, Bound, Bound).Array[0, 60].Sample(steps =>
         {

@@ -1,4 +1,3 @@
-using Actors.Cluster.Tests;
 using Actors.Replication;
 using Actors.Storage;
 
@@ -17,7 +16,7 @@ public sealed class LostFilesTests : IDisposable
     public Task A_store_of_an_earlier_format_also_reports_each_lost_file() =>
         Each_file_that_is_missing_empty_or_cut_is_reported_or_not_needed(IdentityFile.FormatWithLog);
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(IdentityFile.FormatWithLast)]
     public async Task Each_file_that_is_missing_empty_or_cut_is_reported_or_not_needed(int format)
     {
@@ -55,7 +54,7 @@ public sealed class LostFilesTests : IDisposable
         Assert.Superset(new HashSet<string> { "identity", "start", "last", "CURRENT", "MANIFEST", ".sst", ending }, refused);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_manifest_that_has_lost_a_flush_is_refused_before_RocksDB_deletes_the_table_file()
     {
         long before;
@@ -74,7 +73,7 @@ public sealed class LostFilesTests : IDisposable
         string Manifest() => Path.Combine(_folder.Database, ManifestLength.Current(_folder.Database));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_job_that_removes_all_files_named_log_takes_nothing_from_a_new_folder()
     {
         using (var store = _folder.OpenStore())
@@ -84,7 +83,7 @@ public sealed class LostFilesTests : IDisposable
         Assert.Equal(Rows, again.Entries());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(IdentityFile.FirstFormat)]
     [InlineData(IdentityFile.FormatWithLog)]
     public void A_released_folder_is_refused_after_such_a_job(int format)

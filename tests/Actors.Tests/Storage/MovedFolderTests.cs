@@ -9,7 +9,7 @@ public sealed class MovedFolderTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_files_that_macOS_adds_to_an_archive_are_left_alone()
     {
         using (var first = _folder.OpenStore())
@@ -41,7 +41,7 @@ public sealed class MovedFolderTests : IDisposable
         Assert.Equal(10, store.Entries());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_newest_manifest_is_the_one_in_use_also_after_a_crash_left_another()
     {
         _folder.OpenStore().Dispose();

@@ -14,7 +14,7 @@ public sealed class ReclaimerTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(IdentityFile.FirstFormat)]
     [InlineData(IdentityFile.NewestFormat)]
     public async Task After_an_erasure_no_file_has_a_deleted_key_or_value_and_all_other_rows_are_there(int format)
@@ -39,7 +39,7 @@ public sealed class ReclaimerTests : IDisposable
         Assert.Equal(40, again.Entries());
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task An_erasure_waits_for_a_snapshot_that_shows_the_deleted_rows()
     {
         using var store = _folder.OpenStore();
@@ -55,7 +55,7 @@ public sealed class ReclaimerTests : IDisposable
         Assert.Empty(_folder.FilesWith(Secret));
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task A_store_that_closes_ends_an_erasure_with_a_reason()
     {
         var store = _folder.OpenStore();
@@ -68,7 +68,7 @@ public sealed class ReclaimerTests : IDisposable
         Assert.Equal("the store was closed", await done.Task);
     }
 
-    [Fact]
+    [Fact, Gate]
     public async Task The_space_of_a_large_deleted_range_comes_back_without_further_writes()
     {
         using var store = _folder.OpenStore();

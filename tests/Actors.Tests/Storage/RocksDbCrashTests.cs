@@ -29,7 +29,7 @@ public sealed class RocksDbCrashTests : IDisposable
         Assert.Equal(20, again.Entries());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Writes_survive_a_kill_and_a_second_kill_after_the_recovery()
     {
         using var store = _folder.OpenStore();
@@ -43,7 +43,7 @@ public sealed class RocksDbCrashTests : IDisposable
         Assert.Equal(150, last.Entries());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_torn_last_write_is_dropped_and_the_rest_is_read_back()
     {
         using var killed = Killed(entries: 50);
@@ -72,7 +72,7 @@ public sealed class RocksDbCrashTests : IDisposable
         Assert.Equal(50, store.Entries());
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Every_flipped_bit_in_the_log_is_reported()
     {
         using var killed = Killed(entries: 20, size: 20);
@@ -91,7 +91,7 @@ public sealed class RocksDbCrashTests : IDisposable
         RocksDbLogs.Check(killed.Database);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Flipped_bits_in_a_log_of_many_blocks_are_reported()
     {
         using var killed = Killed(entries: 8, size: 50_000);
@@ -118,7 +118,7 @@ public sealed class RocksDbCrashTests : IDisposable
         Assert.StartsWith($"data folder {killed.Data} cannot be opened: {killed.Logs.Single()} is damaged at 0: {what}", Reported(killed), StringComparison.Ordinal);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(40, 10, 1)]         // a record; RocksDB by itself would drop those behind it in the block
     [InlineData(40, 10, 18)]        // a page
     [InlineData(40, 0, 39)]         // all but the last record
@@ -136,7 +136,7 @@ public sealed class RocksDbCrashTests : IDisposable
         Assert.Contains("is damaged at", Reported(killed), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_truncated_or_missing_log_before_a_later_one_is_reported()
     {
         using (var store = _folder.OpenStore())
@@ -208,7 +208,7 @@ public sealed class RocksDbCrashTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_flipped_bit_in_a_table_is_an_error_and_never_other_data()
     {
         using (var store = _folder.OpenStore())
@@ -241,7 +241,7 @@ public sealed class RocksDbCrashTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_damaged_table_fails_the_get_as_well_as_the_scan()
     {
         using (var store = _folder.OpenStore())

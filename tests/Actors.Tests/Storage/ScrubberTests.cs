@@ -12,7 +12,7 @@ public sealed class ScrubberTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Table.State)]
     [InlineData(Table.Log)]
     public async Task A_damaged_table_file_is_found_and_remembered_until_the_store_is_set_aside(Table table)

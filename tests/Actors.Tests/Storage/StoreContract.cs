@@ -50,7 +50,7 @@ public abstract class StoreContract : IDisposable
         Assert.Equal(["b=2", "c="], All(Table.State));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_range_delete_includes_its_start_and_excludes_its_end()
     {
         Put("a", "b", "c", "d");
@@ -58,7 +58,7 @@ public abstract class StoreContract : IDisposable
         Assert.Equal(["a=", "d="], All(Table.State));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("c", "c")]
     [InlineData("d", "b")]
     public void An_empty_or_reversed_range_deletes_and_scans_nothing(string from, string to)
@@ -69,7 +69,7 @@ public abstract class StoreContract : IDisposable
         Assert.Empty(Store.Scan(Table.State, Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(to)));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Keys_are_in_the_order_of_unsigned_bytes()
     {
         byte[][] keys = [[0x00], [0x00, 0x00], [0x7f], [0x80], [0xff], [0xff, 0x01]];
@@ -99,7 +99,7 @@ public abstract class StoreContract : IDisposable
         Assert.Equal(["a=", "b=", "c="], All(Table.State));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void An_empty_key_and_an_empty_value_are_kept()
     {
         Write(w => { w.Put(Table.State, default, "v"u8.ToArray()); w.Put(Table.State, "k"u8.ToArray(), default); });
@@ -108,7 +108,7 @@ public abstract class StoreContract : IDisposable
         Assert.Equal(["=v", "k="], All(Table.State));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_bytes_that_were_written_and_read_belong_to_the_caller()
     {
         byte[] key = [1], value = [2];
@@ -149,7 +149,7 @@ public abstract class StoreContract : IDisposable
         await readers;
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_store_behaves_like_a_sorted_dictionary() =>
         Writes.Sample(
             writes =>

@@ -8,7 +8,7 @@ public class WriteAheadLogTests
 {
     private const int SegmentBytes = 400;
 
-    [Fact]
+    [Fact, Gate]
     public void A_flipped_bit_is_reported_or_corrected()
     {
         var disk = Written(records: 12, out var ends);

@@ -11,14 +11,14 @@ public sealed class EffectTests
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(20), Timeout = TimeSpan.FromSeconds(3);
 
-    [Theory, Seeds(2)]
+    [Theory, Gate, Seeds(2)]
     public async Task Without_faults_each_effect_happens_once_and_in_order(int seed)
     {
         var (commands, effects) = await Task.Run(() => Run(seed, []));
         Assert.Equal(Enumerable.Range(1, commands), effects.Select(effect => effect.Number));
     }
 
-    [Theory, Seeds(5)]
+    [Theory, Gate, Seeds(5)]
     public async Task Under_faults_no_effect_is_lost_and_none_is_repeated_before_its_time_out(int seed)
     {
         var (commands, effects) = await Task.Run(() => Run(seed, [FaultKind.Crash, FaultKind.Pause, FaultKind.Partition, FaultKind.ClockJump]));

@@ -9,7 +9,7 @@ namespace Actors.Tests.TypedTests;
 
 public sealed class ExceptionLogTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, false)]
     [InlineData(Protocol.PrimaryBackup, true)]
     [InlineData(Protocol.Chain, false)]
@@ -61,7 +61,7 @@ public sealed class ExceptionLogTests
         Assert.IsType<System.Text.Json.JsonException>(Assert.Single(errors).Cause);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_frequent_exception_is_limited_and_counted_and_does_not_hide_another()
     {
         using var cluster = BuggyMachine.Begin();

@@ -21,7 +21,7 @@ public sealed class FatalItemTests : DeskStory
         Parts = parts => parts with { Environment = shipped => shipped with { RunningCalls = Open(node) } },
     });
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Targets))]
     public void A_command_is_refused_after_it_has_killed_two_nodes(string name)
     {
@@ -35,7 +35,7 @@ public sealed class FatalItemTests : DeskStory
         ShouldServe(name);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("desk", "later fatal", "fatal")]
     [InlineData("chain", "later fatal", "fatal")]
     [InlineData("orders", "later fatal", "fatal")]
@@ -52,7 +52,7 @@ public sealed class FatalItemTests : DeskStory
         ShouldServe(name);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void The_batch_of_a_projection_is_blamed_although_each_try_has_another_fence_and_other_bytes()
     {
         _ = CommitAsync(1);
@@ -75,7 +75,7 @@ public sealed class FatalItemTests : DeskStory
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Equal_timers_that_each_ran_at_the_death_of_one_node_are_not_blamed()
     {
         for (var deaths = 1; deaths <= 3; deaths++)

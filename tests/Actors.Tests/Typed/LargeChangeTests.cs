@@ -26,7 +26,7 @@ public sealed class LargeChangeTests : BackupStory
 
     private ReplicaStatus Leader => Cluster.Await(Cluster.Running.First().Admin.StatusAsync(Group)).Single(ReplicaStatus.Leads);
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Modes))]
     public void Large_and_small_changes_pass_a_network_that_loses_repeats_and_reorders(string mode)
     {
@@ -45,7 +45,7 @@ public sealed class LargeChangeTests : BackupStory
         Assert.InRange(_parts, 1_400, 1_800);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("all", 125_000, 1, false)]
     [InlineData("all", 1_000_000, 1, true)]
     [InlineData("directed", 1_000_000, 50, false)]
@@ -77,7 +77,7 @@ public sealed class LargeChangeTests : BackupStory
         Assert.True(Cluster.Ends(Submit(new(BulkVerb.Fill, 1, 3 * MiB), Leader.Node.Value), TimeSpan.FromSeconds(3)));
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("all")]
     [InlineData("majority")]
     [InlineData("directed")]
@@ -97,7 +97,7 @@ public sealed class LargeChangeTests : BackupStory
         ShouldAllHave(4, 4 * MiB);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Protocols))]
     public void A_follower_catches_up_after_a_restart_between_the_parts_and_with_an_empty_disk(string mode)
     {
@@ -116,7 +116,7 @@ public sealed class LargeChangeTests : BackupStory
         ShouldAllHave(1, 4 * MiB);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Protocols))]
     public void Clearing_100_000_items_is_a_small_entry(string mode)
     {
@@ -130,7 +130,7 @@ public sealed class LargeChangeTests : BackupStory
         Assert.Equal(0, _parts);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("all", 9, MiB)]
     [InlineData("chain", 1, 8 * MiB)]
     public void A_change_above_the_limit_is_refused_and_changes_nothing(string mode, int rows, int bytes)
@@ -143,7 +143,7 @@ public sealed class LargeChangeTests : BackupStory
         ShouldAllHave(1, 5);
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData("all", 600, 20_000)]
     [InlineData("chain", 600, 20_000)]
     [InlineData("all", 3, 5 * MiB)]
@@ -156,7 +156,7 @@ public sealed class LargeChangeTests : BackupStory
         ShouldAllHave(messages, messages * bytes);
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Protocols))]
     public void The_batch_of_a_projection_commits_whole_or_not_at_all(string mode)
     {
@@ -180,7 +180,7 @@ public sealed class LargeChangeTests : BackupStory
         }
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Large_values_survive_a_split_a_backup_and_a_restore()
     {
         Start("chain");

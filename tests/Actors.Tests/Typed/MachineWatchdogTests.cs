@@ -6,7 +6,7 @@ namespace Actors.Tests.TypedTests;
 
 public sealed class MachineWatchdogTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup, false)]
     [InlineData(Protocol.PrimaryBackup, true)]
     [InlineData(Protocol.Chain, false)]

@@ -35,7 +35,7 @@ public sealed class OrderedKeyTests
         Gen.Int[0, 2].SelectMany(kind => Gen.Select(Kinds[kind], Kinds[kind], Gen.Bool)).Array[0, 4], Gen.Int[0, 6]).Select(
         (parts, length) => (parts.Select(part => part.Item1).ToArray(), parts.Take(length).Select(TieOrOther).ToArray()));
 
-    [Fact]
+    [Fact, Gate]
     public void The_stored_bytes_are_ordered_like_the_values_of_the_parts() => AnyPair.Sample(
         (a, b) =>
         {
@@ -47,7 +47,7 @@ public sealed class OrderedKeyTests
         },
         iter: Samples);
 
-    [Fact]
+    [Fact, Gate]
     public void A_key_returns_from_its_text_and_from_JSON() => AnyPair.Select(pair => KeyOf(pair.A)).Sample(
         key =>
         {

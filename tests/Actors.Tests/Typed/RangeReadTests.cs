@@ -7,7 +7,7 @@ namespace Actors.Tests.TypedTests;
 /// <summary>Reads of a collection from a key onward.</summary>
 public sealed class RangeReadTests
 {
-    [Fact]
+    [Fact, Gate]
     public Task A_read_from_any_key_gives_the_later_items_in_the_order_of_their_numbers() =>
         Gen.Select(Gen.Int[-120, 120].Array[0, 30], Gen.Int[-130, 130]).SampleAsync(async (numbers, from) =>
         {

@@ -11,7 +11,7 @@ public sealed class RunOnceSwarmTests
     public async Task Every_rule_holds_on_all_seeds() =>
         await (await Sweeps.RunAsync(Swarm.RunOnce, SweptSeeds)).ShouldCoverAllCasesAsync(SweptSeeds);
 
-    [Fact]
+    [Fact, Gate]
     public void A_seed_repeats_its_random_results()
     {
         Assert.Equal(Run().TraceHash, Run().TraceHash);

@@ -11,7 +11,7 @@ public sealed class RunOnceTests : DeskStory
 {
     private int _runs;
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Targets))]
     public void Commands_messages_returns_and_timers_run_once_and_their_results_survive_every_node(string name)
     {
@@ -28,7 +28,7 @@ public sealed class RunOnceTests : DeskStory
         ShouldAgree();
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Targets))]
     public void A_command_sees_the_uncommitted_ones_before_it_and_a_token_in_flight_runs_nothing(string name)
     {
@@ -40,7 +40,7 @@ public sealed class RunOnceTests : DeskStory
         Assert.Equal(replies.Distinct().Order(), NotesOf(name).Split(' ').Order());
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(1)]
     [InlineData(2)]
     public void After_the_switch_the_logic_may_change_and_a_new_node_gets_the_old_results(byte level)
@@ -97,7 +97,7 @@ public sealed class RunOnceTests : DeskStory
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(Protocol.PrimaryBackup)]
     [InlineData(Protocol.Chain)]
     public void The_first_command_of_a_new_group_runs_once(Protocol protocol)
@@ -112,7 +112,7 @@ public sealed class RunOnceTests : DeskStory
         }
     }
 
-    [Theory]
+    [Theory, Gate]
     [InlineData(typeof(ArithmeticException))]
     [InlineData(typeof(OutOfMemoryException))]
     [InlineData(typeof(InvariantViolation))]
@@ -127,7 +127,7 @@ public sealed class RunOnceTests : DeskStory
         Assert.Empty(Cluster.Simulation.Failures);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_full_outbox_and_too_large_a_change_refuse_the_command_although_it_catches_them()
     {
         Begin(_ => SettingsOf(() => new Desk(_ => new string('x', CallRecorder.MaxChangeBytes))));
@@ -153,7 +153,7 @@ public sealed class RunOnceTests : DeskStory
         })));
     }
 
-    [Theory]
+    [Theory, Gate]
     [MemberData(nameof(Targets))]
     public void An_unknown_command_waits_for_the_roll_out_and_holds_no_other_one_up(string name)
     {
@@ -169,7 +169,7 @@ public sealed class RunOnceTests : DeskStory
         Assert.Equal("new2", Cluster.Await(waiting));
     }
 
-    [Fact]
+    [Fact, Gate]
     public void A_command_that_the_leader_cannot_read_is_applied_by_the_next_one_without_a_level()
     {
         Begin(node => SettingsOf(() => node == "n3" ? new Echo<int>() : new Echo<string>()));

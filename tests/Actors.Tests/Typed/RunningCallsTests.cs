@@ -37,7 +37,7 @@ public sealed class RunningCallsTests : IDisposable
         Assert.Empty(_calls.Fatal);
     }
 
-    [Fact]
+    [Fact, Gate]
     public void Calls_that_ran_together_are_not_fatal_and_run_alone_in_the_next_process()
     {
         _calls.Enter(First, "first");

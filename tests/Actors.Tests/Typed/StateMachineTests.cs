@@ -11,7 +11,7 @@ public sealed class StateMachineTests
 {
     private readonly TypedGroup<(int Kind, int Number), string> _group = new(new AppliedGroup(new Shelves()));
 
-    [Fact]
+    [Fact, Gate]
     public Task The_collections_behave_like_those_in_memory() => Gen.Select(Gen.Int[0, 4], Gen.Int[0, 9]).List[0, 60].SampleAsync(async steps =>
     {
         var group = new TypedGroup<(int, int), string>(new AppliedGroup(new Shelves()));

@@ -10,7 +10,7 @@ namespace Actors.Tests.TypedTests;
 
 public sealed partial class StoredDataWarningTests
 {
-    [Theory]
+    [Theory, Gate]
     [InlineData("read", true, 1, "'lines' of the state machine Shop, a stored Line has the unknown member 'Note'")]
     [InlineData("read", false, 3, "'lines' of the state machine Shop, a stored Line has the unknown member 'Note'")]
     [InlineData("list", true, 1, "'history' of the state machine Shop, a stored Line has the unknown member 'Note'")]

@@ -1,0 +1,161 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace Actors.Cluster.Tests;
+
+/// <summary>An application of release 0.2.0 gets the current libraries. The archive's README.txt says what its data has.</summary>
+[Collection(nameof(Undisturbed)), Gate]
+public sealed class ReleasedShopTests(ReleasedShopBuild build, ITestOutputHelper output)
+    : IClassFixture<ReleasedShopBuild>, IAsyncLifetime, IDisposable
+{
+    private readonly Scratch _scratch = new();
+    private readonly ConcurrentDictionary<string, string> _charges = [];       // idempotency key → effect
+    private WebApplication _payments = null!;
+    private string _folder = "";
+    private JsonNode _expected = null!;
+
+    public async Task InitializeAsync()
+    {
+        _folder = await ReleasedArchive.UnpackAsync(ReleasedArchive.Fourth, _scratch);
+        _expected = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(_folder, "expected.json")))!;
+        _payments = await LoopbackServer.StartAsync(context =>
+        {
+            var key = Uri.UnescapeDataString($"{context.Request.Headers["Idempotency-Key"]}");
+            _charges[key] = $"{context.Request.Headers["Effect"]}";
+            return context.Response.WriteAsync($"paid {key}");
+        });
+    }
+
+    public async Task DisposeAsync() => await _payments.DisposeAsync();
+
+    public void Dispose() => _scratch.Dispose();
+
+    [Fact]
+    public async Task The_shop_reads_all_its_data_and_finishes_its_work()
+    {
+        var clusterId = new DirectoryInfo(Path.Combine(_folder, "data/shop/backups")).GetDirectories().Single().Name;
+        using var shop = Start(count: 3, $"cluster-id = \"{clusterId}\"");
+        await shop.ReadyAsync();
+
+        RequireSame(_expected["shop, data"], await shop.StateAsync());
+        await BecomesAsync($"{_expected["shop, nodes"]}", shop.StateOfNodesAsync);
+
+        // The reply was drawn at random, and only the log has it.
+        var code = await shop.CommandAsync("tickets", "sell", new() { ["guest"] = "cy", ["price"] = 100.5 }, token: "cy");
+        Assert.Equal($"{_expected["code"]}", code);
+        await RequireWorkAsync(shop);
+    }
+
+    [Fact]
+    public async Task A_new_shop_restores_the_backup_and_finishes_its_work()
+    {
+        Directory.Delete(Path.Combine(_folder, "data/shop/n1"), recursive: true);
+        using var shop = Start(count: 1, "restore-from = data/shop/backups");
+        await shop.ReadyAsync();
+
+        RequireSame(_expected["shop, backup"], await shop.StateAsync());
+        await RequireWorkAsync(shop);
+    }
+
+    private static void RequireSame(JsonNode? expected, object? found)
+    {
+        var actual = JsonSerializer.SerializeToNode(found);
+        Assert.True(JsonNode.DeepEquals(expected, actual), $"expected {expected?.ToJsonString()}\nbut found {actual?.ToJsonString()}");
+    }
+
+    private static async Task BecomesAsync<T>(string json, Func<Task<T>> read)
+    {
+        var expected = JsonNode.Parse(json);
+        JsonNode? found = null;
+        try
+        {
+            await RealCluster.UntilAsync(json, async () =>
+            {
+                found = JsonSerializer.SerializeToNode(await read());
+                return JsonNode.DeepEquals(expected, found) ? json : null;
+            });
+        }
+        catch (TimeoutException e)
+        {
+            Assert.Fail($"{e.Message}\nbut found {found}");
+        }
+    }
+
+    private static async Task RequireProjectionsAsync(ReleasedShop shop)
+    {
+        await BecomesAsync("""["paused", "paused"]""", () => shop.SlicesAsync("deposits", "state"));
+
+        // It gets the deleted events that were kept for it, and not the skipped one.
+        await shop.PostAsync("projections/deposits/resume");
+        await BecomesAsync("""{ "ann": 54321, "bob": 301 }""", () => shop.CollectionsAsync("groups/deposits"));
+        Assert.DoesNotContain(await shop.SlicesAsync("deposits", "hasMissedEvents"), missed => (bool?)missed is true);
+
+        // A rebuild begins where StartFrom.Now began.
+        await shop.PostAsync("projections/recent/rebuild");
+        await BecomesAsync("""{ "ann": 54000, "bob": 320 }""", () => shop.CollectionsAsync("groups/recent"));
+
+        for (var cart = 0; cart < 6; cart++)
+            await shop.WebAsync("PUT", $"carts/{cart}/plums");
+        await BecomesAsync("""{ "carts": 6 }""", () => shop.WebAsync("GET", "demand/plums"));
+    }
+
+    private static async Task RequireMessagesAsync(ReleasedShop shop)
+    {
+        await shop.CommandAsync("orders/done", "share", new() { ["with"] = "friend", ["isReadable"] = true });
+        await BecomesAsync("""["from done", "from done"]""", () => shop.ReceiptsAsync("friend"));
+
+        await shop.PostAsync("keyspaces/orders/backlog/return?list=messages&to=orders");
+        await BecomesAsync("""["returned no command"]""", () => shop.ReceiptsAsync("sender"));
+    }
+
+    private static async Task RequireStateMachinesAsync(ReleasedShop shop)
+    {
+        await shop.CommandAsync("tickets", "sell", new() { ["guest"] = "di", ["price"] = 9.75 });
+        Assert.Equal(["bob", "di", "ann"], (await shop.WebAsync("GET", "tickets/0")).AsArray().GetValues<string>().Take(3));
+        Assert.Equal(3, (int)await shop.WebAsync("POST", "visits/home?once=3"));
+
+        foreach (var group in (string[])["tickets", "persistence", "demand", "visits", "orders.s1"])
+        {
+            await BecomesAsync($$"""{ "agree": true, "replicas": {{shop.Count}} }""", async () =>
+            {
+                var result = JsonNode.Parse(await shop.PostAsync($"groups/{group}/verify"))!;
+                return new { agree = result["agree"], replicas = result["replicas"]!.AsArray().Count };
+            });
+        }
+    }
+
+    private ReleasedShop Start(int count, string settings) => new(build, _folder, count, settings, _payments.Urls.Single(), output);
+
+    private async Task RequireWorkAsync(ReleasedShop shop)
+    {
+        await RequireRememberedRequestsAsync(shop);
+        await RequireProjectionsAsync(shop);
+        await RequireEffectsAsync(shop);
+        await RequireMessagesAsync(shop);
+        await RequireStateMachinesAsync(shop);
+        await BecomesAsync("[]", async () => (await shop.ReadAsync("status"))["stuck"] ?? new JsonArray());
+    }
+
+    private async Task RequireRememberedRequestsAsync(ReleasedShop shop)
+    {
+        var requests = _expected["requests"]!;
+        Assert.Equal(21, await DepositAsync(20, $"{requests["ann 20"]}"));          // from the snapshot
+        Assert.Equal(4321, await DepositAsync(4000, $"{requests["ann 4000"]}"));    // from an event
+        Assert.Equal(54321, await DepositAsync(50000, $"{Guid.CreateVersion7()}"));
+
+        Task<long> DepositAsync(int amount, string request) =>
+            shop.WalletAsync("deposit", new() { ["id"] = "ann", ["amount"] = amount, ["request"] = request });
+    }
+
+    // The failed, the waiting and the claimed effect run with their old ids, and count once. No other one runs.
+    private async Task RequireEffectsAsync(ReleasedShop shop)
+    {
+        await BecomesAsync("""["paid fails", "paid behind"]""", () => shop.ReceiptsAsync("fails"));
+        await BecomesAsync("""["paid hangs"]""", () => shop.ReceiptsAsync("hangs"));
+        RequireSame(new JsonArray("paid done"), await shop.ReceiptsAsync("done"));
+        RequireSame(_expected["effects"], _charges.Where(charge => charge.Key != "behind").ToDictionary());
+    }
+}

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.Replication.Operations;
 
 namespace Actors.Persistence.Tests;
 
@@ -38,5 +40,16 @@ public abstract class ProjectionNode : JournalNode
         }
     }
 
-    private async Task<List<SliceStatus>> SlicesAsync() => [.. (await Admin.ListAsync()).SelectMany(projection => projection.Slices)];
+    /// <summary>Empty while the group of the projections has no primary. The start of a host does not wait for one.</summary>
+    private async Task<List<SliceStatus>> SlicesAsync()
+    {
+        try
+        {
+            return [.. (await Admin.ListAsync()).SelectMany(projection => projection.Slices)];
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Unavailable)
+        {
+            return [];
+        }
+    }
 }

@@ -30,7 +30,7 @@ internal sealed partial class ChainReplica
         EndPump();
         if (!_serving || !IsHead)
             return;
-        Save();
+        _store.Save();
         PassNextBatch();
     }
 

@@ -46,7 +46,7 @@ internal sealed partial class ChainReplica
         if (!_serving || LongestPromise <= OwnPromise || TimeInNewView <= LongestPromise)
             return;
         _records.PromiseOnly(OwnPromise);
-        Save();
+        _store.Save();
     }
 
     // An older program waits as long as its own settings say, so these must be equal on all nodes until the upgrade is over.

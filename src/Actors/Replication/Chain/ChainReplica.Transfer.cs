@@ -36,6 +36,6 @@ internal sealed partial class ChainReplica
         if (_applier.StoredIndex >= m.AtLeast)
             OfferState(m.Learner);
         else
-            FlushState();       // the tail asks again at its next heartbeat
+            _store.Flush();       // the tail asks again at its next heartbeat
     }
 }

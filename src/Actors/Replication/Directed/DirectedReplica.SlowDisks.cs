@@ -26,7 +26,7 @@ internal abstract partial class DirectedReplica
     // The first report of a learner's disk waits for that disk. Without a sign of life, it would be dropped and taken in without end.
     private void AskForPatience()
     {
-        var answersLate = _role is ReplicaRole.Learner && !AllIsSaved && ForDisks(_settings.KickAfter) > _settings.KickAfter;
+        var answersLate = _role is ReplicaRole.Learner && !_store.AllIsSaved && ForDisks(_settings.KickAfter) > _settings.KickAfter;
         var allKnowBusy = _applier.Level >= GroupLevel.RunOnce;
         if (answersLate && allKnowBusy && !DiskStalls && !LacksAnotherNode)
             Send(Source, new Busy(_settings.Id, Epoch, Id));

@@ -50,8 +50,10 @@ internal abstract partial class DirectedReplica
         Enter(record);
         if (DiffersInNodes(record))
         {
-            (_record, _recordDirty, isNews) = (_record! with { View = _record.View with { Nodes = record.View.Nodes } }, true, true);
-            Save();
+            _record = _record! with { View = _record.View with { Nodes = record.View.Nodes } };
+            _records.TakeView(_record);
+            isNews = true;
+            _store.Save();
         }
 
         ReportToRoot();
@@ -140,7 +142,7 @@ internal abstract partial class DirectedReplica
     protected virtual AuthorityRequest WayOn() => new ReadRecord(_settings.Id);
 
     // A new member joins only when it has all entries that its predecessor had at that moment, and no others. So it has every entry that earlier views have committed.
-    private bool HoldsAll => PromiseIsDurable && (!IsNewcomer || (_floor >= 0 && Math.Min(_upstream.Matched, _log.Durable) >= _floor && AllIsSaved));
+    private bool HoldsAll => PromiseIsDurable && (!IsNewcomer || (_floor >= 0 && Math.Min(_upstream.Matched, _log.Durable) >= _floor && _store.AllIsSaved));
 
     /// <summary>True for a member of a view that is not active yet, if the member did not serve in the last active view.</summary>
     private bool IsNewcomer => _role is ReplicaRole.Sealed && !IsWedged && !_record!.Serving.Contains(Id);

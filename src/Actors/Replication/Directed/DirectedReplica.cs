@@ -30,7 +30,6 @@ internal abstract partial class DirectedReplica : Replica
     protected long _entered;            // the end of the log when this replica entered the view; entries that earlier views have committed are not after it
     protected long _floor = -1;         // the same index of the predecessor; -1 until the predecessor has sent it
     private Epoch _found;               // the epoch that was promised when this run began; an earlier run may have been active in epochs up to it
-    private bool _recordDirty;
     private TimeSpan _enteredAt;
     private TimeSpan _stalledAt;        // when the disk was last found to stall; soon after that, silence of the others may be this replica's own fault
 
@@ -74,7 +73,7 @@ internal abstract partial class DirectedReplica : Replica
         _found = _environment.IsFirstRunOfMode ? Epoch.Zero : Epoch;
         _probes.Begin(NewRound());
         Timers.StartPeriodicTimer(HeartbeatTick.Instance, HeartbeatTick.Instance, _settings.HeartbeatInterval);
-        var stored = _environment.Store.Get(Table.Meta, _keys.Record) is { } bytes ? GroupRecord.Decode(bytes) : null;
+        var stored = _environment.Store.Get(Table.Meta, _store.Keys.Record) is { } bytes ? GroupRecord.Decode(bytes) : null;
         if (stored is null || Id.IsNone)
         {
             _record = stored;
@@ -213,7 +212,9 @@ internal abstract partial class DirectedReplica : Replica
         if (!isLater && record.Joined.Count <= _record!.Joined.Count)
             return;
         var (wasWedged, beganWedged) = (_record?.Epoch < Epoch, _record?.Epoch < _found);
-        (_record, _recordDirty, _losses) = (record, true, record.Losses);
+        _record = record;
+        _records.TakeView(record);
+        _losses = record.Losses;
         if (!_history.Told.SequenceEqual(_losses))
             _history.Heed(_losses);
         var me = record.View.Of(_environment.Node, _environment.Incarnation);
@@ -250,7 +251,7 @@ internal abstract partial class DirectedReplica : Replica
             Seal();
         else if (!_serving)
             BeginToServe(record);
-        Save();
+        _store.Save();
         Pursue();
     }
 
@@ -303,7 +304,7 @@ internal abstract partial class DirectedReplica : Replica
     {
         if (_role is not ReplicaRole.Sealed)
             Play(ReplicaRole.Sealed, Sealed);
-        Save();
+        _store.Save();
         Pursue();
     }
 
@@ -330,7 +331,7 @@ internal abstract partial class DirectedReplica : Replica
     {
         _enteredAt = Now;
         Play(ReplicaRole.Joining, Joining);
-        Save();
+        _store.Save();
         Pursue();
     }
 
@@ -361,7 +362,7 @@ internal abstract partial class DirectedReplica : Replica
     {
     }
 
-    // ---- Records beside the log ----
+    // ---- The log has no views: the directory keeps them ----
 
     protected override void OnRecovered(View view, long index)
     {
@@ -373,15 +374,6 @@ internal abstract partial class DirectedReplica : Replica
 
     protected override void OnRemoved(long from)
     {
-    }
-
-    protected override bool HasOwnWrites => _recordDirty;
-
-    protected override void TakeOwnWrites(WriteSet writes)
-    {
-        if (_record is not null)
-            writes.Put(Table.Meta, _keys.Record, _record.Encode());
-        _recordDirty = false;
     }
 
     private sealed class HeartbeatTick : INoSerializationVerificationNeeded

@@ -26,7 +26,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         Follow(primary);
         SetRole(IsVoter ? ReplicaRole.Backup : ReplicaRole.Learner, Backup);
-        Save();
+        _store.Save();
         StartHeartbeat();
         Timers.StartSingleTimer(ElectionTick.Instance, ElectionTick.Instance, RandomElectionTimeout());
     }

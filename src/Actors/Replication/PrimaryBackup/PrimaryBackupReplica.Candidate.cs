@@ -82,7 +82,7 @@ internal sealed partial class PrimaryBackupReplica
         Follow(default);
         _candidacy.Ask(isPreVote: false);
         SetRole(ReplicaRole.Candidate, Candidate);
-        Save();
+        _store.Save();
         Ask(new RequestVote(_settings.Id, Epoch, Id, false, handOver, _log.Last));
     }
 

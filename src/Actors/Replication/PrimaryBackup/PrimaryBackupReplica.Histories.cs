@@ -78,7 +78,7 @@ internal sealed partial class PrimaryBackupReplica
         _quorumLost = true;
         SetRole(ReplicaRole.Sealed, Common);
         _primary.Name(default);
-        Save();
+        _store.Save();
         Timers.StartPeriodicTimer(MeetTick.Instance, MeetTick.Instance, _settings.KickAfter);
     }
 

@@ -42,7 +42,7 @@ internal sealed partial class PrimaryBackupReplica
         (_quorumLost, _joiningSince) = (false, Now);
         _probes.Begin(NewRound());
         SetRole(ReplicaRole.Joining, Joining);
-        Save();
+        _store.Save();
         Timers.StartPeriodicTimer(ProbeTick.Instance, ProbeTick.Instance, TimeSpan.Zero, _settings.IsLossy ? _settings.ElectionTimeout / 2 : _settings.ElectionTimeout);      // lossy: a replica that votes for a primary should soon count as its follower
     }
 
@@ -106,7 +106,7 @@ internal sealed partial class PrimaryBackupReplica
         {
             _records.TakeGenesis(genesis.Frame);
             _probes.AskAnew();      // the other answers of this round found no group
-            Save();
+            _store.Save();
         }
 
         Send(m.Node, JoinRequest());
@@ -162,7 +162,7 @@ internal sealed partial class PrimaryBackupReplica
             _records.Vote(genesis.Epoch, default);
         _log.Offer(LogPosition.Zero, default, [genesis], 0, OnEntry, OnRemoved);
         _records.TakeId(_views.Newest.Of(_environment.Node, _environment.Incarnation));
-        Save();
+        _store.Save();
         EnterBackup(default);
     }
 

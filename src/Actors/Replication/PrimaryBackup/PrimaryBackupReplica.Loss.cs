@@ -27,7 +27,7 @@ internal sealed partial class PrimaryBackupReplica
 
         if (m.Start?.Epoch > Epoch)
             _records.Vote(m.Start.Epoch, default);
-        Save();
+        _store.Save();
         var known = AcceptedLosses.Union(_history.Known, _history.Rivals);
         var latest = Math.Max(Epoch.Value, known.Count == 0 ? 0 : known[^1].At.Epoch.Value);
         var position = new LogPosition(new Epoch(latest + EpochsSkipped + _random.Next(EpochsDrawn)), _log.Last.Index + 1);
@@ -38,13 +38,13 @@ internal sealed partial class PrimaryBackupReplica
         var draft = new EntryDraft(EntryKind.View, default, 0, 0, default, record.Encode());
         var entry = LogEntry.Create(position, _log.LastHash, Math.Max(_logTime.Now, _log.LastTimestamp), draft);
         var writes = new WriteSet();
-        writes.Put(Table.Log, _keys.Entry(entry.Index), entry.Frame);
-        writes.Put(Table.Meta, _keys.Promise, (_records.Promise with { Epoch = position.Epoch, VotedFor = default }).Encode());
-        writes.Put(Table.Meta, _keys.Membership, new MembershipRecord(self, entry.Index, default).Encode());
+        writes.Put(Table.Log, _store.Keys.Entry(entry.Index), entry.Frame);
+        writes.Put(Table.Meta, _store.Keys.Promise, (_records.Promise with { Epoch = position.Epoch, VotedFor = default }).Encode());
+        writes.Put(Table.Meta, _store.Keys.Membership, new MembershipRecord(self, entry.Index, default).Encode());
         _history.Settle();
         _history.AddTo(writes);
         _logger.Warning("[{0}] an operator accepts the loss of all entries that {1} does not hold; the group continues from {1} alone at {2}", _settings.Id, _environment.Node, position);
-        ChangeOver(writes, () => m.Complete(""));
+        _store.EndRun(writes, () => m.Complete(""));
     }
 
     private IReadOnlyList<Loss> WithLoss(Loss loss) => [.. _losses.TakeLast(ViewRecord.MaxLosses - 1), loss];

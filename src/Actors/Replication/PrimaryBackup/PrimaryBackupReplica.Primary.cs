@@ -114,7 +114,7 @@ internal sealed partial class PrimaryBackupReplica
     protected override void AdvanceCommit()
     {
         var index = Math.Min(_views.Committable(_settings.Commit, DurableAt), _log.Last.Index);
-        if (IsStateBehind)
+        if (_store.IsStateBehind)
             index = Math.Min(index, _log.Durable);      // a majority of backups must not outrun this store
 
         // Only an entry of the present epoch may be committed by counting replicas (Raft, section 5.4.2). It commits all entries before it.

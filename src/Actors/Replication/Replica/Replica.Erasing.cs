@@ -13,15 +13,11 @@ internal abstract partial class Replica
 {
     private static readonly TimeSpan PurgeInterval = TimeSpan.FromMilliseconds(250);
 
-    private long StateBytes => _environment.Store.EstimateBytes(Table.State, StateKeys.Of([]), StateKeys.End);
-
-    private StateKeys StateKeys => _keys.State(_log.Base.Generation);
-
     private PurgeStatus PurgeStatus => new(_erasure.Purged, _erasure.Failure, HasData: true, _history.Aside);
 
     // A full disk takes too few writes for RocksDB to free the space of a small deletion by itself.
-    private bool IsWorthReclaiming => _erasure.HasLargeDeletion(() => StateBytes)
-        || (OwnSpace >= SpaceLevel.Full && _erasure.DeletedBytes > _environment.Volume!.Space?.Reserve / 256);
+    private bool IsWorthReclaiming => _erasure.HasLargeDeletion(() => _store.StateBytes)
+        || (_store.Space >= SpaceLevel.Full && _erasure.DeletedBytes > _environment.Volume!.Space?.Reserve / 256);
 
     private void EraseWhenDue()
     {
@@ -47,13 +43,13 @@ internal abstract partial class Replica
     private void OnPurgeTick()
     {
         var purge = _applier.Purge.Index;
-        FlushState();
+        _store.Flush();
         var mayWait = HeldByFollowers < purge && _erasure.TryWaitForFollowers();
         var isFetching = _transfers.Fetching is not null || _replacement.Fetching is not null;
         if (MayCutUpTo >= purge && !isFetching && !mayWait)
         {
             var writes = DropHistory(purge);
-            var unused = _keys.State(OtherGeneration);      // a transfer that broke off may have left rows
+            var unused = _store.Keys.State(OtherGeneration);      // a transfer that broke off may have left rows
             writes.DeleteRange(Table.State, unused.Of([]), unused.End);
             _writer.Tell(new StoreWrite(writes, true, Self, new HistoryDropped(purge)));
             _erasure.BeginPurge();
@@ -66,9 +62,9 @@ internal abstract partial class Replica
     private WriteSet DropHistory(long index)
     {
         _log.CutAll(index);
-        Save();
+        _store.Save();
         var writes = new WriteSet();
-        _applier.Events.ForgetStored(writes, _keys.Events);
+        _applier.Events.ForgetStored(writes, _store.Keys.Events);
         return writes;
     }
 
@@ -76,7 +72,7 @@ internal abstract partial class Replica
     {
         var self = Self;
         if (m.Purge == 0)
-            _environment.Reclaimer?.Reclaim(_keys.Begin, _keys.End);
+            _environment.Reclaimer?.Reclaim(_store.Keys.Begin, _store.Keys.End);
         else if (_environment.Reclaimer is { } reclaimer && !_settings.IsLossy)
             reclaimer.Erase(failure => self.Tell(new Erased(m.Purge, failure), ActorRefs.NoSender));
         else

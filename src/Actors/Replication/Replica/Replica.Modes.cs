@@ -91,7 +91,7 @@ internal abstract partial class Replica
 
     private void Adopt(ModeRecord change)
     {
-        NoteLevel(GroupLevel.Modes);
+        _store.NoteLevel(GroupLevel.Modes);
         _logger.Info("[{0}] {1} changes to {2} after {3}", _settings.Id, _environment.Node, change.Mode, change.At);
         var id = change.First.View.Of(_environment.Node, _environment.Incarnation);
         if (!id.IsNone)
@@ -107,19 +107,19 @@ internal abstract partial class Replica
         if (_begun is var (request, at))
             AnswerOperator(request, at == change.At ? "" : $"group '{_settings.Id}' has changed to {change.Mode} meanwhile");
         StopReceiver();
-        Save();
-        FlushState();       // the next run would apply these entries again
-        ChangeOver(WritesOf(change, id), () => { });
+        _store.Save();
+        _store.Flush();       // the next run would apply these entries again
+        _store.EndRun(WritesOf(change, id));
     }
 
     // Votes and leases end with their mode, so the promise begins anew.
     private WriteSet WritesOf(ModeRecord change, MemberId id)
     {
         var writes = new WriteSet();
-        writes.Put(Table.Meta, _keys.Mode, change.Encode());
-        writes.Put(Table.Meta, _keys.Record, change.First.Encode());
-        writes.Put(Table.Meta, _keys.Promise, new Promise(change.Since, change.First.View.Members[0]).Encode());
-        writes.Put(Table.Meta, _keys.Membership, new MembershipRecord(id, _commit, id.IsNone ? change.At : default).Encode());
+        writes.Put(Table.Meta, _store.Keys.Mode, change.Encode());
+        writes.Put(Table.Meta, _store.Keys.Record, change.First.Encode());
+        writes.Put(Table.Meta, _store.Keys.Promise, new Promise(change.Since, change.First.View.Members[0]).Encode());
+        writes.Put(Table.Meta, _store.Keys.Membership, new MembershipRecord(id, _commit, id.IsNone ? change.At : default).Encode());
         _history.Heed(change.First.Losses);
         _history.AddTo(writes);
         return writes;

@@ -62,6 +62,6 @@ internal abstract partial class Replica
         if (_checkPoint is not { } point || _log.Durable < point.Position.Index)
             return;
         _checkPoint = null;
-        Context.ActorOf(ReplicaChecker.Props(point, _log.Base, _environment.Store.Snapshot(), _keys));
+        Context.ActorOf(ReplicaChecker.Props(point, _log.Base, _environment.Store.Snapshot(), _store.Keys));
     }
 }

@@ -37,7 +37,7 @@ internal abstract partial class Replica
     {
         Handle(m with { Part = null, Traces = [], Callers = [] });
         var isFromSource = m.Epoch == Epoch && m.To == Id && m.From.Node == Source;
-        if (_isChangingOver || !isFromSource || _upstream.Matched < m.Previous.Index)
+        if (_store.IsEnding || !isFromSource || _upstream.Matched < m.Previous.Index)
             return;
         var index = m.Previous.Index + 1;
         if (_upstream.Matched < index && _upstream.Incoming.Add(part) is { } entry)

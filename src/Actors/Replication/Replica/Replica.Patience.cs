@@ -16,7 +16,7 @@ internal abstract partial class Replica
     protected virtual IEnumerable<MemberId> Trailing => [];
 
     /// <summary>True when a save has been on its way to the disk for as long as another member may owe an answer.</summary>
-    protected bool DiskStalls => _saves.OwedFor(Now) is var owed && owed >= _settings.KickAfter
+    protected bool DiskStalls => _store.Saves.OwedFor(Now) is var owed && owed >= _settings.KickAfter
         && SilenceSince(Now - owed) >= ForDisks(_settings.KickAfter);      // a pause of this process is not the fault of its disk
 
     /// <summary>The configured silence after which the leader or a neighbour has failed, or a longer one on a busy machine.</summary>

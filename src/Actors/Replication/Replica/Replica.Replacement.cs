@@ -18,13 +18,13 @@ internal abstract partial class Replica
     {
         if (order.Source == _environment.Node)
         {
-            _replacement.Send(order.Target, position, _applier.Freeze(), StateKeys, ChunkBytes);
+            _replacement.Send(order.Target, position, _applier.Freeze(), _store.StateKeys, ChunkBytes);
         }
         else if (order.Target == _environment.Node)
         {
             _logger.Warning("[{0}] an operator lets {1} take the state of {2} at {3}", _settings.Id, order.Target, order.Source, position);
             StopReceiver();     // both would fill the unused generation
-            _replacement.Fetch(order.Source, position, _keys.State(OtherGeneration), _writer);
+            _replacement.Fetch(order.Source, position, _store.Keys.State(OtherGeneration), _writer);
             AwaitSource();
         }
     }
@@ -58,11 +58,11 @@ internal abstract partial class Replica
         }
 
         _logger.Warning("[{0}] {1} continues with the state that it has taken at {2}", _settings.Id, _environment.Node, position);
-        Save();
+        _store.Save();
         var writes = new WriteSet();
         SwitchGeneration(writes, _log.Base);
-        writes.Put(Table.Meta, _keys.Membership, _records.MembershipAt(_commit));
-        ChangeOver(writes, () => { });
+        writes.Put(Table.Meta, _store.Keys.Membership, _records.MembershipAt(_commit));
+        _store.EndRun(writes);
     }
 
     private sealed record SourceSilent : INoSerializationVerificationNeeded;

@@ -277,5 +277,5 @@ internal abstract partial class Replica
             SendReplies(client, 0, items);
     }
 
-    protected void Reply(string to, ReplicationMessage message) => _environment.Peers.Client(to).Tell(message, ActorRefs.NoSender);
+    protected void Reply(string to, ReplicationMessage message) => _context.Reply(to, message);
 }

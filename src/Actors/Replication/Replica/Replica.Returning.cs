@@ -10,8 +10,7 @@ internal abstract partial class Replica
 {
     protected readonly LossHistory _history;
 
-    /// <summary>The accepted losses that this replica's log includes.</summary>
-    protected virtual IReadOnlyList<Loss> LossesInLog => _log.Last < Changed?.At ? [.. Changed!.First.Losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)] : _losses;
+    public virtual IReadOnlyList<Loss> LossesInLog => _log.Last < Changed?.At ? [.. Changed!.First.Losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)] : _losses;
 
     /// <summary>True when this replica may take the primary's message. If the message contradicts entries that are committed here, the replica puts its log aside and begins empty.</summary>
     protected bool Reconcile(Append m)
@@ -73,32 +72,20 @@ internal abstract partial class Replica
     /// <summary>Puts the log from <paramref name="first"/> on aside, and begins empty. The state stays, so that a state transfer finds the parts that are still the same.</summary>
     protected void PutAside(long first)
     {
-        Save();
-        var loss = _history.Told[^1].At;
-        for (var next = Math.Max(first, _log.Base.Position.Index + 1); next <= _log.Last.Index;)
-        {
-            var writes = new WriteSet();
-            foreach (var entry in _log.Slice(next, _log.Last.Index, GroupSettings.MaxBatchBytes))
-            {
-                writes.Put(Table.Log, _keys.Aside(loss.Epoch, entry.Index), entry.Frame);
-                next = entry.Index + 1;
-            }
-
-            _writer.Tell(new StoreWrite(writes, false, ActorRefs.Nobody, this));
-        }
-
+        _store.Save();
+        _store.CopyAside(first, _history.Told[^1].At.Epoch);
         var only = Math.Max(0, Settled - first + 1);
         _history.PutAside(only);
         _meter.Loss(only);
         _logger.Warning("[{0}] the group went on without {1} committed entries that only {2} had, from {3} on; its log from there is put aside", _settings.Id, only, _environment.Node, first);
         AbandonReplacement("its log is put aside");
-        var unused = _keys.State(OtherGeneration);
+        var unused = _store.Keys.State(OtherGeneration);
         var change = new WriteSet();
-        change.DeleteRange(Table.Log, _keys.Entry(0), _keys.Entry(long.MaxValue));
+        change.DeleteRange(Table.Log, _store.Keys.Entry(0), _store.Keys.Entry(long.MaxValue));
         change.DeleteRange(Table.State, unused.Of([]), unused.End);
-        change.Put(Table.Meta, _keys.Base, new LogBase(LogPosition.Zero, default, 0, OtherGeneration).Encode());
-        change.Put(Table.Meta, _keys.Membership, _records.MembershipAt(0));
+        change.Put(Table.Meta, _store.Keys.Base, new LogBase(LogPosition.Zero, default, 0, OtherGeneration).Encode());
+        change.Put(Table.Meta, _store.Keys.Membership, _records.MembershipAt(0));
         _history.AddTo(change);
-        ChangeOver(change, () => { });
+        _store.EndRun(change);
     }
 }

@@ -27,7 +27,7 @@ internal abstract partial class Replica
     protected virtual void OnPump()
     {
         EndPump();
-        Save();
+        _store.Save();
         var begins = _reads.MayBegin(AnsweredByQuorum);
         if (begins)
             _reads.Begin(_number);

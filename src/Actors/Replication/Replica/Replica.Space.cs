@@ -9,10 +9,7 @@ internal abstract partial class Replica
 {
     private readonly DataGrowth _growth;
     private readonly Queue<(Epoch Epoch, long After, string ReplyTo, long Number, Reply Refusal)> _heldRefusals = new();
-    private readonly bool _ignoresSpace;        // the cluster's own groups use the reserve, and a lossy group stores no data
     private (MemberId Member, Epoch Epoch, TimeSpan Since) _overflow;       // an exhausted member for which data was ordered
-
-    protected SpaceLevel OwnSpace => _ignoresSpace ? SpaceLevel.Ample : _environment.Volume?.Level ?? SpaceLevel.Ample;
 
     /// <summary>The next link of a chain.</summary>
     protected virtual Progress? NextLink => null;
@@ -22,7 +19,7 @@ internal abstract partial class Replica
         !_overflow.Member.IsNone && IsLeader && SpaceOfMembers() is var members && StillOverflows(members)
         && SpaceRule.TakesData(members, _settings) ? _overflow.Member : default;
 
-    private SpaceReport SpaceReport => (NextLink?.Space ?? default).Behind(OwnSpace);
+    private SpaceReport SpaceReport => (NextLink?.Space ?? default).Behind(_store.Space);
 
     private bool KnowsFullDisk => SpaceReport.Full != 0 || Array.Exists(_followers.All, follower => follower.Space.Full != 0);
 
@@ -131,7 +128,7 @@ internal abstract partial class Replica
     // ---- Followers ----
 
     /// <summary>True for a learner that must not become a member. It would take some more data before each removal.</summary>
-    protected bool StaysOut(Progress learner) => learner.Space.IsExhaustedAt(0) && OwnSpace < SpaceLevel.Full && CanDoWithout(learner);
+    protected bool StaysOut(Progress learner) => learner.Space.IsExhaustedAt(0) && _store.Space < SpaceLevel.Full && CanDoWithout(learner);
 
     /// <summary>True when the follower gets no further entries for now, because it has no space for the next batch.</summary>
     private bool Spares(Progress follower)

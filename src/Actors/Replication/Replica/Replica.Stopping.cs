@@ -40,19 +40,19 @@ internal abstract partial class Replica
     private void EndWithLastFlush()
     {
         var isFlushing = _applier.StoredIndex < _applier.FlushedIndex;
-        if (isFlushing || _isChangingOver)
+        if (isFlushing || _store.IsEnding)
             return;
         StopReceiver();
-        Save();
-        FlushState();
-        ChangeOver(new WriteSet(), () => { });
+        _store.Save();
+        _store.Flush();
+        _store.EndRun(new WriteSet());
     }
 
     private void ContinueStop()
     {
         if (_owesLastFlush)
             EndWithLastFlush();
-        if (_stoppingSince is null || _isChangingOver || !PursueStop())
+        if (_stoppingSince is null || _store.IsEnding || !PursueStop())
             return;
         _stoppingSince = null;
         Context.Parent.Tell(ReadyToStop.Instance);

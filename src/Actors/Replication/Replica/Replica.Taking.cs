@@ -27,7 +27,7 @@ internal abstract partial class Replica
                 return false;
             case Offered.Broken:
                 _logger.Warning("[{0}] entries after {1} from {2} do not follow by hash; dropped", _settings.Id, m.Previous, m.From);
-                Save();
+                _store.Save();
                 return false;   // the sender sends them again
         }
 
@@ -37,7 +37,7 @@ internal abstract partial class Replica
 
         // The disk works while this replica applies. Applying may also flush the state, and the stored state must never be ahead of the stored log.
         if (m.Commit > _commit && m.Entries.Count > 0)
-            Save();
+            _store.Save();
         CommitUpTo(Math.Min(m.Commit, _upstream.Matched));
         return true;
     }
@@ -57,8 +57,8 @@ internal abstract partial class Replica
     /// <summary>Saves the entries that were taken, and acknowledges them when they are durable.</summary>
     protected void SaveAndAcknowledge(Append m)
     {
-        var nothingToSave = !_log.HasWrites && !_records.HasNewPromise && (m.Entries.Count == 0 || _saves.AreDurable);
-        Save();
+        var nothingToSave = !_log.HasWrites && !_records.HasNewPromise && (m.Entries.Count == 0 || _store.Saves.AreDurable);
+        _store.Save();
         if (nothingToSave)
             AcknowledgeSoon();
     }

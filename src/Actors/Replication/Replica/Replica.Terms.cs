@@ -54,12 +54,4 @@ internal abstract partial class Replica
         var present = view.Members.Concat(view.Learners).Select(m => m.Node).ToHashSet();
         return view.Nodes.All(present.Contains) ? followers.Select(f => f.LevelKnown).Aggregate(LevelKnown, KnownLevels.Common) : KnownLevels.First;
     }
-
-    /// <summary>Called when the group has left the first level, or when a state above the first level is about to arrive.</summary>
-    private void NoteLevel(int level)
-    {
-        GroupLevel.Require(level, _environment.LevelKnown);
-        if (level > GroupLevel.First && !_settings.IsLossy)
-            _environment.LevelBegins?.Invoke(level);
-    }
 }

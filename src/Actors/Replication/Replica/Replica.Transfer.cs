@@ -33,7 +33,7 @@ internal abstract partial class Replica
         if (OwesCut)
             _log.CutAll(Math.Min(_applier.ReplayBarrier, MayCutUpTo));
         _log.Cut(MayCutUpTo);
-        Save();
+        _store.Save();
         TrimWhenQuiet();
     }
 
@@ -54,7 +54,7 @@ internal abstract partial class Replica
     {
         if (_transfers.OfferTo(to) is not { } offer)
         {
-            var keys = _keys.State(_log.Base.Generation);
+            var keys = _store.Keys.State(_log.Base.Generation);
             var snapshot = _environment.Store.SnapshotOfState();
             var (position, _, _) = Applier.ReadStamp(snapshot.Scan(Table.State, keys.Of(Applier.PositionKey), keys.End).First().Value);
             offer = new StateOffer(_settings.Id, Epoch, Id, to, position, _records.Genesis) { Level = _applier.Level };
@@ -97,19 +97,19 @@ internal abstract partial class Replica
     {
         if (m.To != Id || !MayOffer(m.From) || m.Position.Index <= _commit || (_transfers.Fetching is { } present && present.Position == m.Position && present.From == m.From))
             return;
-        NoteLevel(m.Level);
+        _store.NoteLevel(m.Level);
         AbandonReplacement("it has fallen behind the log, and takes the state that the group offers");
         StopReceiver();
         _logger.Info("[{0}] {1} fetches the state at {2} from {3}", _settings.Id, _environment.Node, m.Position, m.From.Node);
         var (peers, group, from) = (_environment.Peers, _settings.Id, m.From.Node);
         var receiver = Context.ActorOf(StateReceiver.Props(
-            _environment.Store, _writer, _keys.State(OtherGeneration), m, _settings, _environment.Clock, fetch => peers.Replica(from, group).Tell(fetch, ActorRefs.NoSender)));
+            _environment.Store, _writer, _store.Keys.State(OtherGeneration), m, _settings, _environment.Clock, fetch => peers.Replica(from, group).Tell(fetch, ActorRefs.NoSender)));
         _transfers.Fetch(receiver, m);
     }
 
     protected void OnStateChunk(StateChunk m)
     {
-        if (OwnSpace is SpaceLevel.Exhausted)
+        if (_store.Space is SpaceLevel.Exhausted)
             StopReceiver();     // a later transfer continues with the rows that have arrived
         if (m.To == Id)
             _transfers.Receiver.Tell(m);
@@ -117,14 +117,11 @@ internal abstract partial class Replica
 
     protected void StopReceiver() => Stop(_transfers.EndFetching());
 
-    /// <summary>True when the log and state of this run are about to be replaced. The replica promises and writes nothing more.</summary>
-    protected bool _isChangingOver;
-
     protected byte OtherGeneration => (byte)(1 - _log.Base.Generation);
 
     private long? FetchedBytes => (_transfers.Fetching ?? _replacement.Fetching) is null
         ? null
-        : _environment.Store.EstimateBytes(Table.State, _keys.State(OtherGeneration).Of([]), _keys.State(OtherGeneration).End);
+        : _environment.Store.EstimateBytes(Table.State, _store.Keys.State(OtherGeneration).Of([]), _store.Keys.State(OtherGeneration).End);
 
     /// <summary>Replaces log and state by the received state, in one atomic write. A new run starts from it.</summary>
     protected void OnStateReceived(StateReceived m)
@@ -136,18 +133,18 @@ internal abstract partial class Replica
         if (position.Index <= _commit)
             return;     // the log has reached that position meanwhile
 
-        Save();
+        _store.Save();
         var writes = new WriteSet();
-        writes.DeleteRange(Table.Log, _keys.Entry(0), _keys.Entry(long.MaxValue));
+        writes.DeleteRange(Table.Log, _store.Keys.Entry(0), _store.Keys.Entry(long.MaxValue));
         SwitchGeneration(writes, new LogBase(position, hash, timestamp, OtherGeneration));
-        writes.Put(Table.Meta, _keys.Genesis, m.Offer.Genesis);
-        writes.Put(Table.Meta, _keys.Membership, _records.MembershipAt(position.Index));
-        ChangeOver(writes, () => { });
+        writes.Put(Table.Meta, _store.Keys.Genesis, m.Offer.Genesis);
+        writes.Put(Table.Meta, _store.Keys.Membership, _records.MembershipAt(position.Index));
+        _store.EndRun(writes);
     }
 
     private (LogPosition Position, UInt128 Hash, long Timestamp) StampOf(StateReceived m)
     {
-        var stamp = Applier.ReadStamp(_environment.Store.Get(Table.State, _keys.State(OtherGeneration).Of(Applier.PositionKey))
+        var stamp = Applier.ReadStamp(_environment.Store.Get(Table.State, _store.Keys.State(OtherGeneration).Of(Applier.PositionKey))
             ?? throw new InvariantViolation($"the state received from {m.Offer.From} does not say where it stands"));
         InvariantViolation.Require(
             stamp.Position == m.Offer.Position,
@@ -158,24 +155,16 @@ internal abstract partial class Replica
     /// <summary>Adds the writes that drop the state in use, and put the received one in its place.</summary>
     private void SwitchGeneration(WriteSet writes, LogBase start)
     {
-        writes.DeleteRange(Table.State, StateKeys.Of([]), StateKeys.End);
-        writes.DeleteRange(Table.State, _keys.Events.Of([]), _keys.Events.End);
-        writes.Put(Table.Meta, _keys.Base, (start with { Generation = OtherGeneration }).Encode());
-    }
-
-    /// <summary>Ends this run with <paramref name="writes"/>, which may replace its log and state. It does nothing more, and stops when they are durable. The next run starts from them.</summary>
-    protected void ChangeOver(WriteSet writes, Action done)
-    {
-        _writer.Tell(new StoreWrite(writes, true, Self, new ChangedOver(done)));
-        Timers.CancelAll();
-        _isChangingOver = true;
+        writes.DeleteRange(Table.State, _store.StateKeys.Of([]), _store.StateKeys.End);
+        writes.DeleteRange(Table.State, _store.Keys.Events.Of([]), _store.Keys.Events.End);
+        writes.Put(Table.Meta, _store.Keys.Base, (start with { Generation = OtherGeneration }).Encode());
     }
 
     private void ChangingOver(object message)
     {
         switch (message)
         {
-            case ChangedOver m: m.Done(); Context.Stop(Self); break;
+            case ReplicaStore.RunEnded m: m.Done?.Invoke(); Context.Stop(Self); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
             case StatusRequest m: OnStatusRequest(m); break;
             case ReplicationMessage or Subscribe or Unsubscribe or Operations.Freeze when _isLeavingMode: Context.Parent.Tell(new ForNextRun(_settings.Id, [message])); break;
@@ -184,5 +173,8 @@ internal abstract partial class Replica
         }
     }
 
-    private sealed record ChangedOver(Action Done) : INoSerializationVerificationNeeded;
+    // Each receiver has some chunks on their way, as pieces and as bytes.
+    private int ChunkBytes => (int)Math.Min(
+        _settings.TransferChunkBytes,
+        Math.Max(4 << 10, _store.Memory.Transfers / (2 * StateRange.ChunksPerFetch * _settings.InitialMembers.Count)));
 }

@@ -15,7 +15,7 @@ internal abstract partial class Replica
             ? Math.Min(_commit, HeldByFollowers)
             : 0;
 
-    private long QuietLogBytes => Math.Min(_settings.QuietLogBytes, _memory.ShardLog / 16);
+    private long QuietLogBytes => Math.Min(_settings.QuietLogBytes, _store.Memory.ShardLog / 16);
 
     private void NoteHeldByAll(long index) => _heldByAll = Math.Max(_heldByAll, index);
 
@@ -34,7 +34,7 @@ internal abstract partial class Replica
         {
             _trimmedUpTo = upTo;
             _log.CutAllBut(QuietLogBytes, upTo);
-            Save();
+            _store.Save();
         }
 
         TrimWhenQuiet();

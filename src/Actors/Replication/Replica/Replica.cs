@@ -13,19 +13,19 @@ namespace Actors.Replication;
 /// <remarks>
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
 /// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
-/// <c>Replica.Erasing.cs</c> removes deleted data from the files, and <c>Replica.Memory.cs</c> bounds the buffers.
+/// <c>Replica.Erasing.cs</c> removes deleted data from the files.
 /// <c>Replica.Deferring.cs</c> lets requests wait for a backup or for the clocks. <c>Replica.Space.cs</c> deals with full disks.
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
-internal abstract partial class Replica : UntypedActor, IWithTimers
+internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState
 {
     protected readonly ReplicationEnvironment _environment;
     protected readonly GroupSettings _settings;
     protected readonly IActorRef _writer;
-    protected readonly GroupKeys _keys;
+    private readonly ReplicaContext _context;
+    protected readonly ReplicaStore _store;
     protected readonly ReplicaRecords _records;
-    private readonly Saves _saves = new();
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
     protected readonly Applier _applier;
@@ -57,10 +57,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _environment = environment;
         _settings = settings;
         _writer = writer;
-        _keys = new GroupKeys(settings.Id, settings.IsLossy);
-        _records = new ReplicaRecords(_keys);
-        _history = new LossHistory(_keys, () => LossesInLog);
-        _log = new ReplicatedLog(environment.Store, _keys, settings.LogCacheBytes, settings.LogLimitBytes);
+        _context = new ReplicaContext(environment, settings, Context, Timers, _logger);
         _logTime = new LogTime(environment.Clock);
         var machine = settings.StateMachine();
         _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
@@ -69,14 +66,12 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _calls.Threw += OnMachineThrew;
         _calls.Warned += warning => environment.Exceptions?.Warn(settings.Id, _calls.Machine, warning);
         _calls.Misused += (call, misuse) => environment.Exceptions?.WriteMisuse(settings.Id, _calls.Machine, call, misuse);
-        _applier = new Applier(
-            machine, new StateSpace(environment.Store, _keys.State(_log.Base.Generation)) { Calls = _calls }, settings.EventsKept,
-            environment.LevelKnown, _calls)
-        {
-            Group = settings.Id,
-            FirstRevision = settings.FirstRevision,
-            WhyClosed = () => environment.Root?.WhyClosed(settings.Id),
-        };
+        _store = new ReplicaStore(_context, writer, machine, _calls, this);
+        _store.FlushBegins += BeginWork;
+        _log = _store.Log;
+        _records = _store.Records;
+        _history = _store.History;
+        _applier = _store.Applier;
         if (machine is IMayRunOnce { RunsOnce: true })
         {
             var guard = environment.RunningCalls is { } running ? new CallGuard(running, _applier, MachineNames.TypeOf(machine)) : null;
@@ -97,14 +92,17 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         _backupHold = new BackupHold(Self, Timers);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
-        _erasure = new Erasure(_keys, _applier);
+        _erasure = new Erasure(_store.Keys, _applier);
         _growth = new DataGrowth(machine);
-        _ignoresSpace = settings.IsLossy || GroupDescriptor.FromName(settings.Id).Kind is GroupKind.Metadata or GroupKind.Order;
         _pending.Budget = environment.RequestBudget?.Uncommitted.Open(settings.Id);
-        Use(environment.MemoryShare);
+        if (environment.Reclaimer is not null && !settings.IsLossy)
+            _store.Flushing += _erasure.CountDeletions;
+        _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    public long CommitIndex => _commit;
 
     protected TimeSpan Now => _environment.Clock.Elapsed;
 
@@ -119,12 +117,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected bool IsJoining => _role is ReplicaRole.Joining;
 
-    protected bool PromiseIsDurable => _records.PromiseIsDurable(_saves.Durable);
-
-    /// <summary>True when all changes of this replica are durable.</summary>
-    protected bool AllIsSaved => !HasUnsaved && _saves.AreDurable;
-
-    private bool HasUnsaved => _records.HasChanges || _log.HasWrites || _history.HasChanges || HasOwnWrites;
+    protected bool PromiseIsDurable => _store.PromiseIsDurable;
 
     protected override void PostStop()
     {
@@ -142,13 +135,13 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected sealed override void OnReceive(object message)
     {
         message = CountedRequests.Unwrap(message);
-        if (_isChangingOver)
+        if (_store.IsEnding)
             ChangingOver(message);
         else if ((message is Requests requests ? _repeatedReads.Filter(requests, Now) : message) is { } admitted)
             Dispatch(admitted);
-        if (_closedAt is not null && !_isChangingOver)
+        if (_closedAt is not null && !_store.IsEnding)
             PursueChange();
-        _backlog.Run(IsLeader && !_isChangingOver);
+        _backlog.Run(IsLeader && !_store.IsEnding);
         ContinueStop();
         EndWork();
     }
@@ -170,12 +163,12 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case Saved m: OnSaved(m); break;
+            case ReplicaStore.Saved m: OnSaved(m); break;
             case Busy m: OnBusy(m); break;
             case PartsHeld m: OnPartsHeld(m); break;
-            case StateSaved: OnStateSaved(); break;
+            case ReplicaStore.Flushed: OnFlushed(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
-            case FlushTick: OnFlushTick(); break;
+            case ReplicaStore.FlushTick: OnFlushTick(); break;
             case AckDue: _upstream.Unschedule(); break;     // this replica follows no other any more
             case Requests m: OnRequestsElsewhere(m); break;
             case StatusRequest m: OnStatusRequest(m); break;
@@ -194,7 +187,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             case ChangeDecided m: OnChangeDecided(m); break;
             case ModeChanged m: OnModeChanged(m.Change); break;
             case Checked m: _check = m.Result; break;
-            case GroupMemory m: Use(m); break;
+            case GroupMemory m: _store.LimitBuffers(m); break;
             case SpaceChanged m: OnSpaceChanged(m); break;
             case LogShortened: _environment.Reclaimer?.ReclaimLogs(); break;
             case RootChanged: break;        // only a replica that waits for its group acts on it
@@ -211,12 +204,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected void Recover()
     {
-        _history.Load(_environment.Store);
-        _applier.Load();
-        NoteLevel(_applier.Level);
+        var commit = _store.Load();
         _erasure.Load(_environment.Store);
-        _applier.Events.Load(_environment.Store, _keys.Events, _applier.Revision);
-        var commit = _records.Load(_environment.Store);
         RecoverViews();
         _log.Recover(_applier.Position, _applier.Hash, _applier.Timestamp, NoteViews);
         if (_log.Last.Index > 0)
@@ -249,46 +238,23 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         return view;
     }
 
-    /// <summary>Hands all new changes to the writer. <see cref="Saved"/> comes when they are durable.</summary>
-    protected void Save()
-    {
-        if (!HasUnsaved)
-            return;
-        var save = _saves.Begin(Now, IsStateBehind ? DiskWatch.Patience : TimeSpan.Zero);       // tables pause longer than a disk
-        var writes = _log.HasWrites ? _log.TakeWrites(save) : new WriteSet();
-        _records.AddTo(writes, save, _commit);
-        _history.AddTo(writes);
-        TakeOwnWrites(writes);
-        _writer.Tell(new StoreWrite(writes, true, Self, new Saved(save)) { CompletesEarly = !IsStateBehind });
-    }
-
-    /// <summary>True when the derived class has changes that are not on their way to the store.</summary>
-    protected virtual bool HasOwnWrites => false;
-
-    /// <summary>Adds the changes of the derived class.</summary>
-    protected virtual void TakeOwnWrites(WriteSet writes)
-    {
-    }
-
     /// <summary>Sends <paramref name="message"/> once all changes so far are durable. The message is dropped if the epoch has changed by then.</summary>
     protected void SendAfterSave(NodeId to, ReplicaMessage message)
     {
-        Save();
-        if (_saves.AreDurable)
+        _store.Save();
+        if (_store.Saves.AreDurable)
             Send(to, message);
         else
-            _saves.Hold(Epoch, to, message);
+            _store.Saves.Hold(Epoch, to, message);
     }
 
-    private void OnSaved(Saved m)
+    private void OnSaved(ReplicaStore.Saved m)
     {
-        if (m.Number < _saves.Durable)
-            return;     // it has waited for the state, and a later save has not
-        _saves.End(m.Number, Now);
-        _log.Synced(m.Number);
+        if (!_store.TryComplete(m))
+            return;
         _traces.Saved(_log.Durable);
         CheckWhenDurable();
-        while (_saves.TryTakeMessage(Epoch, out var to, out var message))
+        while (_store.Saves.TryTakeMessage(Epoch, out var to, out var message))
             Send(to, message);
         OnDurable();
     }
@@ -322,7 +288,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
             if (entry.Kind is EntryKind.Operation)
                 OnOperation(entry);
             else if (entry.Kind is EntryKind.Terms)
-                NoteLevel(_applier.Level);
+                _store.NoteLevel(_applier.Level);
         }
 
         _calls.AppliedIndex = _applier.Position.Index;
@@ -333,10 +299,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         AnswerQuestions();
         _applier.Events.Trim();
         AnswerFreezes();
-        if (IsBatchFull)
-            FlushState();
-        else
-            FlushLater();
+        _store.OnApplied();
     }
 
     // An entry throws on every replica alike, so one log is enough.
@@ -351,30 +314,14 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     {
     }
 
-    protected void FlushState()
-    {
-        if (!_applier.NeedsFlush)
-            return;
-        BeginWork();
-        var writes = _applier.TakeFlush();
-        _applier.Events.SaveTo(writes, _keys.Events, _applier.Revision);
-        if (_environment.Reclaimer is not null && !_settings.IsLossy)
-            _erasure.CountDeletions(writes);
-        _meter.Tokens(_applier.TokenUsage);
-        if (_settings.IsLossy)
-            _records.AddPast(writes, _applier.Position.Index);
-        _writer.Tell(new StoreWrite(writes, false, Self, StateSaved.Instance));
-    }
-
-    protected void OnStateSaved()
+    private void OnFlushed()
     {
         _applier.Flushed();
         CutLog();
         EraseWhenDue();
-        if (IsBatchFull)
-            FlushState();
-        if (_applier.NeedsFlush || OwesCut)
-            FlushLater();
+        _store.ContinueFlushes();
+        if (OwesCut)
+            _store.ScheduleFlush();
     }
 
     // A state transfer may delay a cut. A quiet group has no later flush that would make up for it.
@@ -383,17 +330,10 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         if (OwesCut)
         {
             CutLog();
-            FlushLater();
+            _store.ScheduleFlush();
         }
 
-        FlushState();
-    }
-
-    // All groups of a node flush at the same moments, so that one write to the store takes the state of all.
-    private void FlushLater()
-    {
-        if (!Timers.IsTimerActive(FlushTick.Instance))
-            Timers.StartSingleTimer(FlushTick.Instance, FlushTick.Instance, _settings.StateFlushInterval - new TimeSpan(Now.Ticks % _settings.StateFlushInterval.Ticks));
+        _store.Flush();
     }
 
     // ---- Status ----
@@ -457,7 +397,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         Losses = _losses,
         IsLossy = _settings.IsLossy,
         Nodes = View?.Nodes ?? [],
-        StateBytes = StateBytes,
+        StateBytes = _store.StateBytes,
         Space = _environment.Volume?.Space,
         Purge = PurgeStatus,
         IsReplacingState = _replacement.Fetching is not null,
@@ -469,7 +409,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
         EntriesPerSecond = _rate.Measure(_commit, Now),
         Mode = GroupMode.Of(_settings),
         HasDirectory = _environment.Directory is not null,
-        Load = new ReplicaLoad(_applier.Queries, _applier.EntryBytes, _saves.Durable, _saves.Took),
+        Load = new ReplicaLoad(_applier.Queries, _applier.EntryBytes, _store.Saves.Durable, _store.Saves.Took),
     };
 
     // ---- Links ----
@@ -491,7 +431,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
     protected void StayOutside()
     {
         Play(ReplicaRole.Outside, _table);
-        ChangeOver(new WriteSet(), () => { });
+        _store.EndRun(new WriteSet());
     }
 
     /// <summary>Adds <see cref="ReplicaMessage.Losses"/> to a message, if the protocol sends them.</summary>
@@ -545,16 +485,4 @@ internal abstract partial class Replica : UntypedActor, IWithTimers
 
     protected void ReportToRoot() => _environment.Root?.Note(
         new ReplicaNote(_settings, _role, Epoch, View?.Nodes ?? [], _log.Last, _losses is [.., var loss] ? loss.At.Epoch : Epoch.Zero));
-
-    private sealed record Saved(long Number) : INoSerializationVerificationNeeded;
-
-    private sealed class StateSaved : INoSerializationVerificationNeeded
-    {
-        public static readonly StateSaved Instance = new();
-    }
-
-    private sealed class FlushTick : INoSerializationVerificationNeeded
-    {
-        public static readonly FlushTick Instance = new();
-    }
 }

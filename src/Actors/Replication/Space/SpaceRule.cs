@@ -18,6 +18,10 @@ internal static class SpaceRule
 {
     public static readonly StoredRefusal Refusal = new("no disk space for more data on ", TextPosition.Anywhere);
 
+    /// <summary>The cluster's own groups use the reserve, and a lossy group stores no data.</summary>
+    public static bool IsExempt(GroupSettings settings) =>
+        settings.IsLossy || GroupDescriptor.FromName(settings.Id).Kind is GroupKind.Metadata or GroupKind.Order;
+
     public static bool IsRefusal(Outcome outcome, string error) => outcome is Outcome.Overloaded && Refusal.Matches(error);
 
     public static string RefusalFor(IEnumerable<MemberSpace> members) =>

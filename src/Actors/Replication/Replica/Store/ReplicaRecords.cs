@@ -10,6 +10,7 @@ internal sealed class ReplicaRecords(GroupKeys keys)
     private bool _promiseChanged;
     private bool _membershipChanged;
     private bool _genesisChanged;
+    private GroupRecord? _unsavedView;
     private long _promiseSave;      // the save that holds the present promise
 
     public Promise Promise { get; private set; }
@@ -26,7 +27,7 @@ internal sealed class ReplicaRecords(GroupKeys keys)
     /// <summary>The highest log index that any run of this node has reached, as far as it is known. Only lossy groups use it.</summary>
     public long Past { get; private set; }
 
-    public bool HasChanges => _promiseChanged || _membershipChanged || _genesisChanged;
+    public bool HasChanges => _promiseChanged || _membershipChanged || _genesisChanged || _unsavedView is not null;
 
     public bool HasNewPromise => _promiseChanged;
 
@@ -88,6 +89,9 @@ internal sealed class ReplicaRecords(GroupKeys keys)
 
     public void TakeGenesis(ReadOnlyMemory<byte> frame) => (Genesis, _genesisChanged) = (frame, true);
 
+    /// <summary>The next save keeps this view from the directory.</summary>
+    public void TakeView(GroupRecord record) => _unsavedView = record;
+
     /// <summary>Adds what has changed to the writes of save <paramref name="number"/>.</summary>
     public void AddTo(WriteSet writes, long number, long commit)
     {
@@ -101,6 +105,9 @@ internal sealed class ReplicaRecords(GroupKeys keys)
             writes.Put(Table.Meta, keys.Membership, MembershipAt(commit));
         if (_genesisChanged)
             writes.Put(Table.Meta, keys.Genesis, Genesis);
+        if (_unsavedView is not null)
+            writes.Put(Table.Meta, keys.Record, _unsavedView.Encode());
+        _unsavedView = null;
         (_promiseChanged, _membershipChanged, _genesisChanged) = (false, false, false);
     }
 

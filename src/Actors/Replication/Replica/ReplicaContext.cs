@@ -1,0 +1,26 @@
+using Akka.Actor;
+using Akka.Event;
+
+namespace Actors.Replication;
+
+/// <summary>What the parts of a replica share. They all run on the thread of its actor, and use its mailbox and timers.</summary>
+internal sealed class ReplicaContext(
+    ReplicationEnvironment environment, GroupSettings settings, IActorContext actor, ITimerScheduler timers, ILoggingAdapter logger)
+{
+    public ReplicationEnvironment Environment => environment;
+
+    public GroupSettings Settings => settings;
+
+    public IActorContext Actor => actor;
+
+    public IActorRef Self { get; } = actor.Self;
+
+    public ITimerScheduler Timers => timers;
+
+    public ILoggingAdapter Logger => logger;
+
+    public TimeSpan Now => environment.Clock.Elapsed;
+
+    /// <param name="client">The return address that came with a request.</param>
+    public void Reply(string client, ReplicationMessage message) => environment.Peers.Client(client).Tell(message, ActorRefs.NoSender);
+}

@@ -31,10 +31,10 @@ internal sealed partial class ChainReplica
     {
         if (m.To != Id || m.From != _successor)
             return;
-        if (_transfers.OfferTo(m.Learner)?.Position.Index < m.AtLeast)
-            StopSender(m.Learner);      // the tail was restarted, and has cut more of its log
+        if (_transfer.Senders.FindOffer(m.Learner)?.Position.Index < m.AtLeast)
+            _transfer.Senders.Stop(m.Learner);      // the tail was restarted, and has cut more of its log
         if (_applier.StoredIndex >= m.AtLeast)
-            OfferState(m.Learner);
+            Send(m.Learner.Node, _transfer.Senders.Offer(m.Learner));
         else
             _store.Flush();       // the tail asks again at its next heartbeat
     }

@@ -38,7 +38,7 @@ internal sealed partial class ChainReplica : DirectedReplica
             case Pump: OnPump(); break;
             case Appended m: OnAppended(m); break;
             case Mismatch m: OnMismatch(m); break;
-            case FetchState m: OnFetchState(m); break;
+            case FetchState m: _transfer.Senders.OnFetch(m); break;
             case ReadsPassed m: OnReadsPassed(m); break;
             default: Common(message); break;
         }
@@ -57,7 +57,7 @@ internal sealed partial class ChainReplica : DirectedReplica
             case LendState m: OnLendState(m); break;
             case Appended m: OnAppended(m); break;
             case Mismatch m: OnMismatch(m); break;
-            case FetchState m: OnFetchState(m); break;
+            case FetchState m: _transfer.Senders.OnFetch(m); break;
             default: Common(message); break;
         }
     }

@@ -124,9 +124,9 @@ internal abstract partial class DirectedReplica : Replica
         {
             case Append m: OnAppend(m); break;
             case AckDue: OnAckDue(); break;
-            case StateOffer m: ReconcileWith(m); break;
-            case StateChunk m: OnStateChunk(m); break;
-            case StateReceived m: OnStateReceived(m); break;
+            case StateOffer m: OnStateOffer(m); break;
+            case StateChunk m: _transfer.OnChunk(m); break;
+            case StateReceived m: _transfer.OnReceived(m); break;
             default: Common(message); break;
         }
     }
@@ -140,7 +140,7 @@ internal abstract partial class DirectedReplica : Replica
             case AckDue: OnAckDue(); break;
             case Appended m: OnAppended(m); break;
             case Mismatch m: OnMismatch(m); break;
-            case FetchState m: OnFetchState(m); break;
+            case FetchState m: _transfer.Senders.OnFetch(m); break;
             default: Common(message); break;
         }
     }
@@ -271,8 +271,8 @@ internal abstract partial class DirectedReplica : Replica
         _upstream.Forget();
         (_entered, _enteredAt) = (_log.Last.Index, Now);
         _talk.ForgetProposal();
-        StopReceiver();
-        StopSenders();
+        _transfer.StopCatchUp();
+        _transfer.Senders.StopCatchUps();
     }
 
     /// <summary>Takes a new member id. Entries of an earlier membership stay in the log until they are known to be useless, because some of them may have been answered.</summary>

@@ -70,7 +70,7 @@ internal enum OperationKind : byte
     /// <summary>The item with this number has ended the node that the content names; see <see cref="Strikes"/>.</summary>
     Strike = 20,
 
-    /// <summary>One replica takes the state that another one has at this entry; see <see cref="StateTransfer.StateReplacement"/>.</summary>
+    /// <summary>One replica takes the state that another one has at this entry; see <see cref="SnapshotTransfer"/>.</summary>
     ReplaceState = 21,
 
     /// <summary>Each replica cuts its log at this entry, so that no later member applies an earlier one.</summary>

@@ -32,7 +32,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
             case Pump: OnPump(); break;
             case Appended m: OnAppended(m); break;
             case Mismatch m: OnMismatch(m); break;
-            case FetchState m: OnFetchState(m); break;
+            case FetchState m: _transfer.Senders.OnFetch(m); break;
             default: Common(message); break;
         }
     }

@@ -13,9 +13,9 @@ internal sealed partial class PrimaryBackupReplica
         {
             case Append m: OnAppend(m); break;
             case AckDue: OnAckDue(); break;
-            case StateOffer m: ReconcileWith(m); break;
-            case StateChunk m: OnStateChunk(m); break;
-            case StateReceived m: OnStateReceived(m); break;
+            case StateOffer m: OnStateOffer(m); break;
+            case StateChunk m: _transfer.OnChunk(m); break;
+            case StateReceived m: _transfer.OnReceived(m); break;
             case TakeOver m: OnTakeOver(m); break;
             case ElectionTick: OnElectionTick(); break;
             default: Common(message); break;
@@ -35,7 +35,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         _primary.Follow(primary, Now);
         _upstream.Forget();
-        StopReceiver();
+        _transfer.StopCatchUp();
         _traces.End();
         EndIdleness();
     }

@@ -18,7 +18,7 @@ internal sealed partial class PrimaryBackupReplica
             case Pump: OnPump(); break;
             case Appended m: OnAppended(m); break;
             case Mismatch m: OnMismatch(m); break;
-            case FetchState m: OnFetchState(m); break;
+            case FetchState m: _transfer.Senders.OnFetch(m); break;
             case HeartbeatTick: OnHeartbeatTick(); break;
             case Join m: OnJoin(m); break;
             case HandOverRequest { Leaving.IsNone: false } m: OnLeaveRequest(m); break;
@@ -55,7 +55,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private void LeavePrimary()
     {
-        StopSenders();
+        _transfer.Senders.StopCatchUps();
         _traces.End();
         foreach (var client in _pending.Clients.Concat(_reads.Clear()).Distinct())
             Redirect(client, 0);

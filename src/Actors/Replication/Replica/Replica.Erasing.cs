@@ -45,12 +45,11 @@ internal abstract partial class Replica
         var purge = _applier.Purge.Index;
         _store.Flush();
         var mayWait = HeldByFollowers < purge && _erasure.TryWaitForFollowers();
-        var isFetching = _transfers.Fetching is not null || _replacement.Fetching is not null;
+        var isFetching = _transfer.IsFetching;
         if (MayCutUpTo >= purge && !isFetching && !mayWait)
         {
             var writes = DropHistory(purge);
-            var unused = _store.Keys.State(OtherGeneration);      // a transfer that broke off may have left rows
-            writes.DeleteRange(Table.State, unused.Of([]), unused.End);
+            _transfer.ClearSpare(writes);
             _writer.Tell(new StoreWrite(writes, true, Self, new HistoryDropped(purge)));
             _erasure.BeginPurge();
         }

@@ -29,11 +29,10 @@ internal abstract partial class Replica
             case Requests m when IsClosed: Hold(m); break;
             case ReplicationMessage m when m.ModeSince != ModeSince && m.NamesItsMode: OnOtherMode(m); break;
             case AcceptLoss m when IsClosed: m.Complete($"group '{_settings.Id}' is changing its protocol, and the directory must decide on that first: start the directory, or accept its loss"); break;
-            case FetchState { From.IsNone: true } m: _replacement.OnFetch(m); break;
-            case StateChunk { From.IsNone: true } m: OnReplacementChunk(m); break;
-            case StateReceived { Offer.From.IsNone: true } m: OnReplacementReceived(m); break;
-            case ReceiverSilent { Receiver.IsNone: true }: _replacement.OnReceiverSilent(Sender); break;
-            case SourceSilent: AbandonReplacement("the other replica does not answer"); break;
+            case FetchState { From.IsNone: true } m: _transfer.Senders.OnFetch(m); break;
+            case StateChunk { From.IsNone: true } m: _transfer.OnChunk(m); break;
+            case StateReceived { Offer.From.IsNone: true } m: _transfer.OnReceived(m); break;
+            case SnapshotTransfer.SourceSilent: _transfer.OnSourceSilent(); break;
             case StoreAndStop: _owesLastFlush = true; break;
             case AskClock m: _groupClock.Answer(m); break;
             case ClockReport m: OnClockReport(m); break;
@@ -106,7 +105,7 @@ internal abstract partial class Replica
             Send(node, new ModeChanged(_settings.Id, change));
         if (_begun is var (request, at))
             AnswerOperator(request, at == change.At ? "" : $"group '{_settings.Id}' has changed to {change.Mode} meanwhile");
-        StopReceiver();
+        _transfer.StopCatchUp();
         _store.Save();
         _store.Flush();       // the next run would apply these entries again
         _store.EndRun(WritesOf(change, id));

@@ -49,7 +49,7 @@ internal abstract partial class Replica
         if (_table is not null && _applier.Compared.Index == entry.Index)
             Context.Parent.Tell(new Frozen(_applier.Compared.Check, _settings.Id, _applier.Freeze()), Self);
         if (_table is not null && _applier.Replacement.Index == entry.Index)
-            BeginReplacement(_applier.Replacement.Order, entry.Position);
+            _transfer.OnReplacementOrder(_applier.Replacement.Order, entry.Position);
         if (_table is null || Operation.KindOf(entry) is not OperationKind.Check)
             return;     // a check describes the present, so it is not repeated while the log is read at the start
         _checkPoint?.State.Dispose();

@@ -55,15 +55,6 @@ internal abstract partial class Replica
             || (position.Index < start.Index && position.Epoch > start.Epoch);      // epochs never fall along a log
     }
 
-    /// <summary>Called when the primary offers its state, because its log does not go back far enough.</summary>
-    protected void ReconcileWith(StateOffer m)
-    {
-        if (m.To == Id && MayOffer(m.From) && _history.IsReturning && _log.Last.Index > 0)
-            PutAsideFromLoss();
-        else
-            OnStateOffer(m);
-    }
-
     // The logs differ at the latest from the loss on. No message shows the exact place.
     private void PutAsideFromLoss() => PutAside(Math.Min(_history.Parting.At.Index, _log.Last.Index + 1));
 
@@ -78,14 +69,6 @@ internal abstract partial class Replica
         _history.PutAside(only);
         _meter.Loss(only);
         _logger.Warning("[{0}] the group went on without {1} committed entries that only {2} had, from {3} on; its log from there is put aside", _settings.Id, only, _environment.Node, first);
-        AbandonReplacement("its log is put aside");
-        var unused = _store.Keys.State(OtherGeneration);
-        var change = new WriteSet();
-        change.DeleteRange(Table.Log, _store.Keys.Entry(0), _store.Keys.Entry(long.MaxValue));
-        change.DeleteRange(Table.State, unused.Of([]), unused.End);
-        change.Put(Table.Meta, _store.Keys.Base, new LogBase(LogPosition.Zero, default, 0, OtherGeneration).Encode());
-        change.Put(Table.Meta, _store.Keys.Membership, _records.MembershipAt(0));
-        _history.AddTo(change);
-        _store.EndRun(change);
+        _transfer.RestartEmpty();
     }
 }

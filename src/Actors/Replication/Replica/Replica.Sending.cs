@@ -245,6 +245,19 @@ internal abstract partial class Replica
             progress.CaughtUp();
     }
 
+    /// <summary>Tells a follower to fetch the state. Each heartbeat repeats the offer until the follower has the state.</summary>
+    protected virtual void OfferState(Progress progress)
+    {
+        progress.LacksState = true;
+        Send(progress.Id.Node, _transfer.Senders.Offer(progress.Id));
+    }
+
+    private void EndTransferTo(Progress progress)
+    {
+        progress.TookState(_log.Last.Index, Math.Max(_log.Bytes, _settings.LogLimitBytes));
+        _transfer.Senders.Stop(progress.Id);
+    }
+
     protected sealed class Pump : INoSerializationVerificationNeeded
     {
         public static readonly Pump Instance = new();

@@ -145,7 +145,7 @@ internal abstract partial class Replica
     {
         follower.IsSpared = true;
         follower.LacksState = false;
-        StopSender(follower.Id);
+        _transfer.Senders.Stop(follower.Id);
     }
 
     // ---- The own volume ----

@@ -42,7 +42,7 @@ internal abstract partial class Replica
         var isFlushing = _applier.StoredIndex < _applier.FlushedIndex;
         if (isFlushing || _store.IsEnding)
             return;
-        StopReceiver();
+        _transfer.StopCatchUp();
         _store.Save();
         _store.Flush();
         _store.EndRun(new WriteSet());

@@ -103,6 +103,20 @@ internal abstract partial class Replica
     /// <summary>The entries from <paramref name="from"/> on were removed, because another leader's entries take their place.</summary>
     protected abstract void OnRemoved(long from);
 
+    /// <summary>True when this replica may take the state from <paramref name="from"/>.</summary>
+    protected virtual bool MayOffer(MemberId from) => from.Node == Source;
+
+    /// <summary>The leader offers its state, because its log does not go back far enough.</summary>
+    protected void OnStateOffer(StateOffer m)
+    {
+        if (m.To != Id || !MayOffer(m.From))
+            return;
+        if (_history.IsReturning && _log.Last.Index > 0)
+            PutAsideFromLoss();
+        else
+            _transfer.OnOffer(m);
+    }
+
     protected sealed class AckDue : INoSerializationVerificationNeeded
     {
         public static readonly AckDue Instance = new();

@@ -25,6 +25,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected readonly IActorRef _writer;
     private readonly ReplicaContext _context;
     protected readonly ReplicaStore _store;
+    protected readonly SnapshotTransfer _transfer;
     protected readonly ReplicaRecords _records;
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
@@ -88,7 +89,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         _meter = new ReplicaMeter(settings.Id, environment.Node) { Divergences = _divergences };
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
         _deferred = new DeferredRequests(settings);
-        _replacement = new StateReplacement(environment, settings, Context);
+        _transfer = new SnapshotTransfer(_context, _store, writer);
         _backupHold = new BackupHold(Self, Timers);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
@@ -177,7 +178,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
             case Unsubscribe m: _watchers.Remove(m.Writer); break;
             case AskChanges m: OnAskChanges(m); break;
             case QuestionsDue: OnQuestionsDue(); break;
-            case ReceiverSilent m: StopSender(m.Receiver); break;
+            case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;
             case PrepareToStop: BeginStop(); break;
             case Freeze m: OnFreeze(m); break;
             case HoldEnds m: OnHoldEnds(m); break;
@@ -400,9 +401,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         StateBytes = _store.StateBytes,
         Space = _environment.Volume?.Space,
         Purge = PurgeStatus,
-        IsReplacingState = _replacement.Fetching is not null,
+        IsReplacingState = _transfer.IsReplacing,
         OwesCut = OwesCut,
-        FetchedBytes = FetchedBytes,
+        FetchedBytes = _transfer.FetchedBytes,
         WallClock = _environment.Clock.UtcNow,
         Backlog = IsLeader ? _backlog.Status : null,
         MachineLevel = _applier.MachineLevel,

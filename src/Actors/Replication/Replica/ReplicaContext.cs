@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Akka.Actor;
 using Akka.Event;
 
@@ -23,4 +24,8 @@ internal sealed class ReplicaContext(
 
     /// <param name="client">The return address that came with a request.</param>
     public void Reply(string client, ReplicationMessage message) => environment.Peers.Client(client).Tell(message, ActorRefs.NoSender);
+
+    /// <summary>Sends to the replica on another node. A child actor may use it on its own thread.</summary>
+    public Action<ReplicaMessage> SenderTo(NodeId node) =>
+        message => environment.Peers.Replica(node, settings.Id).Tell(message, ActorRefs.NoSender);
 }

@@ -15,10 +15,10 @@ internal sealed partial class ChainReplica
 
     protected override long Sendable => _log.Durable;
 
-    protected override long HeldByFollowers => _down?.Match ?? long.MaxValue;
+    public override long HeldByFollowers => _down?.Match ?? long.MaxValue;
 
     // Every member has the committed entries.
-    protected override long HeldByAllNodes =>
+    public override long HeldByAllNodes =>
         _serving && View is { } view && view.Nodes.All(node => view.Members.Any(member => member.Node == node)) ? _commit : 0;
 
     protected override Progress? NextLink => _down;

@@ -10,7 +10,7 @@ internal sealed partial class ChainReplica
     private MemberId Lender => IsTail && _record!.View.Members.Count > 2 ? _predecessor : default;
 
     // While another member sends the state, this log must keep the entries that follow that state.
-    protected override long KeptFrom => _down is { LacksState: true } && !Lender.IsNone ? _log.Base.Position.Index
+    public override long KeptFrom => _down is { LacksState: true } && !Lender.IsNone ? _log.Base.Position.Index
         : _down?.KeptFrom(_log.Last.Index, _log.Bytes) ?? long.MaxValue;
 
     protected override bool MayOffer(MemberId from) => _record!.View.IsMember(from);

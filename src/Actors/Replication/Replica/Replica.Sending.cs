@@ -122,7 +122,7 @@ internal abstract partial class Replica
     {
         if (!MaySend)
             return;
-        NoteHeldByAll(HeldByAllNodes);
+        _retention.NoteHeldByAll(HeldByAllNodes);
         var lately = Now - (_settings.HeartbeatInterval / 4);       // so a silence is at most a quarter longer
         foreach (var follower in _followers.All)
             Ship(follower, greet: follower.SentAt < lately || follower.HeardAt < lately);
@@ -130,9 +130,6 @@ internal abstract partial class Replica
 
     /// <summary>The highest index that may be sent to another replica.</summary>
     protected virtual long Sendable => _log.Last.Index;
-
-    /// <summary>The highest index that every follower holds.</summary>
-    protected virtual long HeldByFollowers => _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.Match);
 
     /// <summary>See <see cref="Append.Floor"/>.</summary>
     protected virtual long Floor => 0;
@@ -182,7 +179,7 @@ internal abstract partial class Replica
             IdleRun = IdleRunToldBy(_number),
             Floor = Floor,
             Applied = _applier.Position.Index,
-            HeldByAll = _heldByAll,
+            HeldByAll = _retention.HeldByAll,
             Part = progress.Outgoing?.Probe,
         };
     }
@@ -257,6 +254,21 @@ internal abstract partial class Replica
         progress.TookState(_log.Last.Index, Math.Max(_log.Bytes, _settings.LogLimitBytes));
         _transfer.Senders.Stop(progress.Id);
     }
+
+    // ---- What the log must keep for the followers ----
+
+    public virtual long HeldByFollowers => _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.Match);
+
+    public long HeldByLiveFollowers => _followers.All.Where(TakesEntries).Select(follower => follower.Match).Append(long.MaxValue).Min();
+
+    public virtual long KeptFrom =>
+        _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.KeptFrom(_log.Last.Index, _log.Bytes));
+
+    public virtual long HeldByAllNodes => IsLeader && View!.Nodes.All(IsSelfOrFollower) ? Math.Min(_commit, HeldByFollowers) : 0;
+
+    private bool TakesEntries(Progress follower) => IsHeard(follower) && !follower.IsSpared && follower.Match >= _log.Base.Position.Index;
+
+    private bool IsSelfOrFollower(NodeId node) => node == _environment.Node || Array.Exists(_followers.All, each => each.Id.Node == node);
 
     protected sealed class Pump : INoSerializationVerificationNeeded
     {

@@ -147,25 +147,4 @@ internal abstract partial class Replica
         follower.LacksState = false;
         _transfer.Senders.Stop(follower.Id);
     }
-
-    // ---- The own volume ----
-
-    private void OnSpaceChanged(SpaceChanged m)
-    {
-        EraseWhenDue();
-        var isFilling = m.Before < SpaceLevel.Full && _environment.Volume!.Level > m.Before;
-        if (!isFilling || _settings.IsLossy || _records.Genesis.IsEmpty)
-            return;
-
-        // A follower that lost its entries would need the whole state, and its volume may be as full as this one.
-        var needed = _followers.All.Where(each => IsHeard(each) && !each.IsSpared && each.Match >= _log.Base.Position.Index);
-        var upTo = needed.Select(each => each.Match).Append(MayCutUpTo).Min();
-        var writes = _log.Bytes > _log.BytesLimit ? DropHistory(upTo) : new WriteSet();
-        _writer.Tell(new StoreWrite(writes, true, Self, LogShortened.Instance));
-    }
-
-    private sealed class LogShortened : INoSerializationVerificationNeeded
-    {
-        public static readonly LogShortened Instance = new();
-    }
 }

@@ -13,19 +13,18 @@ namespace Actors.Replication;
 /// <remarks>
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
 /// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
-/// <c>Replica.Erasing.cs</c> removes deleted data from the files.
 /// <c>Replica.Deferring.cs</c> lets requests wait for a backup or for the clocks. <c>Replica.Space.cs</c> deals with full disks.
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
-internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState
+internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress
 {
     protected readonly ReplicationEnvironment _environment;
     protected readonly GroupSettings _settings;
-    protected readonly IActorRef _writer;
     private readonly ReplicaContext _context;
     protected readonly ReplicaStore _store;
     protected readonly SnapshotTransfer _transfer;
+    private readonly LogRetention _retention;
     protected readonly ReplicaRecords _records;
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
@@ -38,7 +37,6 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     private readonly BackupHold _backupHold;
     private readonly GroupClock _groupClock;
     private readonly BacklogScheduler _backlog;
-    private readonly Erasure _erasure;
     private readonly CommitRate _rate = new();
     protected readonly RequestNumbers _numbers = new();
     protected readonly Random _random;
@@ -57,7 +55,6 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     {
         _environment = environment;
         _settings = settings;
-        _writer = writer;
         _context = new ReplicaContext(environment, settings, Context, Timers, _logger);
         _logTime = new LogTime(environment.Clock);
         var machine = settings.StateMachine();
@@ -93,11 +90,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         _backupHold = new BackupHold(Self, Timers);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
-        _erasure = new Erasure(_store.Keys, _applier);
+        _retention = new LogRetention(_context, _store, _transfer, this);
         _growth = new DataGrowth(machine);
         _pending.Budget = environment.RequestBudget?.Uncommitted.Open(settings.Id);
-        if (environment.Reclaimer is not null && !settings.IsLossy)
-            _store.Flushing += _erasure.CountDeletions;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
     }
 
@@ -189,14 +184,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
             case ModeChanged m: OnModeChanged(m.Change); break;
             case Checked m: _check = m.Result; break;
             case GroupMemory m: _store.LimitBuffers(m); break;
-            case SpaceChanged m: OnSpaceChanged(m); break;
-            case LogShortened: _environment.Reclaimer?.ReclaimLogs(); break;
+            case SpaceChanged m: _retention.OnSpaceChanged(m); break;
+            case LogRetention.Message m: _retention.Receive(m); break;
             case RootChanged: break;        // only a replica that waits for its group acts on it
-            case DeletionTick m: OnDeletionTick(m); break;
-            case TrimTick m: OnTrimTick(m); break;
-            case PurgeTick: OnPurgeTick(); break;
-            case HistoryDropped m: OnHistoryDropped(m); break;
-            case Erased m: OnErased(m); break;
             default: Unhandled(message); break;
         }
     }
@@ -206,7 +196,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected void Recover()
     {
         var commit = _store.Load();
-        _erasure.Load(_environment.Store);
+        _retention.Load();
         RecoverViews();
         _log.Recover(_applier.Position, _applier.Hash, _applier.Timestamp, NoteViews);
         if (_log.Last.Index > 0)
@@ -216,10 +206,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         InvariantViolation.Require(commit <= _log.Last.Index, $"entries up to {commit} were committed here, the log ends at {_log.Last}");
         CommitUpTo(commit);
         _recoveredRevision = _applier.Revision;
-        if (OwesCut)
-            CutLog();
-        EraseWhenDue();
-        TrimWhenQuiet();
+        _retention.OnRecovered();
     }
 
     /// <summary>The stored state has <paramref name="view"/> as committed at <paramref name="index"/>.</summary>
@@ -315,26 +302,16 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     {
     }
 
+    private void OnFlushTick()
+    {
+        _retention.RetryOwedCut();
+        _store.Flush();
+    }
+
     private void OnFlushed()
     {
         _applier.Flushed();
-        CutLog();
-        EraseWhenDue();
-        _store.ContinueFlushes();
-        if (OwesCut)
-            _store.ScheduleFlush();
-    }
-
-    // A state transfer may delay a cut. A quiet group has no later flush that would make up for it.
-    private void OnFlushTick()
-    {
-        if (OwesCut)
-        {
-            CutLog();
-            _store.ScheduleFlush();
-        }
-
-        _store.Flush();
+        _retention.OnFlushed();
     }
 
     // ---- Status ----
@@ -400,9 +377,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         Nodes = View?.Nodes ?? [],
         StateBytes = _store.StateBytes,
         Space = _environment.Volume?.Space,
-        Purge = PurgeStatus,
+        Purge = _retention.Purge,
         IsReplacingState = _transfer.IsReplacing,
-        OwesCut = OwesCut,
+        OwesCut = _retention.OwesCut,
         FetchedBytes = _transfer.FetchedBytes,
         WallClock = _environment.Clock.UtcNow,
         Backlog = IsLeader ? _backlog.Status : null,
@@ -486,4 +463,17 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
 
     protected void ReportToRoot() => _environment.Root?.Note(
         new ReplicaNote(_settings, _role, Epoch, View?.Nodes ?? [], _log.Last, _losses is [.., var loss] ? loss.At.Epoch : Epoch.Zero));
+
+    private void ChangingOver(object message)
+    {
+        switch (message)
+        {
+            case ReplicaStore.RunEnded m: m.Done?.Invoke(); Context.Stop(Self); break;
+            case StoreFailed m: throw new StoreFailedException(m.Reason);
+            case StatusRequest m: OnStatusRequest(m); break;
+            case ReplicationMessage or Subscribe or Unsubscribe or Operations.Freeze when _isLeavingMode: Context.Parent.Tell(new ForNextRun(_settings.Id, [message])); break;
+            case Subscribe m: _watchers.Add(m); break;      // the watch ends with this run
+            case AskRevision m: m.Complete(_applier.Revision); break;
+        }
+    }
 }

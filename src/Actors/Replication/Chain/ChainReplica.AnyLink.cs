@@ -21,7 +21,7 @@ internal sealed partial class ChainReplica
 
     private bool LinkLeaseHolds => ReadsAnywhere && _serving && !IsTail && Now < _leaseUntil;
 
-    protected override IReadOnlyList<NodeId> Readers => _readers;
+    public override IReadOnlyList<NodeId> Readers => _readers;
 
     /// <summary>
     /// A member that stays gives up its lease when it joins the view. The lease of any other member must run out. Every link notes that, because a later view
@@ -42,7 +42,7 @@ internal sealed partial class ChainReplica
         _dirty?.Clear();
         _answered = _asked;
         foreach (var client in _dirtyReads.Clear())
-            Redirect(client, 0);
+            _clients.Redirect(client, 0);
     }
 
     private bool IsForThisLink(Requests m) => LinkLeaseHolds && _dirtyReads.Count < _settings.MaxPendingEntries && m.Items.All(request => request.Kind is RequestKind.Read);
@@ -55,15 +55,15 @@ internal sealed partial class ChainReplica
         var (clean, start) = (new List<Reply>(m.Items.Count), Now);
         foreach (var request in m.Items)
         {
-            if (_answerBudget.IsSpent)
+            if (_clients.AnswerBudget.IsSpent)
                 break;
             if (_dirty.QueryClean(request.Payload) is { } answer)
-                clean.Add(new Reply(request.Kind, request.Sequence, default, 0, _answerBudget.Count(answer)));
+                clean.Add(new Reply(request.Kind, request.Sequence, default, 0, _clients.AnswerBudget.Count(answer)));
             else
                 _dirtyReads.Add(_asked, m.ReplyTo, request);
         }
 
-        _repeatedReads.Queried(start, Now);
+        _clients.RepeatedReads.Queried(start, Now);
         AnswerAtLink(m.ReplyTo, m.Number, clean);
         if (_answered == _asked)
             AskTail();
@@ -90,7 +90,7 @@ internal sealed partial class ChainReplica
         if (m.Commit > _commit && !_predecessor.IsNone)
             AcknowledgeSoon();
         CommitUpTo(m.Commit, (entry, _) => Forget(entry));
-        foreach (var (client, replies) in _dirtyReads.Answer(_answered, ReadNow))
+        foreach (var (client, replies) in _dirtyReads.Answer(_answered, _clients.ReadNow))
             AnswerAtLink(client, 0, replies);
         if (_answered == _asked)
             AskTail();
@@ -100,8 +100,8 @@ internal sealed partial class ChainReplica
     private void AnswerAtLink(string client, long number, List<Reply> replies)
     {
         if (LinkLeaseHolds)
-            SendReplies(client, number, replies);
+            _clients.SendReplies(client, number, replies);
         else
-            Redirect(client, number);
+            _clients.Redirect(client, number);
     }
 }

@@ -14,7 +14,7 @@ internal sealed partial class ChainReplica
 
     private bool UsesLeases => _settings.HasLeases;
 
-    protected override bool ReadsHere => LeaseHolds || LinkLeaseHolds;
+    public override bool ReadsHere => LeaseHolds || LinkLeaseHolds;
 
     // The log has every entry that earlier tails have committed: none of them is after the end that this log, or the predecessor's, had at the entry into the view.
     private bool LeaseHolds => UsesLeases && _serving && IsTail && PromiseIsDurable && !MustBeSilent && _commit >= Math.Max(_entered, _floor) && Now < _leaseUntil;
@@ -52,9 +52,9 @@ internal sealed partial class ChainReplica
     private void AnswerByLease(Requests m)
     {
         if (ReadByLease([.. m.Items]) is { } read)
-            SendReplies(m.ReplyTo, m.Number, read);
+            _clients.SendReplies(m.ReplyTo, m.Number, read);
         else
-            Redirect(m.ReplyTo, m.Number);
+            _clients.Redirect(m.ReplyTo, m.Number);
     }
 
     // The lease is checked again after the state was read. A pause after that does no harm.
@@ -62,7 +62,7 @@ internal sealed partial class ChainReplica
     {
         if (!LeaseHolds)
             return null;
-        var read = reads.ConvertAll(ReadNow);
+        var read = reads.ConvertAll(_clients.ReadNow);
         return LeaseHolds ? read : null;
     }
 }

@@ -44,7 +44,7 @@ internal sealed partial class ChainReplica
             if (caller.IsNone || entry.Index <= Math.Max(_commit, _pending.Last))
                 continue;
             var kind = entry.Kind is EntryKind.Register ? RequestKind.Register : RequestKind.Command;
-            Await(new PendingWrite(entry.Index, entry.Bytes, kind, caller.ReplyTo, entry.Session, caller.Sequence, Now), isOrderedHere: false);
+            _clients.Await(new PendingWrite(entry.Index, entry.Bytes, kind, caller.ReplyTo, entry.Session, caller.Sequence, Now), isOrderedHere: false);
         }
     }
 
@@ -96,7 +96,7 @@ internal sealed partial class ChainReplica
             PromoteIfCaughtUp(_down);
     }
 
-    private void Forget(LogEntry entry) => TakePending(entry.Index, out _);
+    private void Forget(LogEntry entry) => _clients.TakePending(entry.Index, out _);
 
     // A restarted member may keep its epoch, but numbers its messages from the start. A number that this run has not used belongs to an earlier run.
     protected override void OnMismatch(Mismatch m)
@@ -128,7 +128,7 @@ internal sealed partial class ChainReplica
     protected override Reply? QueueRead(Requests m, in Request request)
     {
         if (_batches.Count >= _settings.MaxPendingEntries)
-            return Refused(m, request, Outcome.Overloaded, $"{_batches.Count} reads are waiting already");
+            return _clients.Refusal(m, request, Outcome.Overloaded, $"{_batches.Count} reads are waiting already");
         _batches.Add(m.ReplyTo, request);
         PumpSoon();
         return null;
@@ -172,10 +172,10 @@ internal sealed partial class ChainReplica
         {
             if (!replies.TryGetValue(item.ReplyTo, out var answers))
                 replies.Add(item.ReplyTo, answers = []);
-            answers.Add(ReadNow(new Request(RequestKind.BarrierRead, item.Sequence, default, item.Query)));
+            answers.Add(_clients.ReadNow(new Request(RequestKind.BarrierRead, item.Sequence, default, item.Query)));
         }
 
-        SendReplies(replies);
+        _clients.SendReplies(replies);
         var done = new ReadsPassed(_settings.Id, Epoch, Id, reads.Batch);
         if (IsHead)
             OnReadsPassed(done);
@@ -201,6 +201,6 @@ internal sealed partial class ChainReplica
     private void ForgetReads()
     {
         foreach (var client in _batches.Clear())
-            Redirect(client, 0);
+            _clients.Redirect(client, 0);
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class ChainReplica : DirectedReplica
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
         => Akka.Actor.Props.Create(() => new ChainReplica(environment, settings, writer));
 
-    protected override TimeSpan Age => _serving && IsHead && IsTail ? TimeSpan.Zero : Now - _freshAt;
+    public override TimeSpan Age => _serving && IsHead && IsTail ? TimeSpan.Zero : Now - _freshAt;
 
     private bool IsTail => _record?.View.Members[^1] == Id;
 

@@ -348,7 +348,7 @@ internal abstract partial class DirectedReplica
     }
 
     /// <summary>True when neither the authority nor a neighbour answers, so no replica on this side of a partition can serve.</summary>
-    protected override bool IsCutOff => (_talk.IsRefused || _talk.Awaited.Count > 0) && (_serving ? !SilentNeighbour.IsNone : Now - _enteredAt > _settings.KickAfter);
+    public override bool IsCutOff => (_talk.IsRefused || _talk.Awaited.Count > 0) && (_serving ? !SilentNeighbour.IsNone : Now - _enteredAt > _settings.KickAfter);
 
     private sealed record AuthorityAnswered(AuthorityReply Reply) : INoSerializationVerificationNeeded;
 }

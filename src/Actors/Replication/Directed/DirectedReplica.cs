@@ -41,7 +41,7 @@ internal abstract partial class DirectedReplica : Replica
 
     protected override NodeId Leader => _record?.View.Members[0].Node ?? default;
 
-    protected override NodeId KnownLeader => IsCutOff ? default : Leader;
+    public override NodeId KnownLeader => IsCutOff ? default : Leader;
 
     protected override View? View => _record?.View;
 
@@ -323,7 +323,7 @@ internal abstract partial class DirectedReplica : Replica
     private void SendWaitingElsewhere()
     {
         foreach (var client in _pending.Clients.Distinct())
-            Redirect(client, 0);
+            _clients.Redirect(client, 0);
         _pending.Clear();
     }
 

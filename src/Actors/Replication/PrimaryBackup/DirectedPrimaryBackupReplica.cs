@@ -22,7 +22,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
     private IEnumerable<Progress> Backups => _followers.All.Where(f => _record!.View.IsMember(f.Id));
 
     /// <summary>Members of this primary's view follow no other primary. So its state was up to date when the member that has been silent for longest was last heard.</summary>
-    protected override TimeSpan Age => Now - (_serving && IsHead ? Backups.Select(f => f.HeardAt).DefaultIfEmpty(Now).Min() : _freshAt);
+    public override TimeSpan Age => Now - (_serving && IsHead ? Backups.Select(f => f.HeardAt).DefaultIfEmpty(Now).Min() : _freshAt);
 
     private void Primary(object message)
     {
@@ -59,7 +59,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
         base.Unlink();
         _followers.Clear();
         foreach (var client in _reads.Clear().Distinct())
-            Redirect(client, 0);
+            _clients.Redirect(client, 0);
     }
 
     protected override void Link(GroupRecord record, bool isOld)

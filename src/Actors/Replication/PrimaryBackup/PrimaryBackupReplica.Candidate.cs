@@ -116,7 +116,7 @@ internal sealed partial class PrimaryBackupReplica
         * (1 + _random.NextDouble());
 
     /// <summary>True when this replica cannot reach a quorum, as far as it knows. Then no replica on its side of a partition can serve.</summary>
-    protected override bool IsCutOff => _quorumLost
+    public override bool IsCutOff => _quorumLost
         || (_role is ReplicaRole.Candidate && AnswersAreDue && !_views.IsQuorum(m => IsOwn(m) || _candidacy.HasReached(SeatOf(m))));
 
     // A hand-over has no pre-vote. So its first answers are votes, which wait for the disks of the voters.

@@ -34,10 +34,10 @@ internal sealed partial class PrimaryBackupReplica
     protected override List<Reply>? ReadByLease(List<Request> reads)
     {
         if (_settings.IsLossy)
-            return reads.ConvertAll(ReadStale);
+            return reads.ConvertAll(_clients.ReadStale);
         if (!LeaseHolds)
             return null;
-        var read = reads.ConvertAll(ReadNow);
+        var read = reads.ConvertAll(_clients.ReadNow);
         return LeaseHolds ? read : null;
     }
 

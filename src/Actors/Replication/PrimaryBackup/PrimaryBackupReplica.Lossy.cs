@@ -34,8 +34,8 @@ internal sealed partial class PrimaryBackupReplica
         if (!_settings.IsLossy || _applier.Position.Index == _log.Last.Index)
             return;
         var replies = new Dictionary<string, List<Reply>>();
-        ApplyUpTo(_log.Last.Index, (entry, applied) => CollectReply(entry, applied, replies));
-        SendReplies(replies);
+        ApplyUpTo(_log.Last.Index, (entry, applied) => _clients.CollectReply(entry, applied, replies));
+        _clients.SendReplies(replies);
     }
 
     private bool IsOwn(MemberId member) => member == Id || (_settings.IsLossy && member.Node == Id.Node);

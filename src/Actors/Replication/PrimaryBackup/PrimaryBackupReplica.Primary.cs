@@ -58,7 +58,7 @@ internal sealed partial class PrimaryBackupReplica
         _transfer.Senders.StopCatchUps();
         _traces.End();
         foreach (var client in _pending.Clients.Concat(_reads.Clear()).Distinct())
-            Redirect(client, 0);
+            _clients.Redirect(client, 0);
         _pending.Clear();
         _followers.Clear();
         _changes.Clear();       // the client learns from the next primary whether its request was carried out

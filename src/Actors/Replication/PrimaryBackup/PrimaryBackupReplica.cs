@@ -35,10 +35,10 @@ internal sealed partial class PrimaryBackupReplica : Replica
 
     protected override NodeId Leader => _primary.Present;
 
-    protected override NodeId KnownLeader
+    public override NodeId KnownLeader
         => _role is ReplicaRole.Primary || _idleness.IsIdle || SilenceSince(_primary.AliveAt) < ElectionTimeout ? _primary.Present : default;
 
-    protected override TimeSpan Age => _role is ReplicaRole.Primary ? TimeSpan.Zero : Now - _primary.HeardAt;
+    public override TimeSpan Age => _role is ReplicaRole.Primary ? TimeSpan.Zero : Now - _primary.HeardAt;
 
     protected override View? View => _views.IsEmpty ? null : _views.Newest;
 

@@ -77,7 +77,7 @@ internal abstract partial class Replica
         foreach (var (message, request) in requests)
         {
             if (Answer(message, request) is { } reply)
-                SendReplies(message.ReplyTo, message.Number, [reply]);
+                _clients.SendReplies(message.ReplyTo, message.Number, [reply]);
         }
     }
 

@@ -75,9 +75,9 @@ internal abstract partial class Replica
     protected virtual Reply? QueueRead(Requests m, in Request request)
     {
         if (_settings.IsLossy)
-            return Refused(m, request, Outcome.Failed, "the group is lossy (durability = memory): it has no barrier reads");
+            return _clients.Refusal(m, request, Outcome.Failed, "the group is lossy (durability = memory): it has no barrier reads");
         if (_reads.Count >= _settings.MaxPendingEntries)
-            return Refused(m, request, Outcome.Overloaded, $"{_reads.Count} reads are waiting already");
+            return _clients.Refusal(m, request, Outcome.Overloaded, $"{_reads.Count} reads are waiting already");
         _reads.Add(_number, m.ReplyTo, request);
         PumpSoon();
         return null;
@@ -96,7 +96,7 @@ internal abstract partial class Replica
             return;
         var answered = AnsweredByQuorum;
         ReleaseRefusals(answered);
-        SendReplies(_reads.Answer(answered, ReadNow));
+        _clients.SendReplies(_reads.Answer(answered, _clients.ReadNow));
         if (_reads.MayBegin(answered))
             PumpSoon();
     }

@@ -79,9 +79,9 @@ internal abstract partial class Replica
         if (!request.Token.IsEmpty && MayRepeatToken(request))
             return true;
         if (request.Token.IsEmpty)
-            refusal = Refused(m, request, Outcome.Overloaded, why);
+            refusal = _clients.Refusal(m, request, Outcome.Overloaded, why);
         else
-            HoldRefusal(m, Refused(m, request, Outcome.Overloaded, why));
+            HoldRefusal(m, _clients.Refusal(m, request, Outcome.Overloaded, why));
         return false;
     }
 
@@ -101,7 +101,7 @@ internal abstract partial class Replica
         {
             _heldRefusals.Dequeue();
             if (held.Epoch == Epoch)
-                SendReplies(held.ReplyTo, held.Number, [held.Refusal]);
+                _clients.SendReplies(held.ReplyTo, held.Number, [held.Refusal]);
         }
     }
 

@@ -17,7 +17,7 @@ namespace Actors.Replication;
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
-internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress
+internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting
 {
     protected readonly ReplicationEnvironment _environment;
     protected readonly GroupSettings _settings;
@@ -25,6 +25,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected readonly ReplicaStore _store;
     protected readonly SnapshotTransfer _transfer;
     private readonly LogRetention _retention;
+    protected readonly ClientResponder _clients;
     protected readonly ReplicaRecords _records;
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
@@ -92,7 +93,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
         _retention = new LogRetention(_context, _store, _transfer, this);
         _growth = new DataGrowth(machine);
-        _pending.Budget = environment.RequestBudget?.Uncommitted.Open(settings.Id);
+        _clients = new ClientResponder(_context, _applier, _meter, _traces, this);
+        _pending = _clients.Pending;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
     }
 
@@ -133,7 +135,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         message = CountedRequests.Unwrap(message);
         if (_store.IsEnding)
             ChangingOver(message);
-        else if ((message is Requests requests ? _repeatedReads.Filter(requests, Now) : message) is { } admitted)
+        else if ((message is Requests requests ? _clients.RepeatedReads.Filter(requests, Now) : message) is { } admitted)
             Dispatch(admitted);
         if (_closedAt is not null && !_store.IsEnding)
             PursueChange();

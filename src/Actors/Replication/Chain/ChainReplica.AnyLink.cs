@@ -49,7 +49,7 @@ internal sealed partial class ChainReplica
 
     private void OnReadsAtLink(Requests m)
     {
-        if (!_numbers.IsNew(m.ReplyTo, m.Number))
+        if (!_admission.IsNew(m))
             return;
         (_dirty ??= new DirtyKeys(_applier)).Update(_log);
         var (clean, start) = (new List<Reply>(m.Items.Count), Now);

@@ -21,7 +21,7 @@ internal sealed partial class ChainReplica
     public override long HeldByAllNodes =>
         _serving && View is { } view && view.Nodes.All(node => view.Members.Any(member => member.Node == node)) ? _commit : 0;
 
-    protected override Progress? NextLink => _down;
+    public override Progress? NextLink => _down;
 
     protected override Progress? ProgressOf(MemberId id) => _down?.Id == id ? _down : null;
 
@@ -186,7 +186,7 @@ internal sealed partial class ChainReplica
     private void OnReadsPassed(ReadsPassed m)
     {
         if (m.Batch == _batches.Number)
-            ReleaseRefusals(m.Batch);
+            _admission.ReleaseRefusals(m.Batch);
         if (_batches.End(m.Batch))
             PumpSoon();
     }

@@ -16,7 +16,7 @@ internal abstract partial class DirectedReplica
     {
         var learner = _record!.View.Learners is [var id] ? ProgressOf(id) : null;
         var getsNoFurther = learner is not null && (learner.IsSpared || (StaysOut(learner) && learner.Match >= _commit));
-        var exhausted = getsNoFurther ? learner!.Id : Overflowing;
+        var exhausted = getsNoFurther ? learner!.Id : _space.Overflowing;
         if (!exhausted.IsNone && SilentNeighbour.IsNone)
             Propose(_record.View.Without(exhausted));
     }

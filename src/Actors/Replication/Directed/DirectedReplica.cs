@@ -43,7 +43,7 @@ internal abstract partial class DirectedReplica : Replica
 
     public override NodeId KnownLeader => IsCutOff ? default : Leader;
 
-    protected override View? View => _record?.View;
+    public override View? View => _record?.View;
 
     /// <summary>True for the head or primary of the view that this replica knows.</summary>
     protected bool IsHead => _record?.View.Members[0] == Id;
@@ -52,13 +52,13 @@ internal abstract partial class DirectedReplica : Replica
     private bool IsWedged => _record is null || _record.Epoch < Epoch;
 
     // With too few copies no write is answered, not even one that was applied before.
-    protected override bool KnowsReplies => MayOrder;
+    public override bool KnowsReplies => MayOrder;
 
-    protected override bool MayOrder => !_record!.IsBelowMin;
+    public override bool MayOrder => !_record!.IsBelowMin;
 
     protected override bool MayAnswerWrites => MayOrder;
 
-    protected override string WhyNotOrdered => $"the view has {_record!.View.Members.Count} of at least {_record.MinInView} members (min-in-view)";
+    public override string WhyNotOrdered => $"the view has {_record!.View.Members.Count} of at least {_record.MinInView} members (min-in-view)";
 
     protected override long Floor => _entered;
 

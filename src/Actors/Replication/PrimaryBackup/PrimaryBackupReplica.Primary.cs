@@ -67,10 +67,10 @@ internal sealed partial class PrimaryBackupReplica
         EndPump();
     }
 
-    protected override bool KnowsReplies => _applier.Position.Index >= _firstIndex;
+    public override bool KnowsReplies => _applier.Position.Index >= _firstIndex;
 
     // While the primary hands over, it orders nothing. The client asks the next primary.
-    protected override bool MayOrder => _successor.IsNone;
+    public override bool MayOrder => _successor.IsNone;
 
     protected override bool MayAnswerReads => _commit >= _firstIndex;
 

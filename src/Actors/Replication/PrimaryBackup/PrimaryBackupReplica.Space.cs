@@ -3,7 +3,7 @@ namespace Actors.Replication.PrimaryBackup;
 /// <summary>An exhausted primary hands over. An exhausted backup is spared, under <c>commit = all</c> as a learner.</summary>
 internal sealed partial class PrimaryBackupReplica
 {
-    protected override bool IsHeard(Progress follower) => _idleness.IsIdle || base.IsHeard(follower);
+    public override bool IsHeard(Progress follower) => _idleness.IsIdle || base.IsHeard(follower);
 
     protected override bool CanDoWithout(Progress follower)
     {
@@ -15,7 +15,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private void HandOverIfExhausted()
     {
-        if (_successor.IsNone && Overflowing == Id)
-            HandOver(SpaceOfMembers().Where(member => member.HasRoom).MaxBy(member => DurableAt(member.Id)).Id.Node);
+        if (_successor.IsNone && _space.Overflowing == Id)
+            HandOver(_space.OfMembers().Where(member => member.HasRoom).MaxBy(member => DurableAt(member.Id)).Id.Node);
     }
 }

@@ -34,7 +34,7 @@ internal sealed partial class PrimaryBackupReplica
 
     private string? WhyKick(Progress follower)
     {
-        if (follower.Id == Overflowing)
+        if (follower.Id == _space.Overflowing)
             return "has no disk space left";
         if (HasStopped(follower))
             return "has stopped";

@@ -40,7 +40,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
 
     public override TimeSpan Age => _role is ReplicaRole.Primary ? TimeSpan.Zero : Now - _primary.HeardAt;
 
-    protected override View? View => _views.IsEmpty ? null : _views.Newest;
+    public override View? View => _views.IsEmpty ? null : _views.Newest;
 
     public static Props Props(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
         => Akka.Actor.Props.Create(() => new PrimaryBackupReplica(environment, settings, writer));

@@ -12,9 +12,6 @@ namespace Actors.Replication;
 /// </remarks>
 internal abstract partial class Replica
 {
-    private const int MaxHeldRequests = 1024;
-
-    private readonly List<Requests> _held = [];     // they wait for the decision, so that clients need not look for another leader
     private LogPosition? _closedAt;                 // the last change entry, unless it is known to be decided
     private TimeSpan _closedSince;
     private (ModeRequest Request, LogPosition At)? _begun;      // at the leader that has appended the entry
@@ -31,7 +28,7 @@ internal abstract partial class Replica
     /// <summary>At the leader: true when every member holds the whole log durably.</summary>
     protected virtual bool AllHoldTheLog => _commit == _log.Last.Index;
 
-    private bool IsLeader => _role is ReplicaRole.Primary or ReplicaRole.Head;
+    public bool IsLeader => _role is ReplicaRole.Primary or ReplicaRole.Head;
 
     // The log is closed only after the directory has answered, because a closed log waits for the directory.
     private void OnModeRequest(ModeRequest m)
@@ -100,18 +97,12 @@ internal abstract partial class Replica
 
     private void Hold(Requests m)
     {
-        if (IsOverdue || _held.Count == MaxHeldRequests)
+        var isHeld = !IsOverdue && _admission.TryHold(m);
+        if (!isHeld)
             OnRequestsElsewhere(m);
-        else
-            _held.Add(m);
     }
 
-    private void ReleaseHeld()
-    {
-        Requests[] held = [.. _held];
-        _held.Clear();
-        Array.ForEach(held, Dispatch);
-    }
+    private void ReleaseHeld() => Array.ForEach(_admission.TakeHeld(), Dispatch);
 
     /// <summary>Called after each message while a change entry waits for its decision.</summary>
     private void PursueChange()

@@ -36,7 +36,7 @@ internal abstract partial class Replica
             case StoreAndStop: _owesLastFlush = true; break;
             case AskClock m: _groupClock.Answer(m); break;
             case ClockReport m: OnClockReport(m); break;
-            case ClocksLate: EndWaitForClocks(); break;
+            case RequestAdmission.ClocksLate: Resume(_admission.EndWaitForClocks()); break;
             case StepsAnswered m: m.Courier.EndBatch(m.Group, m.Reply, Now); break;
             case CourierTick: _backlog.OnTick(); break;
             case Append { Part: { } part } m: OnPart(m, part); break;
@@ -99,7 +99,7 @@ internal abstract partial class Replica
             CommitUpTo(change.At.Index);
         }
 
-        Context.Parent.Tell(new ForNextRun(_settings.Id, [.. _watchers.TakeAll(), .. _held]));
+        Context.Parent.Tell(new ForNextRun(_settings.Id, [.. _watchers.TakeAll(), .. _admission.TakeHeld()]));
         _isLeavingMode = true;
         foreach (var node in change.First.View.Nodes.Where(node => node != _environment.Node))
             Send(node, new ModeChanged(_settings.Id, change));

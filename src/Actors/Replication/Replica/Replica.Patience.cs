@@ -27,7 +27,7 @@ internal abstract partial class Replica
         | (OwnDisk.IsSlow ? ReplicaCondition.DiskSlow : ReplicaCondition.None);
 
     /// <summary>Lengthens a time-out for something that waits for the group's disks.</summary>
-    protected TimeSpan ForDisks(TimeSpan timeout) => SyncTimes.Stretch(timeout, GroupSync);
+    public TimeSpan ForDisks(TimeSpan timeout) => SyncTimes.Stretch(timeout, GroupSync);
 
     /// <summary>Lengthens a time-out for a follower. One that delays no write gets the time that its own disk needs.</summary>
     protected TimeSpan ForDiskOf(Progress follower, TimeSpan timeout)

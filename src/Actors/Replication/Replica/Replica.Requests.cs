@@ -19,20 +19,19 @@ internal abstract partial class Replica
 
     public virtual IReadOnlyList<NodeId> Readers => [];
 
-    // ---- Requests ----
+    public abstract bool KnowsReplies { get; }
 
-    /// <summary>True when the applied state shows whether a command was answered before.</summary>
-    protected abstract bool KnowsReplies { get; }
+    public abstract bool MayOrder { get; }
 
-    /// <summary>False while this replica orders no commands. It refuses them then, or leaves them unanswered so that the client asks another leader.</summary>
-    protected abstract bool MayOrder { get; }
+    public virtual string WhyNotOrdered => "";
 
-    /// <summary>The reason to refuse a command while <see cref="MayOrder"/> is false. When it is empty, the replica does not answer, and the client asks again.</summary>
-    protected virtual string WhyNotOrdered => "";
+    public long NextTimestamp => _logTime.Now;
+
+    // ---- At the leader ----
 
     protected void OnRequests(Requests m)
     {
-        if (!_numbers.IsNew(m.ReplyTo, m.Number))
+        if (!_admission.IsNew(m))
             return;
         // The message may be a copy of one that another run has refused. The client of that one relies on it that no replica orders the command.
         if (m.Session != LogPosition.Zero && m.Run != _environment.Run)
@@ -48,7 +47,7 @@ internal abstract partial class Replica
         {
             if (m.Items[i].Kind is RequestKind.Read)
                 reads.Add(m.Items[i]);
-            else if (Answer(m, m.Items[i]) is { } reply)
+            else if (OnRequest(m, m.Items[i]) is { } reply)
                 answers.Add(reply);
         }
 
@@ -76,66 +75,27 @@ internal abstract partial class Replica
     protected virtual List<Reply>? ReadByLease(List<Request> reads) => null;
 
     /// <summary>Orders the request or adds it to the waiting reads. Returns a reply when the request can be answered at once.</summary>
-    protected Reply? Answer(Requests m, in Request request)
+    private Reply? OnRequest(Requests m, in Request request)
     {
-        switch (request.Kind)
+        if (request.Kind is RequestKind.StaleRead)
+            return _clients.ReadStale(request);
+        if (request.Kind is RequestKind.BarrierRead)
+            return QueueRead(m, request);
+
+        var decision = _admission.Decide(m, request);
+        switch (decision.Verdict)
         {
-            case RequestKind.StaleRead:
-                return _clients.ReadStale(request);
-            case RequestKind.BarrierRead:
-                return QueueRead(m, request);
+            case AdmissionVerdict.Answer:
+                return decision.Reply;
+            case AdmissionVerdict.Order:
+                Order(m, request, decision.WallTime);
+                break;
+            case AdmissionVerdict.AnswerAfterRound:
+                _admission.HoldRefusal(m, decision.Reply, DemandReadRound());
+                PumpSoon();
+                break;
         }
 
-        if (request.Kind is RequestKind.Command && request.Payload.Length > _settings.MaxCommandBytes)
-            return _clients.Refusal(m, request, Outcome.TooLarge, $"the command of {request.Payload.Length} bytes is over max-command-bytes ({_settings.MaxCommandBytes})");
-        if (request.Kind is RequestKind.Register)
-        {
-            if (KnowsReplies && _applier.WhyNoSession(_logTime.Now) is { Length: > 0 } full)
-                return _clients.Refusal(m, request, Outcome.Overloaded, full);
-        }
-        else
-        {
-            if (_pending.HasOrdered(m.Session, request.Sequence))
-                return null;                // the command is ordered already, and its reply will come
-            if (KnowsReplies)
-            {
-                // This look-up only saves work. The one at the time of applying decides.
-                switch (_applier.Find(m.Session, request.Sequence, m.Lowest, out var known))
-                {
-                    case Seen.Duplicate:
-                        known = _applier.Identity.WithNames(Operations.Operation.KindOf(request), known);
-                        return new Reply(request.Kind, request.Sequence, m.Session, 0, known);
-                    case Seen.OutOfWindow: return null;
-                    case Seen.UnknownSession when m.Session.Index <= _applier.Position.Index: return _clients.Refusal(m, request, Outcome.Expired, "the session has expired");
-                }
-            }
-        }
-
-        if (_applier.Identity.RefusalOf(request) is { } misfit)
-            return _clients.Refusal(m, request, misfit.Outcome, misfit.Reason);
-        var changesKeys = request.Kind is RequestKind.Command || Operations.Operation.IsOfBacklog(request.Payload.Span);
-        if (changesKeys && _applier.WhyClosed() is { } closed)
-            return _clients.Refusal(m, request, Outcome.Unavailable, closed);
-        if (_backupHold.Defers(request, Epoch))
-        {
-            _deferred.Add(m, request, Epoch);
-            return null;
-        }
-
-        if (_pending.Count >= _settings.MaxPendingEntries || _pending.Bytes >= _settings.MaxPendingBytes)
-            return _clients.Refusal(m, request, Outcome.Overloaded, $"{_pending.Count} entries of {_pending.Bytes} bytes are waiting for their commit already");
-        if (request.Kind is RequestKind.Command && _pending.Budget is { HasRoom: false })
-            return _clients.Refusal(m, request, Outcome.Overloaded, RequestBudget.Refusal);
-        if (!MayOrder)
-            return WhyNotOrdered.Length == 0 ? null : _clients.Refusal(m, request, Outcome.Unavailable, WhyNotOrdered);
-        if (_lookAhead is { LacksTerms: true } && _applier.MayCallApplication(request))
-            return new Reply(request.Kind, request.Sequence, m.Session, 0, LookAhead.NotBegun);
-        if (!HasSpaceFor(m, request, out var refusal))
-            return refusal;
-        if (TryStamp(request, out var wallTime))
-            Order(m, request, wallTime);
-        else
-            _deferred.Add(m, request, Epoch);
         return null;
     }
 
@@ -152,7 +112,7 @@ internal abstract partial class Replica
         _clients.Await(new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now), isOrderedHere: true);
         _traces.Ordered(entry.Index, trace);
         PumpSoon();
-        _backupHold.OnOrdered(request, Epoch);
+        _admission.OnOrdered(request);
     }
 
     /// <summary>Applies all entries up to <paramref name="index"/>, which are committed, and answers the clients that wait for them.</summary>
@@ -167,11 +127,31 @@ internal abstract partial class Replica
     /// <summary>False when too few replicas hold the writes.</summary>
     protected virtual bool MayAnswerWrites => true;
 
+    private void OnClockReport(ClockReport m)
+    {
+        if (m.Run != _environment.Run)
+            return;
+        _groupClock.Note(m);
+        _backlog.OnClockReport();
+        Resume(_admission.EndWaitForClocks());
+    }
+
+    private void Resume(List<(Requests Message, Request Request)> deferred)
+    {
+        if (!IsLeader || IsClosed)
+            return;
+        foreach (var (message, request) in deferred)
+        {
+            if (OnRequest(message, request) is { } reply)
+                _clients.SendReplies(message.ReplyTo, message.Number, [reply]);
+        }
+    }
+
     // ---- Clients that ask a replica that does not lead ----
 
     protected void OnRequestsElsewhere(Requests m)
     {
-        if (!_numbers.IsNew(m.ReplyTo, m.Number))
+        if (!_admission.IsNew(m))
             return;
         var stale = m.Items.Where(r => r.Kind is RequestKind.StaleRead || (r.Kind is RequestKind.Read && _settings.IsLossy)).ToList();
         if (stale.Count > 0 && !IsJoining)

@@ -29,7 +29,7 @@ internal abstract partial class Replica
         if (m.Previous.Index >= start && _log.At(m.Previous.Index).Position != m.Previous)
         {
             var last = _log.LastAtOrBefore(m.Previous.Epoch, Math.Max(0, m.Previous.Index - 1));
-            SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last) { Space = SpaceReport });
+            SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last) { Space = _space.Report });
             return false;
         }
 

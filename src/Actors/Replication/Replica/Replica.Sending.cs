@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Storage;
 using Akka.Actor;
 
 namespace Actors.Replication;
@@ -92,10 +93,11 @@ internal abstract partial class Replica
 
     protected void AdvanceReads()
     {
-        if (_reads.Count + _heldRefusals.Count == 0 || !MayAnswerReads)
+        var someoneWaits = _reads.Count > 0 || _admission.HoldsRefusals;
+        if (!someoneWaits || !MayAnswerReads)
             return;
         var answered = AnsweredByQuorum;
-        ReleaseRefusals(answered);
+        _admission.ReleaseRefusals(answered);
         _clients.SendReplies(_reads.Answer(answered, _clients.ReadNow));
         if (_reads.MayBegin(answered))
             PumpSoon();
@@ -269,6 +271,38 @@ internal abstract partial class Replica
     private bool TakesEntries(Progress follower) => IsHeard(follower) && !follower.IsSpared && follower.Match >= _log.Base.Position.Index;
 
     private bool IsSelfOrFollower(NodeId node) => node == _environment.Node || Array.Exists(_followers.All, each => each.Id.Node == node);
+
+    // ---- Followers with full disks ----
+
+    public ReadOnlySpan<Progress> Followers => _followers.All;
+
+    public virtual Progress? NextLink => null;
+
+    public virtual bool IsHeard(Progress follower) => SilenceSince(follower.HeardAt) < ForDisks(_settings.KickAfter);
+
+    /// <summary>True when entries are committed without this follower.</summary>
+    protected abstract bool CanDoWithout(Progress follower);
+
+    /// <summary>True for a learner that must not become a member. It would take some more data before each removal.</summary>
+    protected bool StaysOut(Progress learner) => learner.Space.IsExhaustedAt(0) && _store.Space < SpaceLevel.Full && CanDoWithout(learner);
+
+    /// <summary>True when the follower gets no further entries for now, because it has no space for the next batch.</summary>
+    private bool Spares(Progress follower)
+    {
+        if (!follower.Space.IsExhaustedAt(0) || !CanDoWithout(follower))
+            follower.IsSpared = false;
+        else if (!follower.IsSpared)
+            follower.IsSpared = _log.Slice(follower.Next, Sendable, GroupSettings.MaxBatchBytes).Any(_growth.AddsData);
+        return follower.IsSpared;
+    }
+
+    // A transfer that waits would keep a snapshot and the log, and so fill this disk too.
+    private void WithholdState(Progress follower)
+    {
+        follower.IsSpared = true;
+        follower.LacksState = false;
+        _transfer.Senders.Stop(follower.Id);
+    }
 
     protected sealed class Pump : INoSerializationVerificationNeeded
     {

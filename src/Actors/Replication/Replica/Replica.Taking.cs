@@ -23,7 +23,7 @@ internal abstract partial class Replica
         {
             case Offered.NoMatch:
                 var last = _log.LastAtOrBefore(m.Previous.Epoch, m.Previous.Index - 1);
-                SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last) { Space = SpaceReport });
+                SendAfterSave(m.From.Node, new Mismatch(_settings.Id, Epoch, Id, m.Number, last) { Space = _space.Report });
                 return false;
             case Offered.Broken:
                 _logger.Warning("[{0}] entries after {1} from {2} do not follow by hash; dropped", _settings.Id, m.Previous, m.From);
@@ -86,7 +86,7 @@ internal abstract partial class Replica
                 Promise = PromiseToSource,
                 Applied = _applier.AppliedHash,
                 Disk = OwnDisk,
-                Space = SpaceReport,
+                Space = _space.Report,
             });
     }
 

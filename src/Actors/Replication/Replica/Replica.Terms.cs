@@ -8,6 +8,10 @@ internal abstract partial class Replica
     private readonly GroupTerms _wanted;
     private long _termsAt;      // the index of the last terms entry that this replica appended
 
+    public bool HasPendingTerms => _termsAt > _applier.Position.Index;
+
+    public bool LacksTerms => _lookAhead is { LacksTerms: true };
+
     /// <summary>The highest levels that are known to this replica and to every replica that takes entries through it.</summary>
     protected virtual KnownLevels LevelKnown => new(_environment.LevelKnown, _wanted.MachineLevel, _lookAhead is not null);
 
@@ -36,7 +40,7 @@ internal abstract partial class Replica
         var wanted = _wanted with { LostAt = UntoldLoss ?? _applier.Terms?.LostAt ?? 0, OnceFrom = _applier.OnceFrom };
         var awaitsSwitch = Execution is Execution.AwaitsSwitch;
         var isSettled = _applier.Terms == wanted && !awaitsSwitch;
-        if (isSettled || _termsAt > _applier.Position.Index || IsClosed)
+        if (isSettled || HasPendingTerms || IsClosed)
             return;
         var known = LevelOfAll(view, followers);
         var terms = wanted with { Level = Math.Max(_applier.Level, known.Group), MachineLevel = Math.Max(_applier.MachineLevel, known.Machine) };

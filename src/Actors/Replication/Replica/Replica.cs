@@ -13,11 +13,10 @@ namespace Actors.Replication;
 /// <remarks>
 /// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
 /// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
-/// <c>Replica.Deferring.cs</c> lets requests wait for a backup or for the clocks. <c>Replica.Space.cs</c> deals with full disks.
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
-internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting
+internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting, IMemberReports, IOrderingState
 {
     protected readonly ReplicationEnvironment _environment;
     protected readonly GroupSettings _settings;
@@ -26,6 +25,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected readonly SnapshotTransfer _transfer;
     private readonly LogRetention _retention;
     protected readonly ClientResponder _clients;
+    protected readonly GroupSpace _space;
+    protected readonly RequestAdmission _admission;
+    private readonly DataGrowth _growth;
     protected readonly ReplicaRecords _records;
     protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
@@ -34,12 +36,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     private readonly CallMonitor _calls;
     protected readonly Watchers _watchers;
     private readonly Questions _questions;
-    private readonly DeferredRequests _deferred;
-    private readonly BackupHold _backupHold;
     private readonly GroupClock _groupClock;
     private readonly BacklogScheduler _backlog;
     private readonly CommitRate _rate = new();
-    protected readonly RequestNumbers _numbers = new();
     protected readonly Random _random;
     protected readonly OwnPauses _pauses;
     protected readonly Patience _patience;
@@ -86,15 +85,15 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         _divergences = new DivergenceDetector(environment.Node, OnDivergence);
         _meter = new ReplicaMeter(settings.Id, environment.Node) { Divergences = _divergences };
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
-        _deferred = new DeferredRequests(settings);
         _transfer = new SnapshotTransfer(_context, _store, writer);
-        _backupHold = new BackupHold(Self, Timers);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
         _retention = new LogRetention(_context, _store, _transfer, this);
         _growth = new DataGrowth(machine);
         _clients = new ClientResponder(_context, _applier, _meter, _traces, this);
         _pending = _clients.Pending;
+        _space = new GroupSpace(_context, _store, _growth, this);
+        _admission = new RequestAdmission(_context, _store, _clients, _space, _groupClock, this);
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
     }
 
@@ -178,7 +177,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
             case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;
             case PrepareToStop: BeginStop(); break;
             case Freeze m: OnFreeze(m); break;
-            case HoldEnds m: OnHoldEnds(m); break;
+            case HoldEnds m: Resume(_admission.EndBackupHold(m)); break;
             case ModeRequest m: OnModeRequest(m); break;
             case DirectoryReached m: OnDirectoryReached(m); break;
             case ClosedTick: OnClosedTick(); break;
@@ -319,7 +318,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     // ---- Status ----
 
     /// <summary>The view in force, as far as this replica knows; null before the first.</summary>
-    protected abstract View? View { get; }
+    public abstract View? View { get; }
 
     /// <summary>The replica that takes the clients' requests, as far as this replica knows; none when it knows of none.</summary>
     protected abstract NodeId Leader { get; }
@@ -344,7 +343,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
             yield return (ReplicaCondition.ChangeWaits, "a change of the protocol waits for the directory's decision");
         if (_history.Aside > 0)
             yield return (ReplicaCondition.EntriesAside, $"{_history.Aside} committed entries that only this replica had are put aside");
-        if (WhyNoData() is not null)
+        if (_space.WhyNoData() is not null)
             yield return (ReplicaCondition.RefusesData, "");    // with a line, the node would not be ready, and get no deletions
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class ChainReplica
             _silentUntil = Now + LongestPromise;
     }
 
-    protected override bool HasLatest => _serving && IsTail && _commit >= Math.Max(_entered, _floor);
+    public override bool HasLatest => _serving && IsTail && _commit >= Math.Max(_entered, _floor);
 
     // No lease is older than the first view of a mode.
     private bool MustBeSilent => Now < _silentUntil && Epoch != ModeSince;

@@ -39,7 +39,7 @@ internal abstract partial class DirectedReplica : Replica
 
     protected override NodeId Source => _predecessor.Node;
 
-    protected override NodeId Leader => _record?.View.Members[0].Node ?? default;
+    public override NodeId Leader => _record?.View.Members[0].Node ?? default;
 
     public override NodeId KnownLeader => IsCutOff ? default : Leader;
 

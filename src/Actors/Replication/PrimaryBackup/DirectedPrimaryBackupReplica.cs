@@ -87,7 +87,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
         ShipToAll(greet: true);
         AdvanceReads();
         KeepTerms();
-        MeasureLag(_followers.All);
+        MeasureLag();
     }
 
     protected override MemberId SilentFollower => _followers.All.FirstOrDefault(IsSilent)?.Id ?? default;

@@ -150,7 +150,7 @@ internal sealed partial class PrimaryBackupReplica
         SendHeartbeats();
         Invite(_views.Newest);
         AdvanceReads();
-        MeasureLag(_followers.All);
+        MeasureLag();
         MeasureLease();
         // Silence is judged as of the next tick, so that a primary without a quorum serves for no longer than the time-out.
         var timeout = ForDisks(ElectionTimeout);

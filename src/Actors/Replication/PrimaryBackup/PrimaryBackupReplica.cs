@@ -33,7 +33,7 @@ internal sealed partial class PrimaryBackupReplica : Replica
 
     protected override NodeId Source => _primary.Present;
 
-    protected override NodeId Leader => _primary.Present;
+    public override NodeId Leader => _primary.Present;
 
     public override NodeId KnownLeader
         => _role is ReplicaRole.Primary || _idleness.IsIdle || SilenceSince(_primary.AliveAt) < ElectionTimeout ? _primary.Present : default;

@@ -99,7 +99,7 @@ internal abstract partial class Replica
             CommitUpTo(change.At.Index);
         }
 
-        Context.Parent.Tell(new ForNextRun(_settings.Id, [.. _watchers.TakeAll(), .. _admission.TakeHeld()]));
+        Context.Parent.Tell(new ForNextRun(_settings.Id, [.. _inspection.Watches.Local.TakeAll(), .. _admission.TakeHeld()]));
         _isLeavingMode = true;
         foreach (var node in change.First.View.Nodes.Where(node => node != _environment.Node))
             Send(node, new ModeChanged(_settings.Id, change));

@@ -72,6 +72,8 @@ internal abstract partial class Replica
     /// <summary>True when the state here contains everything that earlier primaries have committed.</summary>
     protected virtual bool MayAnswerReads => false;
 
+    public virtual bool HasLatest => IsLeading && MayAnswerReads;
+
     /// <summary>Adds a linearizable read to the waiting ones, or refuses it.</summary>
     protected virtual Reply? QueueRead(Requests m, in Request request)
     {
@@ -129,6 +131,9 @@ internal abstract partial class Replica
         foreach (var follower in _followers.All)
             Ship(follower, greet: follower.SentAt < lately || follower.HeardAt < lately);
     }
+
+    protected void MeasureLag() =>
+        _meter.Lag(Array.ConvertAll(_followers.All, follower => (follower.Id.Node, _log.Last.Index - follower.Match)));
 
     /// <summary>The highest index that may be sent to another replica.</summary>
     protected virtual long Sendable => _log.Last.Index;
@@ -237,7 +242,7 @@ internal abstract partial class Replica
         progress.LevelKnown = m.LevelKnown;
         progress.Disk = m.Disk;
         progress.Space = m.Space;
-        _divergences.OnReport(m.From.Node, m.Applied, _applier.AppliedHash);
+        _inspection.Divergences.OnReport(m.From.Node, m.Applied, _applier.AppliedHash);
         if (progress.LacksState && m.Durable >= _log.Base.Position.Index)
             EndTransferTo(progress);
         if (progress.Match >= _commit)

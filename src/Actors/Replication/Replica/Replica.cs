@@ -16,7 +16,7 @@ namespace Actors.Replication;
 /// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
 /// and when an entry is committed.
 /// </remarks>
-internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting, IMemberReports, IOrderingState
+internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting, IMemberReports, IOrderingState, IProtocolStatus
 {
     protected readonly ReplicationEnvironment _environment;
     protected readonly GroupSettings _settings;
@@ -27,6 +27,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected readonly ClientResponder _clients;
     protected readonly GroupSpace _space;
     protected readonly RequestAdmission _admission;
+    private readonly ReplicaInspection _inspection;
+    protected readonly ReplicaMeter _meter;
+    protected readonly WriteTraces _traces;
     private readonly DataGrowth _growth;
     protected readonly ReplicaRecords _records;
     protected readonly ReplicatedLog _log;
@@ -34,11 +37,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected readonly Applier _applier;
     private readonly LookAhead? _lookAhead;       // null unless the class runs once
     private readonly CallMonitor _calls;
-    protected readonly Watchers _watchers;
-    private readonly Questions _questions;
     private readonly GroupClock _groupClock;
     private readonly BacklogScheduler _backlog;
-    private readonly CommitRate _rate = new();
     protected readonly Random _random;
     protected readonly OwnPauses _pauses;
     protected readonly Patience _patience;
@@ -77,13 +77,10 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         }
 
         _keepAlive = NewKeepAlive();
-        _watchers = new Watchers(_applier.Events);
-        _questions = new Questions(_applier.Events);
         _random = new Random(environment.Seed);
         _pauses = new OwnPauses(settings.HeartbeatInterval);
         _patience = new Patience(settings.Authority is ViewAuthority.Directory ? settings.KickAfter : settings.ElectionTimeout);
-        _divergences = new DivergenceDetector(environment.Node, OnDivergence);
-        _meter = new ReplicaMeter(settings.Id, environment.Node) { Divergences = _divergences };
+        _meter = new ReplicaMeter(settings.Id, environment.Node);
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
         _transfer = new SnapshotTransfer(_context, _store, writer);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
@@ -94,6 +91,8 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         _pending = _clients.Pending;
         _space = new GroupSpace(_context, _store, _growth, this);
         _admission = new RequestAdmission(_context, _store, _clients, _space, _groupClock, this);
+        _inspection = new ReplicaInspection(_context, _store, _transfer, _retention, _space, this);
+        _meter.DivergedAt = () => _inspection.Divergences.Present is [var first, ..] ? first.Index : 0;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
     }
 
@@ -119,11 +118,10 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected override void PostStop()
     {
         _keepAlive?.End();
-        _watchers.CompleteAll();
+        _inspection.Stop();
         _pending.Budget?.ReleaseAll();
         _traces.End();
         _meter.End();
-        _checkPoint?.State.Dispose();
     }
 
     // A state transfer fails only through the store or through bad data, so the replica fails with it.
@@ -168,22 +166,22 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
             case ReplicaStore.FlushTick: OnFlushTick(); break;
             case AckDue: _upstream.Unschedule(); break;     // this replica follows no other any more
             case Requests m: OnRequestsElsewhere(m); break;
-            case StatusRequest m: OnStatusRequest(m); break;
-            case Subscribe m: _watchers.Add(m); break;
+            case StatusRequest m: _inspection.OnStatusRequest(m); break;
+            case Subscribe m: _inspection.Watches.Local.Add(m); break;
             case AskRevision m: m.Complete(_applier.Revision); break;
-            case Unsubscribe m: _watchers.Remove(m.Writer); break;
-            case AskChanges m: OnAskChanges(m); break;
-            case QuestionsDue: OnQuestionsDue(); break;
+            case Unsubscribe m: _inspection.Watches.Local.Remove(m.Writer); break;
+            case AskChanges m: _inspection.Watches.OnPoll(m); break;
+            case ReplicaWatches.PollsDue: _inspection.Watches.OnPollsDue(); break;
             case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;
             case PrepareToStop: BeginStop(); break;
-            case Freeze m: OnFreeze(m); break;
+            case Freeze m: _inspection.OnFreeze(m); break;
             case HoldEnds m: Resume(_admission.EndBackupHold(m)); break;
             case ModeRequest m: OnModeRequest(m); break;
             case DirectoryReached m: OnDirectoryReached(m); break;
             case ClosedTick: OnClosedTick(); break;
             case ChangeDecided m: OnChangeDecided(m); break;
             case ModeChanged m: OnModeChanged(m.Change); break;
-            case Checked m: _check = m.Result; break;
+            case Checked m: _inspection.OnChecked(m); break;
             case GroupMemory m: _store.LimitBuffers(m); break;
             case SpaceChanged m: _retention.OnSpaceChanged(m); break;
             case LogRetention.Message m: _retention.Receive(m); break;
@@ -206,7 +204,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         _calls.AppliedIndex = _commit;
         InvariantViolation.Require(commit <= _log.Last.Index, $"entries up to {commit} were committed here, the log ends at {_log.Last}");
         CommitUpTo(commit);
-        _recoveredRevision = _applier.Revision;
+        _inspection.OnRecovered();
         _retention.OnRecovered();
     }
 
@@ -242,7 +240,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         if (!_store.TryComplete(m))
             return;
         _traces.Saved(_log.Durable);
-        CheckWhenDurable();
+        _inspection.CheckIfDurable();
         while (_store.Saves.TryTakeMessage(Epoch, out var to, out var message))
             Send(to, message);
         OnDurable();
@@ -282,13 +280,19 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
 
         _calls.AppliedIndex = _applier.Position.Index;
         _lookAhead?.OnApplied();
-        CompareHashes();
         _log.Release(Math.Min(index, HeldByFollowers));
-        _watchers.Push();
-        AnswerQuestions();
-        _applier.Events.Trim();
-        AnswerFreezes();
+        _inspection.OnApplied();
         _store.OnApplied();
+    }
+
+    // An operation acts on the present, so it is not repeated while the log is read at the start.
+    private void OnOperation(LogEntry entry)
+    {
+        if (_table is null)
+            return;
+        _inspection.OnOperation(entry);
+        if (_applier.Replacement.Index == entry.Index)
+            _transfer.OnReplacementOrder(_applier.Replacement.Order, entry.Position);
     }
 
     // An entry throws on every replica alike, so one log is enough.
@@ -321,75 +325,16 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     public abstract View? View { get; }
 
     /// <summary>The replica that takes the clients' requests, as far as this replica knows; none when it knows of none.</summary>
-    protected abstract NodeId Leader { get; }
-
-    protected void OnStatusRequest(StatusRequest m) => Reply(m.ReplyTo, new StatusReply(_settings.Id, m.Number, Status()));
+    public abstract NodeId Leader { get; }
 
     /// <summary>What the protocol waits for before the group takes writes again, in one line; usually null.</summary>
     protected virtual string? ProtocolWait => null;
 
-    /// <summary>The conditions of this replica, each with its line for an operator. The most important one comes first.</summary>
-    private IEnumerable<(ReplicaCondition Flag, string Line)> Conditions()
-    {
-        if (ProtocolWait is { } wait)
-            yield return (ReplicaCondition.WritesWait, wait);
-        if (_applier.Restoring is { } restore)
-            yield return (ReplicaCondition.Restoring, restore.Line);
-        else if (_applier.WhyClosed() is { } closed)
-            yield return (ReplicaCondition.AwaitsRestore, closed);
-        else if (_applier.RangeDoubt is { } doubt)
-            yield return (ReplicaCondition.RangeInDoubt, doubt);
-        if (IsClosed && IsOverdue)
-            yield return (ReplicaCondition.ChangeWaits, "a change of the protocol waits for the directory's decision");
-        if (_history.Aside > 0)
-            yield return (ReplicaCondition.EntriesAside, $"{_history.Aside} committed entries that only this replica had are put aside");
-        if (_space.WhyNoData() is not null)
-            yield return (ReplicaCondition.RefusesData, "");    // with a line, the node would not be ready, and get no deletions
-    }
+    public ReplicaRole Role => _role;
 
-    protected ReplicaStatus Status() => new(
-        _settings.Id,
-        _environment.Node,
-        _role,
-        Epoch,
-        _commit,
-        _applier.Position.Index,
-        _log.Last.Index,
-        Leader,
-        [.. View?.Members.Select(m => m.Node) ?? []],
-        [.. View?.Learners.Select(m => m.Node) ?? []],
-        _environment.DiskFault,
-        _environment.Labels)
-    {
-        Condition = Conditions().Select(each => each.Line).FirstOrDefault(""),
-        Conditions = Conditions().Aggregate(DiskConditions, (all, each) => all | each.Flag),
-        SyncTime = _environment.Syncs.At(Now)?.Median,
-        Trailing = [.. Trailing.Select(member => member.Node)],
-        Level = _applier.Level,
-        HighestLevel = _environment.LevelKnown,
-        HighestMachineLevel = _wanted.MachineLevel,
-        Execution = Execution,
-        Check = _check,
-        RecoveredRevision = _recoveredRevision,
-        Divergence = string.Join("; ", _divergences.Present.Select(each => each.Line)),
-        LastEpoch = _log.Last.Epoch,
-        Losses = _losses,
-        IsLossy = _settings.IsLossy,
-        Nodes = View?.Nodes ?? [],
-        StateBytes = _store.StateBytes,
-        Space = _environment.Volume?.Space,
-        Purge = _retention.Purge,
-        IsReplacingState = _transfer.IsReplacing,
-        OwesCut = _retention.OwesCut,
-        FetchedBytes = _transfer.FetchedBytes,
-        WallClock = _environment.Clock.UtcNow,
-        Backlog = IsLeader ? _backlog.Status : null,
-        MachineLevel = _applier.MachineLevel,
-        EntriesPerSecond = _rate.Measure(_commit, Now),
-        Mode = GroupMode.Of(_settings),
-        HasDirectory = _environment.Directory is not null,
-        Load = new ReplicaLoad(_applier.Queries, _applier.EntryBytes, _store.Saves.Durable, _store.Saves.Took),
-    };
+    public ProtocolDetails Details => new(
+        ProtocolWait, IsClosed && IsOverdue, DiskConditions, Trailing, _losses, Execution, _wanted.MachineLevel,
+        IsLeader ? _backlog.Status : null);
 
     // ---- Links ----
 
@@ -445,7 +390,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         if (_role != role && role is not ReplicaRole.Outside)
             _logger.Info("[{0}] {1} is {2} in epoch {3} at {4}", _settings.Id, _environment.Node, role.ToString().ToLowerInvariant(), Epoch, _log.Last);
         (_role, _table) = (role, table);
-        _divergences.KeepOnly([]);      // the followers may be others now
+        _inspection.Divergences.KeepOnly([]);      // the followers may be others now
         _meter.Role(role, Epoch);
         ReportStanding();
         Context.Parent.Tell(new RoleChanged(_settings.Id, role));
@@ -471,9 +416,9 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         {
             case ReplicaStore.RunEnded m: m.Done?.Invoke(); Context.Stop(Self); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
-            case StatusRequest m: OnStatusRequest(m); break;
+            case StatusRequest m: _inspection.OnStatusRequest(m); break;
             case ReplicationMessage or Subscribe or Unsubscribe or Operations.Freeze when _isLeavingMode: Context.Parent.Tell(new ForNextRun(_settings.Id, [message])); break;
-            case Subscribe m: _watchers.Add(m); break;      // the watch ends with this run
+            case Subscribe m: _inspection.Watches.Local.Add(m); break;      // the watch ends with this run
             case AskRevision m: m.Complete(_applier.Revision); break;
         }
     }

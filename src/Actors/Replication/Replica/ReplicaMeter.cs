@@ -45,7 +45,7 @@ internal sealed class ReplicaMeter
         Meter.CreateObservableGauge("actors.replica.role", () => Each(r => r._role), null, "0 joining, 1 learner, 2 backup, 3 candidate, 4 primary, 5 out of service; of a chain 6 head, 7 middle, 8 tail, 9 sealed; 10 outside");
         Meter.CreateObservableGauge("actors.replica.epoch", () => Each(r => Interlocked.Read(ref r._epoch)), null, "The highest epoch that the replica has promised");
         Meter.CreateObservableGauge(
-            "actors.replica.divergence", () => Each(r => r.Divergences?.Present is [var first, ..] ? first.Index : 0), null,
+            "actors.replica.divergence", () => Each(r => r.DivergedAt()), null,
             "The index at which a follower's results were found to differ from this replica's; 0 while they agree");
         Meter.CreateObservableGauge("actors.queue.entries", () => Each(r => Interlocked.Read(ref r._pendingEntries)), "{entry}", "Writes at the primary that wait for their commit");
         Meter.CreateObservableGauge("actors.queue.size", () => Each(r => Interlocked.Read(ref r._pendingBytes)), "By", "Bytes of the writes at the primary that wait for their commit");
@@ -70,7 +70,8 @@ internal sealed class ReplicaMeter
     /// <summary>Null unless this replica leads a group with a backlog.</summary>
     public BacklogStatus? Backlog { get; set; }
 
-    public DivergenceDetector? Divergences { get; init; }
+    /// <summary>Gives the index of the first divergence, or 0, on any thread.</summary>
+    public Func<long> DivergedAt { get; set; } = () => 0;
 
     public static void OnDeleted(GroupId group, NodeId node) => GroupDeleted?.Invoke(TagsOf(group, node));
 

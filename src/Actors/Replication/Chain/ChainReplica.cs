@@ -1,12 +1,13 @@
 using Actors.Membership;
 using Actors.Replication.Directed;
 using Akka.Actor;
+using static Actors.Replication.ReplicaRole;
 
 namespace Actors.Replication.Chain;
 
 /// <summary>One member of a chain. The head orders entries, each member saves and forwards them, and the tail commits them and answers the clients.</summary>
 /// <remarks>
-/// After van Renesse and Schneider, OSDI 2004. Views work as in every <see cref="DirectedReplica"/>. This file has the message tables and the neighbours.
+/// After van Renesse and Schneider, OSDI 2004. Views work as in every <see cref="DirectedReplica"/>. This file has the message table and the neighbours.
 /// <c>ChainReplica.Links.cs</c> has the messages along the chain, <c>ChainReplica.Lease.cs</c> the tail's reads by lease, <c>ChainReplica.Promises.cs</c> the length of leases,
 /// <c>ChainReplica.AnyLink.cs</c> the reads at other links,
 /// and <c>ChainReplica.Transfer.cs</c> the state for a new tail.
@@ -27,49 +28,24 @@ internal sealed partial class ChainReplica : DirectedReplica
 
     private bool IsTail => _record?.View.Members[^1] == Id;
 
-    // ---- Tables ----
-
-    private void Head(object message)
+    /// <summary>The messages that only a chain has. Writes take the rows of the base class.</summary>
+    protected override void DispatchByRole(object message)
     {
-        switch (message)
+        switch (_role, message)
         {
-            case Requests m when IsForThisLink(m): OnReadsAtLink(m); break;
-            case Requests m when !IsCutOff: OnRequests(m); break;
-            case Pump: OnPump(); break;
-            case Appended m: OnAppended(m); break;
-            case Mismatch m: OnMismatch(m); break;
-            case FetchState m: _transfer.Senders.OnFetch(m); break;
-            case ReadsPassed m: OnReadsPassed(m); break;
-            default: Common(message); break;
-        }
-    }
+            // Reads that run down the chain.
+            case (Middle or Tail, PassReads m): OnPassReads(m); break;
+            case (Head, ReadsPassed m): OnReadsPassed(m); break;
 
-    // The tail uses the same table. It differs in how it handles durable entries and reads.
-    private void Middle(object message)
-    {
-        switch (message)
-        {
-            case Append m: OnAppend(m); break;
-            case AckDue: OnAckDue(); break;
-            case PassReads m: OnPassReads(m); break;
-            case Requests m when IsForThisLink(m): OnReadsAtLink(m); break;
-            case Requests m when IsTail: OnRequestsAtTail(m); break;
-            case LendState m: OnLendState(m); break;
-            case Appended m: OnAppended(m); break;
-            case Mismatch m: OnMismatch(m); break;
-            case FetchState m: _transfer.Senders.OnFetch(m); break;
-            default: Common(message); break;
-        }
-    }
+            // Reads by a lease: at the tail, or at any link.
+            case (Tail, Requests m): OnRequestsAtTail(m); break;
+            case (Head or Middle, Requests m) when IsForThisLink(m): OnReadsAtLink(m); break;
+            case (_, AskVersion m): OnAskVersion(m); break;
+            case (_, CommittedVersion m): OnCommittedVersion(m); break;
+            case (_, LeaseRenewed m) when m.Epoch != ReadEpochs.InDoubt: OnLeaseRenewed(m); break;
 
-    protected override void Common(object message)
-    {
-        switch (message)
-        {
-            case LeaseRenewed m when m.Epoch != ReadEpochs.InDoubt: OnLeaseRenewed(m); break;
-            case AskVersion m: OnAskVersion(m); break;
-            case CommittedVersion m: OnCommittedVersion(m); break;
-            default: base.Common(message); break;
+            case (Middle or Tail, LendState m): OnLendState(m); break;
+            default: base.DispatchByRole(message); break;
         }
     }
 
@@ -103,11 +79,11 @@ internal sealed partial class ChainReplica : DirectedReplica
     protected override void Serve(GroupRecord record)
     {
         if (IsHead)
-            Play(ReplicaRole.Head, Head);
+            TakeRole(ReplicaRole.Head);
         else if (IsTail)
-            Play(ReplicaRole.Tail, Middle);
+            TakeRole(ReplicaRole.Tail);
         else
-            Play(ReplicaRole.Middle, Middle);
+            TakeRole(ReplicaRole.Middle);
         if (AnswersByLease)
             Context.Parent.Tell(new ReadsByLease(_settings.Id, true));
     }

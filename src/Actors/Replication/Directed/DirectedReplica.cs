@@ -4,6 +4,7 @@ using Actors.Replication.StateTransfer;
 using Actors.Storage;
 using Akka.Actor;
 using Akka.Event;
+using static Actors.Replication.ReplicaRole;
 
 namespace Actors.Replication.Directed;
 
@@ -116,65 +117,72 @@ internal abstract partial class DirectedReplica : Replica
     /// <summary>A member or learner that takes entries from this replica and is silent; none when all are heard.</summary>
     protected abstract MemberId SilentFollower { get; }
 
-    // ---- Tables ----
+    // ---- Messages ----
 
-    protected void Learner(object message)
+    // A sealed member serves nothing, but its log catches up. So it takes and sends entries.
+    private bool TakesEntries => _role is Backup or Middle or Tail or Learner or Sealed;
+
+    private bool SendsEntries => _role is Primary or Head or Middle or Tail or Sealed;
+
+    protected override void DispatchByRole(object message)
     {
         switch (message)
         {
-            case Append m: OnAppend(m); break;
-            case AckDue: OnAckDue(); break;
-            case StateOffer m: OnStateOffer(m); break;
-            case StateChunk m: _transfer.OnChunk(m); break;
-            case StateReceived m: _transfer.OnReceived(m); break;
-            default: Common(message); break;
-        }
-    }
+            // A write. The head or primary orders it, and the others acknowledge it.
+            case Requests m when IsLeader && !IsCutOff: OnRequests(m); break;
+            case Pump when IsLeader: OnPump(); break;
+            case Append m when TakesEntries: OnAppend(m); break;
+            case AckDue when TakesEntries: OnAckDue(); break;
+            case Appended m when SendsEntries: OnAppended(m); break;
+            case Requests m: OnRequestsElsewhere(m); break;
 
-    /// <summary>A member of a view that is not active yet. It serves nothing, and its log catches up with the head or primary.</summary>
-    private void Sealed(object message)
-    {
-        switch (message)
-        {
-            case Append m: OnAppend(m); break;
-            case AckDue: OnAckDue(); break;
-            case Appended m: OnAppended(m); break;
-            case Mismatch m: OnMismatch(m); break;
-            case FetchState m: _transfer.Senders.OnFetch(m); break;
-            default: Common(message); break;
-        }
-    }
+            // A follower that lacks entries gets them again, or gets the state.
+            case Mismatch m when SendsEntries: OnMismatch(m); break;
+            case StateOffer m when _role is Learner: OnStateOffer(m); break;
+            case FetchState m when SendsEntries: _transfer.Senders.OnFetch(m); break;
+            case StateChunk m when _role is Learner: _transfer.OnChunk(m); break;
+            case StateReceived m when _role is Learner: _transfer.OnReceived(m); break;
 
-    /// <summary>A replica without a membership. It asks the authority for one.</summary>
-    private void Joining(object message) => Common(message);
-
-    protected override void Common(object message)
-    {
-        switch (message)
-        {
+            // A failure, and the next view. A PeerHint is a membership event of Akka.Cluster.
+            case HeartbeatTick: OnHeartbeatTick(); break;
+            case PeerHint m: OnPeerHint(m); break;
             case AuthorityAnswered m: OnAuthorityAnswered(m); break;
+            case ViewChanged m: OnViewChanged(m); break;
+            case LeaseRenewed m when m.Epoch == ReadEpochs.InDoubt: TellDirectory(); break;
+
+            // Nodes that join, and operators.
             case Probe m: OnProbe(m); break;
             case Probed m: OnProbed(m); break;
             case MembersRequest m: OnMembersRequest(m); break;
             case ChangeAnswered m: OnChangeAnswered(m); break;
             case AcceptLoss m: OnAcceptLoss(m); break;
             case LossAnswered m: OnLossAnswered(m); break;
-            case LeaseRenewed m when m.Epoch == ReadEpochs.InDoubt: TellDirectory(); break;
-            case LeaseRenewed: break;
-            case ViewChanged m: OnViewChanged(m); break;
-            case HeartbeatTick: OnHeartbeatTick(); break;
-            case Pump: EndPump(); break;     // this replica orders nothing any more
-            case PeerHint m: OnPeerHint(m); break;
-            case HandOverRequest m: Reply(m.ReplyTo, new OperatorReply(_settings.Id, m.Number, $"group '{_settings.Id}' gets its views from the directory, and the first member of a view orders the entries: it has no hand-over")); break;
-            case Stale or Append or Appended or Mismatch or PassReads or ReadsPassed or LendState or StateOffer or FetchState or StateChunk or StateReceived: break;     // late: meant for a role that this replica has left
-            case Awake: break;      // it starts a replica where there is none
-            case RequestVote or Vote or TakeOver or NotMember or Join: break;       // from a replica that decides on its views itself: the settings of that node differ
-            default: base.Common(message); break;
+            case HandOverRequest m: RefuseHandOver(m); break;
+
+            // The fence has adopted the epoch of Stale, and Awake only starts a replica where there is none.
+            case Stale or Awake: break;
+
+            // These were meant for another role.
+            case Pump: EndPump(); break;
+            case AckDue: _upstream.Unschedule(); break;
+            case Append or Appended or Mismatch or StateOffer or FetchState or StateChunk or StateReceived: break;
+            case PassReads or ReadsPassed or LendState or LeaseRenewed or RootChanged: break;
+
+            // The sender holds elections, so the settings of its node differ.
+            case RequestVote or Vote or TakeOver or NotMember or Join: break;
+            default: Unhandled(message); break;
         }
     }
 
+    private void RefuseHandOver(HandOverRequest m)
+    {
+        var refusal = $"group '{_settings.Id}' gets its views from the directory, and the first member of a view orders the entries: "
+            + "it has no hand-over";
+        Reply(m.ReplyTo, new OperatorReply(_settings.Id, m.Number, refusal));
+    }
+
     /// <summary>Compares epochs. The sender of a lower epoch is told about the later one. After a higher epoch this replica serves nothing until it has the view. False when the message must be dropped.</summary>
-    protected override bool Admit(ReplicaMessage m)
+    protected override bool CheckEpoch(ReplicaMessage m)
     {
         if (m is ViewChanged)
             return true;
@@ -246,7 +254,7 @@ internal abstract partial class DirectedReplica : Replica
         }
 
         if (!record.View.IsMember(me))
-            Play(ReplicaRole.Learner, Learner);
+            TakeRole(ReplicaRole.Learner);
         else if (!record.IsActive)
             Seal();
         else if (!_serving)
@@ -303,7 +311,7 @@ internal abstract partial class DirectedReplica : Replica
     private void Seal()
     {
         if (_role is not ReplicaRole.Sealed)
-            Play(ReplicaRole.Sealed, Sealed);
+            TakeRole(ReplicaRole.Sealed);
         _store.Save();
         Pursue();
     }
@@ -330,7 +338,7 @@ internal abstract partial class DirectedReplica : Replica
     private void EnterJoining()
     {
         _enteredAt = Now;
-        Play(ReplicaRole.Joining, Joining);
+        TakeRole(ReplicaRole.Joining);
         _store.Save();
         Pursue();
     }

@@ -24,29 +24,6 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
     /// <summary>Members of this primary's view follow no other primary. So its state was up to date when the member that has been silent for longest was last heard.</summary>
     public override TimeSpan Age => Now - (_serving && IsHead ? Backups.Select(f => f.HeardAt).DefaultIfEmpty(Now).Min() : _freshAt);
 
-    private void Primary(object message)
-    {
-        switch (message)
-        {
-            case Requests m when !IsCutOff: OnRequests(m); break;
-            case Pump: OnPump(); break;
-            case Appended m: OnAppended(m); break;
-            case Mismatch m: OnMismatch(m); break;
-            case FetchState m: _transfer.Senders.OnFetch(m); break;
-            default: Common(message); break;
-        }
-    }
-
-    private void Backup(object message)
-    {
-        switch (message)
-        {
-            case Append m: OnAppend(m); break;
-            case AckDue: OnAckDue(); break;
-            default: Common(message); break;
-        }
-    }
-
     // ---- Views ----
 
     protected override bool MayGoOn(GroupRecord record) => record.View.Members[0] != Id;
@@ -77,9 +54,9 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
     protected override void Serve(GroupRecord record)
     {
         if (IsHead)
-            Play(ReplicaRole.Primary, Primary);
+            TakeRole(ReplicaRole.Primary);
         else
-            Play(ReplicaRole.Backup, Backup);
+            TakeRole(ReplicaRole.Backup);
     }
 
     protected override void Beat()

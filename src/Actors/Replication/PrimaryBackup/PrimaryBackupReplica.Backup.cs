@@ -7,25 +7,10 @@ namespace Actors.Replication.PrimaryBackup;
 /// <summary>Backups and learners take entries from the primary, save and acknowledge them, and apply those that are committed.</summary>
 internal sealed partial class PrimaryBackupReplica
 {
-    private void Backup(object message)
-    {
-        switch (message)
-        {
-            case Append m: OnAppend(m); break;
-            case AckDue: OnAckDue(); break;
-            case StateOffer m: OnStateOffer(m); break;
-            case StateChunk m: _transfer.OnChunk(m); break;
-            case StateReceived m: _transfer.OnReceived(m); break;
-            case TakeOver m: OnTakeOver(m); break;
-            case ElectionTick: OnElectionTick(); break;
-            default: Common(message); break;
-        }
-    }
-
     private void EnterBackup(NodeId primary)
     {
         Follow(primary);
-        SetRole(IsVoter ? ReplicaRole.Backup : ReplicaRole.Learner, Backup);
+        SetRole(IsVoter ? ReplicaRole.Backup : ReplicaRole.Learner);
         _store.Save();
         StartHeartbeat();
         Timers.StartSingleTimer(ElectionTick.Instance, ElectionTick.Instance, RandomElectionTimeout());
@@ -66,7 +51,7 @@ internal sealed partial class PrimaryBackupReplica
             return;
         GoIdleWith(m);
         if (_role is ReplicaRole.Learner && IsVoter)
-            SetRole(ReplicaRole.Backup, Backup);
+            SetRole(ReplicaRole.Backup);
         SaveAndAcknowledge(m);
     }
 

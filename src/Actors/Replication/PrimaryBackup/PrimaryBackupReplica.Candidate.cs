@@ -10,18 +10,6 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>False while the log is closed, because the directory may have begun another mode.</summary>
     private bool MayElect => !IsClosed;
 
-    private void Candidate(object message)
-    {
-        switch (message)
-        {
-            case Vote m: OnVote(m); break;
-            case Append m: OnAppend(m); break;
-            case TakeOver m: OnTakeOver(m); break;
-            case ElectionTick: OnElectionTick(); break;
-            default: Common(message); break;
-        }
-    }
-
     private void OnElectionTick()
     {
         var silence = SilenceSince(_primary.AliveAt);
@@ -64,7 +52,7 @@ internal sealed partial class PrimaryBackupReplica
         Follow(default);
         _candidacy.Ask(isPreVote: true);
         _candidacy.Add(SeatOf(Id));
-        SetRole(ReplicaRole.Candidate, Candidate);
+        SetRole(ReplicaRole.Candidate);
         Ask(new RequestVote(_settings.Id, Epoch.Next(), Id, true, false, _log.Last));
     }
 
@@ -81,7 +69,7 @@ internal sealed partial class PrimaryBackupReplica
         _handedOver = handOver;
         Follow(default);
         _candidacy.Ask(isPreVote: false);
-        SetRole(ReplicaRole.Candidate, Candidate);
+        SetRole(ReplicaRole.Candidate);
         _store.Save();
         Ask(new RequestVote(_settings.Id, Epoch, Id, false, handOver, _log.Last));
     }

@@ -76,7 +76,7 @@ internal sealed partial class PrimaryBackupReplica
         Timers.Cancel(ProbeTick.Instance);
         EndIdleness();
         _quorumLost = true;
-        SetRole(ReplicaRole.Sealed, Common);
+        SetRole(ReplicaRole.Sealed);
         _primary.Name(default);
         _store.Save();
         Timers.StartPeriodicTimer(MeetTick.Instance, MeetTick.Instance, _settings.KickAfter);

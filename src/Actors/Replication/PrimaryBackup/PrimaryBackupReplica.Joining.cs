@@ -20,19 +20,6 @@ internal sealed partial class PrimaryBackupReplica
 
     private TimeSpan _joiningSince;
 
-    private void Joining(object message)
-    {
-        switch (message)
-        {
-            case ProbeTick: OnProbeTick(); break;
-            case RootChanged when IsBegunByRoot: BeginOrJoin(); break;
-            case Probed when IsBegunByRoot: break;
-            case Probed m: OnProbed(m); break;
-            case Append m: OnAppendWhileJoining(m); break;
-            default: Common(message); break;
-        }
-    }
-
     private void EnterJoining()
     {
         Timers.Cancel(ElectionTick.Instance);
@@ -41,7 +28,7 @@ internal sealed partial class PrimaryBackupReplica
         _primary.Name(default);
         (_quorumLost, _joiningSince) = (false, Now);
         _probes.Begin(NewRound());
-        SetRole(ReplicaRole.Joining, Joining);
+        SetRole(ReplicaRole.Joining);
         _store.Save();
         Timers.StartPeriodicTimer(ProbeTick.Instance, ProbeTick.Instance, TimeSpan.Zero, _settings.IsLossy ? _settings.ElectionTimeout / 2 : _settings.ElectionTimeout);      // lossy: a replica that votes for a primary should soon count as its follower
     }

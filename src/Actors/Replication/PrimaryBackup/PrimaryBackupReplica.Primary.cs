@@ -10,26 +10,6 @@ internal sealed partial class PrimaryBackupReplica
     private long _firstIndex;               // nothing is served before its commit: the epoch's first entry, or a view that fills a vacancy
     private TimeSpan _leadsSince;
 
-    private void Primary(object message)
-    {
-        switch (message)
-        {
-            case Requests m: OnRequests(m); break;
-            case Pump: OnPump(); break;
-            case Appended m: OnAppended(m); break;
-            case Mismatch m: OnMismatch(m); break;
-            case FetchState m: _transfer.Senders.OnFetch(m); break;
-            case HeartbeatTick: OnHeartbeatTick(); break;
-            case Join m: OnJoin(m); break;
-            case HandOverRequest { Leaving.IsNone: false } m: OnLeaveRequest(m); break;
-            case HandOverRequest m: OnHandOverRequest(m); break;
-            case MembersRequest m: OnMembersRequest(m); break;
-            case PeerHint m: OnMemberHint(m); break;
-            case Append m: throw new InvariantViolation($"two primaries in epoch {m.Epoch}: {Id} and {m.From}");
-            default: Common(message); break;
-        }
-    }
-
     private void EnterPrimary()
     {
         Timers.Cancel(ElectionTick.Instance);
@@ -43,7 +23,7 @@ internal sealed partial class PrimaryBackupReplica
         _primary.Name(_environment.Node);
         foreach (var id in _views.Everyone)
             AddFollower(id);
-        SetRole(ReplicaRole.Primary, Primary);
+        SetRole(ReplicaRole.Primary);
 
         // Until the first entry of the epoch is committed, this primary counts no entry of an older epoch as committed.
         _firstIndex = _log.Last.Index + 1;

@@ -58,7 +58,7 @@ internal sealed partial class PrimaryBackupReplica
     {
         var join = new Join(_settings.Id, _environment.Cluster, candidate.Node, candidate.Incarnation);
         if (MaySubstitute(join))
-            _table(join);
+            DispatchByRole(join);
     }
 
     /// <summary>Gives the place of a replaced member to a learner. That waits for no commit, because none can come before it.</summary>

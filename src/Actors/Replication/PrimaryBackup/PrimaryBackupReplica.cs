@@ -3,6 +3,7 @@ using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Akka.Actor;
 using Akka.Event;
+using static Actors.Replication.ReplicaRole;
 
 namespace Actors.Replication.PrimaryBackup;
 
@@ -10,7 +11,7 @@ namespace Actors.Replication.PrimaryBackup;
 /// <remarks>
 /// Log replication, elections and commits after Ongaro and Ousterhout (ATC 2014) and Ongaro's dissertation (pre-vote 9.6, check-quorum 6.2, transfer of leadership 3.10).
 /// Two parts are this project's own: commits by all members, and views that count together until the later one is committed (<see cref="Views"/>).
-/// The message table of each role is in a file of its own. This file has the parts that all roles share.
+/// This file has the message table. The handlers of each role are in a file of their own.
 /// <code>
 /// Joining ─ taken in ─► Backup ─ silence ─► Candidate ─ quorum ─► Primary
 ///    ▲                   │  ▲                   │                   │
@@ -20,12 +21,14 @@ namespace Actors.Replication.PrimaryBackup;
 internal sealed partial class PrimaryBackupReplica : Replica
 {
     private readonly Views _views;
+    private readonly Random _random;
     private readonly PrimaryWatch _primary = new();
     private bool _quorumLost;                   // this replica tried to reach a quorum and failed, so clients on this side need not wait
 
     public PrimaryBackupReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
     {
         _views = new Views { Electors = Electors };
+        _random = new Random(environment.Seed);
     }
 
     /// <summary>True when this replica votes. A member that only a pending view leaves out still votes. It may have to lead until that view is committed, because it may be the only one with its log.</summary>
@@ -75,48 +78,91 @@ internal sealed partial class PrimaryBackupReplica : Replica
             EnterBackup(_records.Promise.VotedFor.Node);
     }
 
-    /// <summary>Wakes an idle group, and checks losses and epoch of each message, before the table of the present role sees it.</summary>
-    protected override void Handle(object message)
+    // ---- Messages ----
+
+    protected override void DispatchByRole(object message)
     {
-        if ((_idleness.IsIdle || _idleness.HasAsked) && EndsIdleness(message))
-            Wake(message);
-        if (message is ReplicaMessage between && !(IsOfThisGroup(between) && Admit(between)))
-            return;
-        if (!WouldJoinWhileStopping(message))
-            _table(message);
+        switch (_role, message)
+        {
+            // A write. The primary orders and sends it, the backups acknowledge it, and the primary commits it.
+            case (Primary, Requests m): OnRequests(m); break;
+            case (Primary, Pump): OnPump(); break;
+            case (Backup or Learner or Candidate, Append m): OnAppend(m); break;
+            case (Backup or Learner, AckDue): OnAckDue(); break;
+            case (Primary, Appended m): OnAppended(m); break;
+            case (Primary, Append m): throw new InvariantViolation($"two primaries in epoch {m.Epoch}: {Id} and {m.From}");
+            case (_, Requests m): OnRequestsElsewhere(m); break;
+
+            // A backup that lacks entries gets them again, or gets the state.
+            case (Primary, Mismatch m): OnMismatch(m); break;
+            case (Backup or Learner, StateOffer m): OnStateOffer(m); break;
+            case (Primary, FetchState m): _transfer.Senders.OnFetch(m); break;
+            case (Backup or Learner, StateChunk m): _transfer.OnChunk(m); break;
+            case (Backup or Learner, StateReceived m): _transfer.OnReceived(m); break;
+
+            // Failure detection. A PeerHint is a membership event of Akka.Cluster.
+            case (Primary, HeartbeatTick): OnHeartbeatTick(); break;
+            case (Primary, PeerHint m): OnMemberHint(m); break;
+            case (_, HeartbeatTick): WatchPrimary(); break;
+            case (_, PeerHint m): OnPeerHint(m); break;
+
+            // An election.
+            case (Backup or Learner or Candidate, ElectionTick): OnElectionTick(); break;
+            case (_, RequestVote m) when MayElect: OnRequestVote(m); break;
+            case (Candidate, Vote m): OnVote(m); break;
+            case (Backup or Learner or Candidate, TakeOver m): OnTakeOver(m); break;
+
+            // The start of a group, and nodes that join it.
+            case (Joining, ProbeTick): OnProbeTick(); break;
+            case (Joining, RootChanged) when IsBegunByRoot: BeginOrJoin(); break;
+            case (_, Probe m): OnProbe(m); break;
+            case (Joining, Probed m) when !IsBegunByRoot: OnProbed(m); break;
+            case (Primary, Join m): OnJoin(m); break;
+            case (_, Join m): NoteSubstitute(m); break;
+            case (Joining, Append m): OnAppendWhileJoining(m); break;
+            case (_, NotMember m): OnNotMember(m); break;
+
+            // Operators, and nodes that stop.
+            case (Primary, HandOverRequest { Leaving.IsNone: false } m): OnLeaveRequest(m); break;
+            case (Primary, HandOverRequest m): OnHandOverRequest(m); break;
+            case (Primary, MembersRequest m): OnMembersRequest(m); break;
+            case (_, HandOverRequest m): RefuseOperator(m.ReplyTo, m.Number); break;
+            case (_, MembersRequest m): RefuseOperator(m.ReplyTo, m.Number); break;
+            case (_, OperatorReply m): OnLeaveAnswered(m); break;
+            case (_, AcceptLoss m): OnAcceptLoss(m); break;
+            case (_, MeetTick): OnMeetTick(); break;
+
+            // An idle group.
+            case (_, IdleUnder m): _idleness.MayTell(m.Run); break;
+            case (_, NodeBeat): Context.Parent.Tell(message); break;
+
+            // The fence has done all that these ask for: it has adopted the epoch, or woken the group.
+            case (_, Stale or Awake or WakeUp): break;
+
+            // These were meant for another role.
+            case (_, AckDue): _upstream.Unschedule(); break;
+            case (_, Pump or Append or Appended or Mismatch or StateOffer or FetchState or StateChunk or StateReceived): break;
+            case (_, ElectionTick or RequestVote or Vote or TakeOver or ProbeTick or Probed or RootChanged): break;
+            default: Unhandled(message); break;
+        }
     }
 
-    // ---- What every role answers alike ----
-
-    protected override void Common(object message)
+    /// <summary>Also wakes an idle group, and compares the accepted losses before the epochs.</summary>
+    protected override bool PassFence(object message)
     {
-        switch (message)
-        {
-            case RequestVote when !MayElect: break;
-            case RequestVote m: OnRequestVote(m); break;
-            case NotMember m: OnNotMember(m); break;
-            case Stale or Awake or WakeUp: break;        // these have served their purpose already: the epoch was adopted, or the group was woken
-            case IdleUnder m: _idleness.MayTell(m.Run); break;
-            case NodeBeat: Context.Parent.Tell(message); break;
-            case HeartbeatTick: WatchPrimary(); break;
-            case Probe m: OnProbe(m); break;
-            case HandOverRequest m: RefuseOperator(m.ReplyTo, m.Number); break;
-            case MembersRequest m: RefuseOperator(m.ReplyTo, m.Number); break;
-            case OperatorReply m: OnLeaveAnswered(m); break;
-            case Join m: NoteSubstitute(m); break;
-            case PeerHint m: OnPeerHint(m); break;
-            case AcceptLoss m: OnAcceptLoss(m); break;
-            case MeetTick: OnMeetTick(); break;
-            case Appended or Mismatch or Vote or Append or TakeOver or Probed or StateOffer or FetchState or StateChunk or StateReceived or Pump or ElectionTick or ProbeTick: break;    // late: meant for a role that this replica has left
-            default: base.Common(message); break;
-        }
+        var mayBeIdle = _idleness.IsIdle || _idleness.HasAsked;
+        if (mayBeIdle && EndsIdleness(message))
+            Wake(message);
+        if (message is ReplicaMessage m && !IsOfThisGroup(m))
+            return false;
+        return base.PassFence(message) && !WouldJoinWhileStopping(message);
     }
 
     private void RefuseOperator(string client, long number)
         => Reply(client, new OperatorReply(_settings.Id, number, $"{_environment.Node} is not the primary of group '{_settings.Id}'"));
 
     /// <summary>Tells the sender of a lower epoch about the later one. Adopts a higher epoch before the message is handled. False when the message must be dropped.</summary>
-    protected override bool Admit(ReplicaMessage m)
+    protected override bool CheckEpoch(ReplicaMessage m)
     {
         if (m.Group != _settings.Id || m is RequestVote { Pre: true } or Vote { Pre: true, Granted: true })
             return m.Group == _settings.Id;      // a pre-vote asks about an epoch that no replica has begun, so it changes nothing
@@ -216,11 +262,11 @@ internal sealed partial class PrimaryBackupReplica : Replica
         }
     }
 
-    private void SetRole(ReplicaRole role, Action<object> table)
+    private void SetRole(ReplicaRole role)
     {
         if (_role is ReplicaRole.Primary && role is not ReplicaRole.Primary)
             LeavePrimary();
-        Play(role, table);
+        TakeRole(role);
     }
 
     private void StartHeartbeat()

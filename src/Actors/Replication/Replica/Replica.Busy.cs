@@ -29,8 +29,7 @@ internal abstract partial class Replica
     private void BeginWork()
     {
         var allKnowBusy = _applier.OnceFrom > 0;
-        var isRecovering = _table is null;
-        if (_keepAlive is { IsWorking: false } && allKnowBusy && !isRecovering)
+        if (_keepAlive is { IsWorking: false } && allKnowBusy && _isRecovered)
             _keepAlive.Begin(NewBusySignal(), _pauses.Late(Now));
     }
 

@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Replication.Operations;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Event;
@@ -27,8 +28,6 @@ internal abstract partial class Replica
 
     /// <summary>At the leader: true when every member holds the whole log durably.</summary>
     protected virtual bool AllHoldTheLog => _commit == _log.Last.Index;
-
-    public bool IsLeader => _role is ReplicaRole.Primary or ReplicaRole.Head;
 
     // The log is closed only after the directory has answered, because a closed log waits for the directory.
     private void OnModeRequest(ModeRequest m)
@@ -104,9 +103,14 @@ internal abstract partial class Replica
 
     private void ReleaseHeld() => Array.ForEach(_admission.TakeHeld(), Dispatch);
 
-    /// <summary>Called after each message while a change entry waits for its decision.</summary>
-    private void PursueChange()
+    private void RefuseWhileClosed(AcceptLoss m) => m.Complete(
+        $"group '{_settings.Id}' is changing its protocol, and the directory must decide on that first: "
+        + "start the directory, or accept its loss");
+
+    private void PursueModeChange()
     {
+        if (_closedAt is null || _store.IsEnding)
+            return;
         if (!IsClosed)
             Reopen();
         else if (!IsOverdue && IsLeader && _begun is var (request, at) && at == _log.Last && at.Epoch == Epoch && AllHoldTheLog)

@@ -22,28 +22,6 @@ internal abstract partial class Replica
 
     private UInt128 GenesisHash => LogEntry.FromFrame(_records.Genesis).Hash;
 
-    private void Dispatch(object message)
-    {
-        switch (message)
-        {
-            case Requests m when IsClosed: Hold(m); break;
-            case ReplicationMessage m when m.ModeSince != ModeSince && m.NamesItsMode: OnOtherMode(m); break;
-            case AcceptLoss m when IsClosed: m.Complete($"group '{_settings.Id}' is changing its protocol, and the directory must decide on that first: start the directory, or accept its loss"); break;
-            case FetchState { From.IsNone: true } m: _transfer.Senders.OnFetch(m); break;
-            case StateChunk { From.IsNone: true } m: _transfer.OnChunk(m); break;
-            case StateReceived { Offer.From.IsNone: true } m: _transfer.OnReceived(m); break;
-            case SnapshotTransfer.SourceSilent: _transfer.OnSourceSilent(); break;
-            case StoreAndStop: _owesLastFlush = true; break;
-            case AskClock m: _groupClock.Answer(m); break;
-            case ClockReport m: OnClockReport(m); break;
-            case RequestAdmission.ClocksLate: Resume(_admission.EndWaitForClocks()); break;
-            case StepsAnswered m: m.Courier.EndBatch(m.Group, m.Reply, Now); break;
-            case CourierTick: _backlog.OnTick(); break;
-            case Append { Part: { } part } m: OnPart(m, part); break;
-            default: Handle(message); break;
-        }
-    }
-
     private void OnOtherMode(ReplicationMessage m)
     {
         var (from, cluster) = m switch
@@ -99,7 +77,7 @@ internal abstract partial class Replica
             CommitUpTo(change.At.Index);
         }
 
-        Context.Parent.Tell(new ForNextRun(_settings.Id, [.. _inspection.Watches.Local.TakeAll(), .. _admission.TakeHeld()]));
+        KeepForNextRun([.. _inspection.Watches.Local.TakeAll(), .. _admission.TakeHeld()]);
         _isLeavingMode = true;
         foreach (var node in change.First.View.Nodes.Where(node => node != _environment.Node))
             Send(node, new ModeChanged(_settings.Id, change));
@@ -124,35 +102,5 @@ internal abstract partial class Replica
         return writes;
     }
 
-    // ---- Views in the log: those of earlier modes do not count, and the change entry stands for the first view ----
-
-    private void RecoverViews()
-    {
-        if (_applier.View is { } view && (Changed is null || IsOfThisMode(view, Changed.At)))
-            OnRecovered(Noted(view).View, _applier.ViewIndex);
-        else if (_applier.Position >= Changed?.At)
-            OnRecovered(NotedFirstView(), Changed!.At.Index);
-        if (_applier.IsClosed)
-            CloseAt(_applier.Position);
-    }
-
-    // An operator may have accepted a loss on a replica whose log ended before the change entry.
-    private bool IsOfThisMode(ViewRecord view, LogPosition change) => _applier.Position > change && (_applier.ViewIndex > change.Index || (view.Losses is [.., var loss] && loss.At > change));
-
-    private void NoteViews(LogEntry entry)
-    {
-        if (entry.Kind is EntryKind.View && entry.Epoch >= ModeSince)
-            OnViewEntry(entry.Index, CheckedView(entry).View);
-        else if (entry.ClosesLog && entry.Position == Changed?.At)
-            OnRecovered(NotedFirstView(), entry.Index);
-        else if (entry.ClosesLog)
-            CloseAt(entry.Position);
-    }
-
-    private View NotedFirstView()
-    {
-        if (_settings.Authority is ViewAuthority.Self)
-            _losses = Changed!.First.Losses;
-        return Changed!.First.View;
-    }
+    private void KeepForNextRun(object[] messages) => Context.Parent.Tell(new ForNextRun(_settings.Id, messages));
 }

@@ -10,6 +10,7 @@ internal abstract partial class Replica
 {
     protected readonly Followers _followers = new();
     protected readonly ReadRounds _reads = new();
+    private readonly DataGrowth _growth;
     protected long _number;         // the number of the last message to a follower: entries, heartbeats and read rounds share one count
     private bool _isPumping;
 
@@ -266,14 +267,14 @@ internal abstract partial class Replica
 
     public virtual long HeldByFollowers => _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.Match);
 
-    public long HeldByLiveFollowers => _followers.All.Where(TakesEntries).Select(follower => follower.Match).Append(long.MaxValue).Min();
+    public long HeldByLiveFollowers => _followers.All.Where(IsLive).Select(follower => follower.Match).Append(long.MaxValue).Min();
 
     public virtual long KeptFrom =>
         _followers.Count == 0 ? long.MaxValue : _followers.All.Min(follower => follower.KeptFrom(_log.Last.Index, _log.Bytes));
 
     public virtual long HeldByAllNodes => IsLeader && View!.Nodes.All(IsSelfOrFollower) ? Math.Min(_commit, HeldByFollowers) : 0;
 
-    private bool TakesEntries(Progress follower) => IsHeard(follower) && !follower.IsSpared && follower.Match >= _log.Base.Position.Index;
+    private bool IsLive(Progress follower) => IsHeard(follower) && !follower.IsSpared && follower.Match >= _log.Base.Position.Index;
 
     private bool IsSelfOrFollower(NodeId node) => node == _environment.Node || Array.Exists(_followers.All, each => each.Id.Node == node);
 

@@ -8,6 +8,7 @@ namespace Actors.Replication;
 /// <remarks>It serves while the application stops. At last it stores its state, because the next program may have other logic.</remarks>
 internal abstract partial class Replica
 {
+    protected bool _isStopping;             // the node is about to stop, so this replica must not begin to lead
     private TimeSpan? _stoppingSince;       // null again when the node was told
     private bool _owesLastFlush;
 

@@ -9,17 +9,24 @@ using Akka.Event;
 
 namespace Actors.Replication;
 
-/// <summary>One replica of a group, for every protocol: a log, the state that is applied from it, a promise, and the store that keeps them.</summary>
+/// <summary>The actor of one replica, with the log replication that all protocols share.</summary>
 /// <remarks>
-/// This file has recovery, storage, commit and apply, and the status. <c>Replica.Requests.cs</c> serves clients. <c>Replica.Sending.cs</c> and <c>Replica.Taking.cs</c> send and take
-/// entries, and <c>Replica.Transfer.cs</c> sends and takes the state. <c>Replica.Operations.cs</c> serves operators.
-/// <c>Replica.Closing.cs</c> and <c>Replica.Modes.cs</c> change the protocol. The derived classes decide which replica leads, which one follows another,
-/// and when an entry is committed.
+/// A write is ordered in <c>Replica.Requests.cs</c>, sent in <c>Replica.Sending.cs</c>, and acknowledged in <c>Replica.Following.cs</c>.
+/// This file has the message table, and applies the write. A derived class decides who leads, and when an entry is committed.
+/// The parts in the subfolders do all other work. They read the public members of this class through the interfaces.
+/// <para>In Raft's words, an epoch is a term, a view is a configuration, and <see cref="Append"/> is AppendEntries.</para>
 /// </remarks>
-internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting, IMemberReports, IOrderingState, IProtocolStatus
+internal abstract partial class Replica
+    : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting, IMemberReports, IOrderingState, IProtocolStatus
 {
-    protected readonly ReplicationEnvironment _environment;
-    protected readonly GroupSettings _settings;
+    // The state of the protocol. The store keeps the first three on disk.
+    protected readonly ReplicaRecords _records;     // the epoch, the vote and the member id
+    protected readonly ReplicatedLog _log;
+    protected readonly Applier _applier;            // the state machine, and the last applied entry
+    protected long _commit;
+    protected ReplicaRole _role;
+
+    // The parts. Each one uses only those before it.
     private readonly ReplicaContext _context;
     protected readonly ReplicaStore _store;
     protected readonly SnapshotTransfer _transfer;
@@ -28,72 +35,56 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     protected readonly GroupSpace _space;
     protected readonly RequestAdmission _admission;
     private readonly ReplicaInspection _inspection;
+
+    protected readonly ReplicationEnvironment _environment;
+    protected readonly GroupSettings _settings;
+    protected readonly ILoggingAdapter _logger = Context.GetLogger();
     protected readonly ReplicaMeter _meter;
     protected readonly WriteTraces _traces;
-    private readonly DataGrowth _growth;
-    protected readonly ReplicaRecords _records;
-    protected readonly ReplicatedLog _log;
     protected readonly LogTime _logTime;
-    protected readonly Applier _applier;
-    private readonly LookAhead? _lookAhead;       // null unless the class runs once
     private readonly CallMonitor _calls;
+    private readonly LookAhead? _lookAhead;         // null unless the class runs once
     private readonly GroupClock _groupClock;
     private readonly BacklogScheduler _backlog;
-    protected readonly Random _random;
-    protected readonly OwnPauses _pauses;
-    protected readonly Patience _patience;
-    protected readonly ILoggingAdapter _logger = Context.GetLogger();
-
-    protected Action<object> _table = null!;      // the message table of the present role
-    protected ReplicaRole _role;
-    protected long _commit;
-    protected IReadOnlyList<Loss> _losses = [];   // those of the newest view entry
-    protected readonly Probes _probes = new();
-    protected bool _isStopping;                   // the node is about to stop, so this replica must not begin to lead
+    private bool _isRecovered;
 
     protected Replica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer)
     {
         _environment = environment;
         _settings = settings;
-        _context = new ReplicaContext(environment, settings, Context, Timers, _logger);
         _logTime = new LogTime(environment.Clock);
-        var machine = settings.StateMachine();
-        _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
-        _calls = environment.Calls ?? new CallMonitor();
-        _calls.Machine = MachineNames.TypeOf(machine).Name;
-        _calls.Threw += OnMachineThrew;
-        _calls.Warned += warning => environment.Exceptions?.Warn(settings.Id, _calls.Machine, warning);
-        _calls.Misused += (call, misuse) => environment.Exceptions?.WriteMisuse(settings.Id, _calls.Machine, call, misuse);
-        _store = new ReplicaStore(_context, writer, machine, _calls, this);
-        _store.FlushBegins += BeginWork;
-        _log = _store.Log;
-        _records = _store.Records;
-        _history = _store.History;
-        _applier = _store.Applier;
-        if (machine is IMayRunOnce { RunsOnce: true })
-        {
-            var guard = environment.RunningCalls is { } running ? new CallGuard(running, _applier, MachineNames.TypeOf(machine)) : null;
-            _lookAhead = new LookAhead(_applier, _log, settings.StateMachine, guard) { StateReached = environment.StateReached };
-        }
-
-        _keepAlive = NewKeepAlive();
-        _random = new Random(environment.Seed);
         _pauses = new OwnPauses(settings.HeartbeatInterval);
         _patience = new Patience(settings.Authority is ViewAuthority.Directory ? settings.KickAfter : settings.ElectionTimeout);
+
+        var machine = settings.StateMachine();
+        _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
+        _growth = new DataGrowth(machine);
+        _calls = MonitorCalls(machine);
+
+        _context = new ReplicaContext(environment, settings, Context, Timers, _logger);
+        _store = new ReplicaStore(_context, writer, machine, _calls, this);
+        _records = _store.Records;
+        _log = _store.Log;
+        _applier = _store.Applier;
+        _history = _store.History;
+        _lookAhead = NewLookAhead(machine);
+        _keepAlive = NewKeepAlive();
         _meter = new ReplicaMeter(settings.Id, environment.Node);
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
-        _transfer = new SnapshotTransfer(_context, _store, writer);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
         _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
+
+        _transfer = new SnapshotTransfer(_context, _store, writer);
         _retention = new LogRetention(_context, _store, _transfer, this);
-        _growth = new DataGrowth(machine);
         _clients = new ClientResponder(_context, _applier, _meter, _traces, this);
         _pending = _clients.Pending;
         _space = new GroupSpace(_context, _store, _growth, this);
         _admission = new RequestAdmission(_context, _store, _clients, _space, _groupClock, this);
         _inspection = new ReplicaInspection(_context, _store, _transfer, _retention, _space, this);
-        _meter.DivergedAt = () => _inspection.Divergences.Present is [var first, ..] ? first.Index : 0;
+
+        _store.FlushBegins += BeginWork;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
+        _meter.DivergedAt = () => _inspection.Divergences.Present is [var first, ..] ? first.Index : 0;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -108,11 +99,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     /// <summary>The highest epoch that this replica has seen.</summary>
     protected Epoch Epoch => _records.Promise.Epoch;
 
-    /// <summary>How long another replica has been silent that was last heard at <paramref name="heardAt"/>. Time in which this process was not scheduled does not count, for up to two election time-outs.</summary>
-    protected TimeSpan SilenceSince(TimeSpan heardAt) => _pauses.SilenceSince(heardAt, Now, LongestPauseSince(heardAt));
-
-    protected bool IsJoining => _role is ReplicaRole.Joining;
-
+    /// <summary>True when the epoch and the vote are on disk.</summary>
     protected bool PromiseIsDurable => _store.PromiseIsDurable;
 
     protected override void PostStop()
@@ -127,67 +114,141 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     // A state transfer fails only through the store or through bad data, so the replica fails with it.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
+    // ---- Messages ----
+
     protected sealed override void OnReceive(object message)
     {
         message = CountedRequests.Unwrap(message);
         if (_store.IsEnding)
-            ChangingOver(message);
-        else if ((message is Requests requests ? _clients.RepeatedReads.Filter(requests, Now) : message) is { } admitted)
-            Dispatch(admitted);
-        if (_closedAt is not null && !_store.IsEnding)
-            PursueChange();
+            DispatchWhileEnding(message);
+        else if (message is not Requests requests)
+            Dispatch(message);
+        else if (_clients.RepeatedReads.Filter(requests, Now) is { } rest)
+            Dispatch(rest);
+
+        // Any message may let these make progress.
+        PursueModeChange();
         _backlog.Run(IsLeader && !_store.IsEnding);
         ContinueStop();
         EndWork();
     }
 
-    /// <summary>Checks the epoch of each message before the table of the present role sees it.</summary>
-    protected virtual void Handle(object message)
-    {
-        if (message is ReplicaMessage between && !Admit(between))
-            return;
-        _table(message);
-    }
-
-    /// <summary>Compares the epoch of a message with this replica's own. False when the message must be dropped.</summary>
-    protected abstract bool Admit(ReplicaMessage m);
-
-    // ---- What every replica answers alike ----
-
-    protected virtual void Common(object message)
+    /// <summary>The messages that mean the same in each protocol and role. All others go to <see cref="DispatchByRole"/>.</summary>
+    private void Dispatch(object message)
     {
         switch (message)
         {
+            // A change of protocol holds these back.
+            case Requests m when IsClosed: Hold(m); break;
+            case AcceptLoss m when IsClosed: RefuseWhileClosed(m); break;
+            case ReplicationMessage m when m.ModeSince != ModeSince && m.NamesItsMode: OnOtherMode(m); break;
+
+            // A replacement of the state has no member ids and no epoch.
+            case FetchState { From.IsNone: true } m: _transfer.Senders.OnFetch(m); break;
+            case StateChunk { From.IsNone: true } m: _transfer.OnChunk(m); break;
+            case StateReceived { Offer.From.IsNone: true } m: _transfer.OnReceived(m); break;
+
+            // A part of a large entry comes back as a plain Append.
+            case Append { Part: { } part } m: OnPart(m, part); break;
+
+            // The fence: no row below it sees a message of an earlier epoch.
+            case var _ when !PassFence(message): break;
+
+            // The way of a write.
+            case Requests or Pump or Append or AckDue or Appended: DispatchByRole(message); break;
             case ReplicaStore.Saved m: OnSaved(m); break;
-            case Busy m: OnBusy(m); break;
             case PartsHeld m: OnPartsHeld(m); break;
+            case Busy m: OnBusy(m); break;
+
+            // The disk.
+            case ReplicaStore.FlushTick: OnFlushTick(); break;
             case ReplicaStore.Flushed: OnFlushed(); break;
             case StoreFailed m: throw new StoreFailedException(m.Reason);
-            case ReplicaStore.FlushTick: OnFlushTick(); break;
-            case AckDue: _upstream.Unschedule(); break;     // this replica follows no other any more
-            case Requests m: OnRequestsElsewhere(m); break;
+            case GroupMemory m: _store.LimitBuffers(m); break;
+            case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;
+            case SnapshotTransfer.SourceSilent: _transfer.OnSourceSilent(); break;
+            case SpaceChanged m: _retention.OnSpaceChanged(m); break;
+            case LogRetention.Message m: _retention.Receive(m); break;
+
+            // Deferred requests, and the messages and timers of a state machine.
+            case HoldEnds m: Resume(_admission.EndBackupHold(m)); break;
+            case RequestAdmission.ClocksLate: Resume(_admission.EndWaitForClocks()); break;
+            case AskClock m: _groupClock.Answer(m); break;
+            case ClockReport m: OnClockReport(m); break;
+            case StepsAnswered m: m.Courier.EndBatch(m.Group, m.Reply, Now); break;
+            case CourierTick: _backlog.OnTick(); break;
+
+            // Operators and watches.
             case StatusRequest m: _inspection.OnStatusRequest(m); break;
-            case Subscribe m: _inspection.Watches.Local.Add(m); break;
+            case Freeze m: _inspection.OnFreeze(m); break;
+            case Checked m: _inspection.OnChecked(m); break;
             case AskRevision m: m.Complete(_applier.Revision); break;
+            case Subscribe m: _inspection.Watches.Local.Add(m); break;
             case Unsubscribe m: _inspection.Watches.Local.Remove(m.Writer); break;
             case AskChanges m: _inspection.Watches.OnPoll(m); break;
             case ReplicaWatches.PollsDue: _inspection.Watches.OnPollsDue(); break;
-            case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;
-            case PrepareToStop: BeginStop(); break;
-            case Freeze m: _inspection.OnFreeze(m); break;
-            case HoldEnds m: Resume(_admission.EndBackupHold(m)); break;
+
+            // A change of protocol, and an orderly stop.
             case ModeRequest m: OnModeRequest(m); break;
             case DirectoryReached m: OnDirectoryReached(m); break;
             case ClosedTick: OnClosedTick(); break;
             case ChangeDecided m: OnChangeDecided(m); break;
             case ModeChanged m: OnModeChanged(m.Change); break;
-            case Checked m: _inspection.OnChecked(m); break;
-            case GroupMemory m: _store.LimitBuffers(m); break;
-            case SpaceChanged m: _retention.OnSpaceChanged(m); break;
-            case LogRetention.Message m: _retention.Receive(m); break;
-            case RootChanged: break;        // only a replica that waits for its group acts on it
-            default: Unhandled(message); break;
+            case PrepareToStop: BeginStop(); break;
+            case StoreAndStop: _owesLastFlush = true; break;
+
+            // Heartbeats, elections, views and catch-ups.
+            default: DispatchByRole(message); break;
         }
+    }
+
+    /// <summary>The message table of the protocol.</summary>
+    protected abstract void DispatchByRole(object message);
+
+    /// <summary>False when the message must be dropped. A later epoch may change the role first.</summary>
+    protected virtual bool PassFence(object message) => message is not ReplicaMessage m || CheckEpoch(m);
+
+    /// <inheritdoc cref="PassFence"/>
+    protected abstract bool CheckEpoch(ReplicaMessage m);
+
+    private void DispatchWhileEnding(object message)
+    {
+        switch (message)
+        {
+            case ReplicaStore.RunEnded m: m.Done?.Invoke(); Context.Stop(Self); break;
+            case StoreFailed m: throw new StoreFailedException(m.Reason);
+            case StatusRequest m: _inspection.OnStatusRequest(m); break;
+            case ReplicationMessage or Subscribe or Unsubscribe or Freeze when _isLeavingMode: KeepForNextRun([message]); break;
+            case Subscribe m: _inspection.Watches.Local.Add(m); break;      // the watch ends with this run
+            case AskRevision m: m.Complete(_applier.Revision); break;
+        }
+    }
+
+    protected void Send(NodeId to, ReplicationMessage message)
+    {
+        if (Changed is not null && message.NamesItsMode)
+            message = message with { ModeSince = ModeSince };
+        _environment.Peers.Replica(to, _settings.Id).Tell(WithLosses(message), ActorRefs.NoSender);
+    }
+
+    protected void SendToOthers(ReplicationMessage message)
+    {
+        var near = _environment.IsLarge ? _environment.Root!.HoldersOf(_settings.Id)?.Union(View?.Nodes ?? []) : null;
+        foreach (var node in near ?? _environment.Nodes)
+        {
+            if (node != _environment.Node)
+                Send(node, message);
+        }
+    }
+
+    /// <summary>Sends <paramref name="message"/> once all changes so far are durable, unless the epoch has changed by then.</summary>
+    protected void SendAfterSave(NodeId to, ReplicaMessage message)
+    {
+        _store.Save();
+        if (_store.Saves.AreDurable)
+            Send(to, message);
+        else
+            _store.Saves.Hold(Epoch, to, message);
     }
 
     // ---- Recovery and storage ----
@@ -206,33 +267,7 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
         CommitUpTo(commit);
         _inspection.OnRecovered();
         _retention.OnRecovered();
-    }
-
-    /// <summary>The stored state has <paramref name="view"/> as committed at <paramref name="index"/>.</summary>
-    protected abstract void OnRecovered(View view, long index);
-
-    /// <summary>The log has a view entry at <paramref name="index"/>. It was appended now or in an earlier run.</summary>
-    protected abstract void OnViewEntry(long index, View view);
-
-    protected ViewRecord CheckedView(LogEntry entry) => Noted(ViewRecord.Decode(entry.Payload));
-
-    private ViewRecord Noted(ViewRecord view)
-    {
-        if (view.Losses.Count > 0)
-            _losses = view.Losses;
-        if (view.Rule != _settings.Commit)
-            throw new InvariantViolation($"group '{_settings.Id}' was founded with commit = {view.Rule}, this node is configured with commit = {_settings.Commit}; use the founding value".ToLowerInvariant());
-        return view;
-    }
-
-    /// <summary>Sends <paramref name="message"/> once all changes so far are durable. The message is dropped if the epoch has changed by then.</summary>
-    protected void SendAfterSave(NodeId to, ReplicaMessage message)
-    {
-        _store.Save();
-        if (_store.Saves.AreDurable)
-            Send(to, message);
-        else
-            _store.Saves.Hold(Epoch, to, message);
+        _isRecovered = true;
     }
 
     private void OnSaved(ReplicaStore.Saved m)
@@ -248,6 +283,18 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
 
     /// <summary>More of the log or a promise has become durable.</summary>
     protected abstract void OnDurable();
+
+    private void OnFlushTick()
+    {
+        _retention.RetryOwedCut();
+        _store.Flush();
+    }
+
+    private void OnFlushed()
+    {
+        _applier.Flushed();
+        _retention.OnFlushed();
+    }
 
     // ---- Commit and apply ----
 
@@ -288,18 +335,11 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     // An operation acts on the present, so it is not repeated while the log is read at the start.
     private void OnOperation(LogEntry entry)
     {
-        if (_table is null)
+        if (!_isRecovered)
             return;
         _inspection.OnOperation(entry);
         if (_applier.Replacement.Index == entry.Index)
             _transfer.OnReplacementOrder(_applier.Replacement.Order, entry.Position);
-    }
-
-    // An entry throws on every replica alike, so one log is enough.
-    private void OnMachineThrew(CallInfo call, Exception exception)
-    {
-        if (IsLeader || !call.AppliesEntry)
-            _environment.Exceptions?.Write(_settings.Id, _calls.Machine, call, exception);
     }
 
     /// <summary>Entries up to <paramref name="index"/> are committed and about to be applied.</summary>
@@ -307,119 +347,30 @@ internal abstract partial class Replica : UntypedActor, IWithTimers, ICommitStat
     {
     }
 
-    private void OnFlushTick()
+    // ---- The state machine ----
+
+    private LookAhead? NewLookAhead(IStateMachine machine)
     {
-        _retention.RetryOwedCut();
-        _store.Flush();
+        if (machine is not IMayRunOnce { RunsOnce: true })
+            return null;
+        var guard = _environment.RunningCalls is { } running ? new CallGuard(running, _applier, MachineNames.TypeOf(machine)) : null;
+        return new LookAhead(_applier, _log, _settings.StateMachine, guard) { StateReached = _environment.StateReached };
     }
 
-    private void OnFlushed()
+    private CallMonitor MonitorCalls(IStateMachine machine)
     {
-        _applier.Flushed();
-        _retention.OnFlushed();
+        var calls = _environment.Calls ?? new CallMonitor();
+        calls.Machine = MachineNames.TypeOf(machine).Name;
+        calls.Threw += OnMachineThrew;
+        calls.Warned += warning => _environment.Exceptions?.Warn(_settings.Id, calls.Machine, warning);
+        calls.Misused += (call, misuse) => _environment.Exceptions?.WriteMisuse(_settings.Id, calls.Machine, call, misuse);
+        return calls;
     }
 
-    // ---- Status ----
-
-    /// <summary>The view in force, as far as this replica knows; null before the first.</summary>
-    public abstract View? View { get; }
-
-    /// <summary>The replica that takes the clients' requests, as far as this replica knows; none when it knows of none.</summary>
-    public abstract NodeId Leader { get; }
-
-    /// <summary>What the protocol waits for before the group takes writes again, in one line; usually null.</summary>
-    protected virtual string? ProtocolWait => null;
-
-    public ReplicaRole Role => _role;
-
-    public ProtocolDetails Details => new(
-        ProtocolWait, IsClosed && IsOverdue, DiskConditions, Trailing, _losses, Execution, _wanted.MachineLevel,
-        IsLeader ? _backlog.Status : null);
-
-    // ---- Links ----
-
-    protected void Send(NodeId to, ReplicationMessage message)
-        => _environment.Peers.Replica(to, _settings.Id).Tell(WithLosses(Changed is not null && message.NamesItsMode ? message with { ModeSince = ModeSince } : message), ActorRefs.NoSender);
-
-    /// <summary>Tells the nodes that belong to the group, and are not in its view, that there is a group to join. Such a node may have no replica yet.</summary>
-    protected void Invite(View view)
+    // An entry throws on every replica alike, so one log is enough.
+    private void OnMachineThrew(CallInfo call, Exception exception)
     {
-        foreach (var node in view.Nodes)
-        {
-            if (!view.Members.Concat(view.Learners).Any(id => id.Node == node))
-                Send(node, new Awake(_settings.Id, Epoch, Id));
-        }
-    }
-
-    /// <summary>Ends this replica, because its node does not belong to the group. From then on the node answers in its place.</summary>
-    protected void StayOutside()
-    {
-        Play(ReplicaRole.Outside, _table);
-        _store.EndRun(new WriteSet());
-    }
-
-    /// <summary>Adds <see cref="ReplicaMessage.Losses"/> to a message, if the protocol sends them.</summary>
-    protected virtual ReplicationMessage WithLosses(ReplicationMessage message) => message;
-
-    protected void SendToOthers(ReplicationMessage message)
-    {
-        var near = _environment.IsLarge ? _environment.Root!.HoldersOf(_settings.Id)?.Union(View?.Nodes ?? []) : null;
-        foreach (var node in near ?? _environment.Nodes)
-        {
-            if (node != _environment.Node)
-                Send(node, message);
-        }
-    }
-
-    // Another run of this node had another seed, and time never goes back within one run, so no round number repeats.
-    protected long NewRound() => ((long)_environment.Seed << 32) + Now.Ticks;
-
-    /// <summary>Warns once when this replica has asked to be taken in since <paramref name="since"/> and no node has answered.</summary>
-    protected void WarnWhenUnanswered(TimeSpan since)
-    {
-        if (!_probes.AreIgnored(since, Now, 10 * _settings.ElectionTimeout))
-            return;
-        _logger.Warning(
-            "[{0}] no node has answered {1} for {2} s, so {1} cannot join the group: no other node runs, or the other nodes have a different address for {1} in actors.nodes, where another process may be running as {1}",
-            _settings.Id, _environment.Node, (Now - since).TotalSeconds);
-    }
-
-    /// <summary>Takes the role <paramref name="role"/>, which handles messages by <paramref name="table"/>, and tells the supervisor.</summary>
-    protected void Play(ReplicaRole role, Action<object> table)
-    {
-        if (_role != role && role is not ReplicaRole.Outside)
-            _logger.Info("[{0}] {1} is {2} in epoch {3} at {4}", _settings.Id, _environment.Node, role.ToString().ToLowerInvariant(), Epoch, _log.Last);
-        (_role, _table) = (role, table);
-        _inspection.Divergences.KeepOnly([]);      // the followers may be others now
-        _meter.Role(role, Epoch);
-        ReportStanding();
-        Context.Parent.Tell(new RoleChanged(_settings.Id, role));
-    }
-
-    /// <summary>See <see cref="Standing.IsHandedOver"/>.</summary>
-    protected virtual bool IsHandedOver => false;
-
-    protected void ReportStanding()
-    {
-        ReportToRoot();
-        if (Standing.IsWatched)
-            new Standing(_settings.Id.Name, _environment.Node, _role, Epoch, Leader, [.. View?.Members.Select(m => m.Node) ?? []])
-            { IsHandedOver = IsHandedOver }.Report();
-    }
-
-    protected void ReportToRoot() => _environment.Root?.Note(
-        new ReplicaNote(_settings, _role, Epoch, View?.Nodes ?? [], _log.Last, _losses is [.., var loss] ? loss.At.Epoch : Epoch.Zero));
-
-    private void ChangingOver(object message)
-    {
-        switch (message)
-        {
-            case ReplicaStore.RunEnded m: m.Done?.Invoke(); Context.Stop(Self); break;
-            case StoreFailed m: throw new StoreFailedException(m.Reason);
-            case StatusRequest m: _inspection.OnStatusRequest(m); break;
-            case ReplicationMessage or Subscribe or Unsubscribe or Operations.Freeze when _isLeavingMode: Context.Parent.Tell(new ForNextRun(_settings.Id, [message])); break;
-            case Subscribe m: _inspection.Watches.Local.Add(m); break;      // the watch ends with this run
-            case AskRevision m: m.Complete(_applier.Revision); break;
-        }
+        if (IsLeader || !call.AppliesEntry)
+            _environment.Exceptions?.Write(_settings.Id, _calls.Machine, call, exception);
     }
 }

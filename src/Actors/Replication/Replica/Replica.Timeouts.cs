@@ -7,6 +7,9 @@ namespace Actors.Replication;
 /// <summary>How long a replica waits for others on slow disks and on a busy machine.</summary>
 internal abstract partial class Replica
 {
+    protected readonly OwnPauses _pauses;
+    protected readonly Patience _patience;
+
     protected DiskReport OwnDisk => _environment.Syncs.At(Now)?.Report ?? default;
 
     /// <summary>The time of a sync that the group has to put up with.</summary>
@@ -26,7 +29,9 @@ internal abstract partial class Replica
         | (DiskStalls ? ReplicaCondition.DiskStalls : ReplicaCondition.None)
         | (OwnDisk.IsSlow ? ReplicaCondition.DiskSlow : ReplicaCondition.None);
 
-    /// <summary>Lengthens a time-out for something that waits for the group's disks.</summary>
+    /// <summary>How long another replica has been silent. Pauses of this process do not count, for up to two election time-outs.</summary>
+    protected TimeSpan SilenceSince(TimeSpan heardAt) => _pauses.SilenceSince(heardAt, Now, LongestPauseSince(heardAt));
+
     public TimeSpan ForDisks(TimeSpan timeout) => SyncTimes.Stretch(timeout, GroupSync);
 
     /// <summary>Lengthens a time-out for a follower. One that delays no write gets the time that its own disk needs.</summary>

@@ -35,13 +35,13 @@ internal abstract partial class Replica
 
     private void OnPart(Append m, EntryPart part)
     {
-        Handle(m with { Part = null, Traces = [], Callers = [] });
+        Dispatch(m with { Part = null, Traces = [], Callers = [] });
         var isFromSource = m.Epoch == Epoch && m.To == Id && m.From.Node == Source;
         if (_store.IsEnding || !isFromSource || _upstream.Matched < m.Previous.Index)
             return;
         var index = m.Previous.Index + 1;
         if (_upstream.Matched < index && _upstream.Incoming.Add(part) is { } entry)
-            Handle(m with { Part = null, Entries = [entry] });
+            Dispatch(m with { Part = null, Entries = [entry] });
         var isWhole = _upstream.Matched >= index;
         var bitmap = isWhole ? [] : _upstream.Incoming.Bitmap();
         Send(m.From.Node, new PartsHeld(_settings.Id, Epoch, Id, m.Number, index, isWhole, bitmap));

@@ -34,6 +34,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     private Func<NodeId, string?> _doorOf = _ => null;
     private Func<NodeId, string, bool> _maySend = (_, _) => true;
     private int _clientCount;
+    private long _routeVersion;
 
     /// <param name="system">This node's system; it must have its remoting address.</param>
     /// <param name="nodes">All nodes.</param>
@@ -46,6 +47,8 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
         _clientNodes = ClientConnections.Of(system);
         _nodes = new(nodes.Where(node => node.Value != NodeAddress.FromCluster));
     }
+
+    long? IPeers.RouteVersion => Volatile.Read(ref _routeVersion);
 
     // Messages go to the node's top-level actor, which passes them on. Akka.Remote caches resolved refs, and a replica's own ref ends when the replica restarts.
     public IActorRef Replica(NodeId node, GroupId group) => OfNode(node, _replicas, ReplicationNode.Name);
@@ -143,8 +146,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
             foreach (var moved in (NodeId[])[before, node])     // a container may get the address that another node had
             {
                 _nodes.TryRemove(moved, out _);
-                _replicas.TryRemove(moved, out _);
-                _participants.TryRemove(moved, out _);
+                ForgetRefs(moved);
             }
 
             _nodes[node] = new NodeAddress(address.Host, address.Port!.Value);
@@ -170,8 +172,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
                 _nodes[node] = at;
             else
                 _nodes.TryRemove(node, out _);
-            _replicas.TryRemove(node, out _);
-            _participants.TryRemove(node, out _);
+            ForgetRefs(node);
         }
     }
 
@@ -182,6 +183,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
             _doorOf = doorOf;
             _replicas.Clear();
             _participants.Clear();
+            Interlocked.Increment(ref _routeVersion);
         }
     }
 
@@ -194,11 +196,15 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
         {
             _maySend = maySend;
             foreach (var node in _replicas.Keys.Union(_participants.Keys).Where(node => !MaySend(node)))
-            {
-                _replicas.TryRemove(node, out _);
-                _participants.TryRemove(node, out _);
-            }
+                ForgetRefs(node);
         }
+    }
+
+    private void ForgetRefs(NodeId node)
+    {
+        _replicas.TryRemove(node, out _);
+        _participants.TryRemove(node, out _);
+        Interlocked.Increment(ref _routeVersion);
     }
 
     private bool HasFailedLately(Address address) =>

@@ -14,6 +14,7 @@ internal sealed class SimAddresses : IPeers, IMemberNetwork
     private readonly Dictionary<(NodeId Node, string Actor), IActorRef> _links = [];
     private Func<NodeId, string?> _doorOf = _ => null;
     private Func<NodeId, string, bool> _maySend = (_, _) => true;
+    private long _routeVersion;
 
     /// <summary>Each of <paramref name="listed"/> is on the machine of its own name.</summary>
     public SimAddresses(SimNodeContext machine, NodeId self, IEnumerable<NodeId> listed)
@@ -23,6 +24,8 @@ internal sealed class SimAddresses : IPeers, IMemberNetwork
     }
 
     public string Address { get; }
+
+    long? IPeers.RouteVersion => _routeVersion;
 
     public IActorRef Replica(NodeId node, GroupId group) => LinkTo(node, ReplicationNode.Name);
 
@@ -40,7 +43,7 @@ internal sealed class SimAddresses : IPeers, IMemberNetwork
 
     public void Place(NodeId node, string? address)
     {
-        _links.Clear();
+        ForgetLinks();
         if (address is null)
             _addresses.Remove(node);
         else
@@ -49,7 +52,7 @@ internal sealed class SimAddresses : IPeers, IMemberNetwork
 
     public void UseDoors(Func<NodeId, string?> doorOf)
     {
-        _links.Clear();
+        ForgetLinks();
         _doorOf = doorOf;
     }
 
@@ -57,8 +60,14 @@ internal sealed class SimAddresses : IPeers, IMemberNetwork
 
     public void Restrict(Func<NodeId, string, bool> maySend)
     {
-        _links.Clear();
+        ForgetLinks();
         _maySend = maySend;
+    }
+
+    private void ForgetLinks()
+    {
+        _links.Clear();
+        _routeVersion++;
     }
 
     private IActorRef LinkTo(NodeId node, string actor)

@@ -24,4 +24,7 @@ public interface IPeers
 
     /// <summary>The size of the largest message for the actor behind a return address. Within a process there is no limit.</summary>
     internal int MaxMessageBytes(string address) => int.MaxValue;
+
+    /// <summary>Changes when an earlier result of <see cref="Replica"/> may be outdated. Null when no result may be kept.</summary>
+    internal long? RouteVersion => null;
 }

@@ -50,7 +50,7 @@ internal sealed partial class ChainReplica
 
     // A learner answers no clients, so it does not need their addresses.
     protected override IReadOnlyList<Caller> CallersOf(IReadOnlyList<LogEntry> entries)
-        => _record!.View.IsMember(_successor) ? _pending.CallersOf(entries[0].Index, entries[^1].Index) : [];
+        => _record!.View.IsMember(Successor) ? _pending.CallersOf(entries[0].Index, entries[^1].Index) : [];
 
     protected override void OnDurable()
     {
@@ -157,7 +157,7 @@ internal sealed partial class ChainReplica
     {
         if (!IsTail)
         {
-            Send(_successor.Node, reads with { From = Id, To = _successor });
+            Send(Successor.Node, reads with { From = Id, To = Successor });
             return;
         }
 

@@ -29,7 +29,7 @@ internal sealed partial class ChainReplica
 
     private void OnLendState(LendState m)
     {
-        if (m.To != Id || m.From != _successor)
+        if (m.To != Id || m.From != Successor)
             return;
         if (_transfer.Senders.FindOffer(m.Learner)?.Position.Index < m.AtLeast)
             _transfer.Senders.Stop(m.Learner);      // the tail was restarted, and has cut more of its log

@@ -14,7 +14,8 @@ namespace Actors.Replication.Chain;
 /// </remarks>
 internal sealed partial class ChainReplica : DirectedReplica
 {
-    private MemberId _successor;        // none at the tail of a chain without a learner
+    private ChainLink? _toPredecessor;  // null at the head
+    private ChainLink? _toSuccessor;    // null at the tail of a chain without a learner
     private Progress? _down;            // the progress of the successor; null while there is none
     private bool _greeted;              // true when this replica has sent a message to the successor in this view
 
@@ -51,17 +52,34 @@ internal sealed partial class ChainReplica : DirectedReplica
 
     // ---- Neighbours ----
 
+    private MemberId Successor => _toSuccessor?.Member ?? default;
+
+    protected override IActorRef RefOf(NodeId node)
+    {
+        if (node == _toSuccessor?.Member.Node)
+            return _toSuccessor.Ref;
+        if (node == _toPredecessor?.Member.Node)
+            return _toPredecessor.Ref;
+        return base.RefOf(node);
+    }
+
+    private ChainLink LinkTo(MemberId neighbour) => new(_environment.Peers, _settings.Id, neighbour);
+
     protected override void Unlink()
     {
         if (_serving)
             Context.Parent.Tell(new ReadsByLease(_settings.Id, false));
-        (_successor, _down, _greeted, _leaseUntil) = (default, null, false, TimeSpan.Zero);
+        _toPredecessor = null;
+        _toSuccessor = null;
+        _down = null;
+        _greeted = false;
+        _leaseUntil = TimeSpan.Zero;
         base.Unlink();
         ForgetReads();
         ForgetDirtyReads();
     }
 
-    /// <summary>Sets the neighbours in the order of the view. A learner comes after the tail.</summary>
+    /// <summary>Rewires the links to the neighbours in a new view. A learner comes after the tail.</summary>
     protected override void Link(GroupRecord record, bool isOld)
     {
         BeginPromises();
@@ -69,9 +87,10 @@ internal sealed partial class ChainReplica : DirectedReplica
             LinkReaders(record);
         List<MemberId> line = [.. record.View.Members, .. record.View.Learners];
         var place = line.IndexOf(Id);
-        _predecessor = place > 0 ? line[place - 1] : default;
-        _successor = place + 1 < line.Count ? line[place + 1] : default;
-        _down = _successor.IsNone ? null : new Progress(_successor, _log.Durable + 1, new Lag(_settings, Now), Now);
+        _toPredecessor = place > 0 ? LinkTo(line[place - 1]) : null;
+        _toSuccessor = place + 1 < line.Count ? LinkTo(line[place + 1]) : null;
+        _predecessor = _toPredecessor?.Member ?? default;
+        _down = Successor.IsNone ? null : new Progress(Successor, _log.Durable + 1, new Lag(_settings, Now), Now);
         if (IsTail && (isOld || !record.View.IsMember(record.Reader)))
             BeSilentForALease();        // an earlier run may not have waited long enough
     }
@@ -102,5 +121,5 @@ internal sealed partial class ChainReplica : DirectedReplica
 
     protected override KnownLevels LevelKnown => KnownLevels.Common(base.LevelKnown, _down?.LevelKnown ?? base.LevelKnown);
 
-    protected override MemberId SilentFollower => _down is not null && IsSilent(_down) ? _successor : default;
+    protected override MemberId SilentFollower => _down is not null && IsSilent(_down) ? Successor : default;
 }

@@ -228,8 +228,10 @@ internal abstract partial class Replica
     {
         if (Changed is not null && message.NamesItsMode)
             message = message with { ModeSince = ModeSince };
-        _environment.Peers.Replica(to, _settings.Id).Tell(WithLosses(message), ActorRefs.NoSender);
+        RefOf(to).Tell(WithLosses(message), ActorRefs.NoSender);
     }
+
+    protected virtual IActorRef RefOf(NodeId node) => _environment.Peers.Replica(node, _settings.Id);
 
     protected void SendToOthers(ReplicationMessage message)
     {

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Actors.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Edge.Certificates;
@@ -15,6 +16,7 @@ internal sealed class CertificateOrders(
     private static readonly TimeSpan PauseInOrder = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromHours(6);
     private static readonly TimeSpan LongestRetryAfter = TimeSpan.FromDays(7);
+    private static readonly Backoff OrderBackoff = new(TimeSpan.FromMinutes(2), LongestPause);
 
     private readonly Dictionary<string, DateTimeOffset> _pollAt = [];
     private readonly RenewalWindows _windows = new(time, log);
@@ -165,7 +167,7 @@ internal sealed class CertificateOrders(
     {
         var age = Now - record.Attempt?.Began ?? TimeSpan.Zero;
         var continues = failure.IsPassing && record.Attempt?.Order is not null && age + failure.RetryAfter < LongestAttempt;
-        var pause = (continues ? age / 4 : TimeSpan.FromMinutes(2L << Math.Min(record.Failures, 20))).Clamp(PauseInOrder, LongestPause);
+        var pause = (continues ? age / 4 : OrderBackoff.PauseAfter(record.Failures)).Clamp(PauseInOrder, LongestPause);
         return (continues ? record : record with { Attempt = null, Failures = record.Failures + 1 }) with
         {
             Error = AcmeException.LineOf(failure),

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Actors.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Edge.Certificates;
@@ -12,6 +13,7 @@ internal sealed class RenewalWindows(TimeProvider time, ILogger log)
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan UsualPause = TimeSpan.FromHours(6);
     private static readonly TimeSpan LongestPause = TimeSpan.FromDays(1);
+    private static readonly Backoff FailureBackoff = new(ShortestPause, UsualPause);
 
     /// <summary>An authority that wants each new certificate replaced at once must not cause a flood of orders.</summary>
     private static readonly TimeSpan BetweenRenewals = TimeSpan.FromHours(1);
@@ -48,7 +50,7 @@ internal sealed class RenewalWindows(TimeProvider time, ILogger log)
         {
             if (e is AcmeException { IsPassing: true, RetryAfter: var wanted })
             {
-                var backoff = (2 * earlier.Backoff).Clamp(ShortestPause, UsualPause);
+                var backoff = FailureBackoff.Next(earlier.Backoff);
                 _schedules[host] = new(Now + wanted.Clamp(backoff, LongestPause), earlier.Earliest, backoff);
             }
 

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Actors.Timing;
 
 namespace Actors.Hosting.Connections;
 
@@ -9,11 +10,11 @@ namespace Actors.Hosting.Connections;
 /// </remarks>
 internal sealed class BlockingStream(Socket socket) : NetworkStream(socket)
 {
-    private const int LongestPauseMs = 50;
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        for (var pause = 1; !Socket.Poll(0, SelectMode.SelectRead); pause = Math.Min(2 * pause, LongestPauseMs))
+        for (var pause = Backoff.First; !Socket.Poll(0, SelectMode.SelectRead); pause = Backoff.Next(pause))
             await Task.Delay(pause, cancellationToken).ConfigureAwait(false);
         return Read(buffer.Span);
     }

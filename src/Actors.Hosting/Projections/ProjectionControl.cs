@@ -1,5 +1,6 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Timing;
 using Actors.Typed;
 using static Actors.Hosting.Projections.ControlRequest;
 
@@ -149,8 +150,9 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
         BeginTurn(slice);
         if (!CanRecover || note.Retry is not { } retry)
             return;
-        var pause = slice.LastRetry is { } last && last.Event == retry.Event ? 2 * last.Pause : retry.Pause;
-        slice.LastRetry = retry with { Pause = new TimeSpan(Math.Clamp(pause.Ticks, 1, Retry.LongestPause.Ticks)) };
+        var backoff = new Backoff(TimeSpan.FromTicks(Math.Max(retry.Pause.Ticks, 1)), Retry.LongestPause);
+        var previous = slice.LastRetry is { } last && last.Event == retry.Event ? last.Pause : TimeSpan.Zero;
+        slice.LastRetry = retry with { Pause = backoff.Next(previous) };
         slice.RetryAt = Context.Timestamp + slice.LastRetry.Pause;
         Suspect(record, slice.Node);
     }

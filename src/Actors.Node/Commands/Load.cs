@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
+using Actors.Timing;
 using static System.FormattableString;
 
 namespace Actors.Node.Commands;
@@ -19,8 +20,7 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
 {
     private const int MaxComplaints = 10;
     private const int MaxLinesInRequest = 100;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
 
     private readonly PutSender _sender = new(context);
     private readonly Stopwatch _time = Stopwatch.StartNew();
@@ -118,7 +118,7 @@ internal sealed class Load(ClientContext context, TimeSpan retryFor, KeyLines ke
     private async Task PutAsync(List<Line> lines)
     {
         var started = Stopwatch.GetTimestamp();
-        for (var pause = FirstPause; await TryAsync(lines) is [_, ..] open; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = Backoff.First; await TryAsync(lines) is [_, ..] open; pause = Backoff.Next(pause))
         {
             var wait = open.Max(each => each.Wait);
             var next = wait > TimeSpan.Zero ? wait : pause;

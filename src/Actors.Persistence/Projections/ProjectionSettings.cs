@@ -1,4 +1,5 @@
 using Actors.Hosting.Projections;
+using Actors.Timing;
 using Akka.Configuration;
 
 namespace Actors.Persistence.Projections;
@@ -30,7 +31,7 @@ public enum StartFrom
 /// <summary>The settings of a projection.</summary>
 public sealed record ProjectionSettings
 {
-    internal static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
     /// <summary>The number of parts into which the persistence ids are divided, from 1 (default) to 16. A change needs a rebuild.</summary>
     public int Slices { get; init; } = 1;
@@ -49,6 +50,8 @@ public sealed record ProjectionSettings
 
     /// <summary>Where a new projection begins. Default <see cref="StartFrom.Beginning"/>.</summary>
     public StartFrom StartFrom { get; init; }
+
+    internal Backoff Backoff => new(RetryAfter, LongestPause);
 
     internal ProjectionSettings Validated(string name)
     {

@@ -10,8 +10,7 @@ internal sealed class PatientTarget(IBackupTarget target, TimeProvider time) : I
 {
     private static readonly TimeSpan FileLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan ListLimit = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestBackoff = TimeSpan.FromSeconds(8);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(8));
 
     public string Name => target.Name;
 
@@ -41,7 +40,7 @@ internal sealed class PatientTarget(IBackupTarget target, TimeProvider time) : I
         var timedOut = $"{Name} has not answered within {limit.TotalSeconds} s";
         try
         {
-            for (var backoff = FirstBackoff; ; backoff = backoff < LongestBackoff ? 2 * backoff : backoff)
+            for (var pause = Backoff.First; ; pause = Backoff.Next(pause))
             {
                 try
                 {
@@ -54,7 +53,7 @@ internal sealed class PatientTarget(IBackupTarget target, TimeProvider time) : I
                     timedOut = $"{LineOf(e)} (tried for {limit.TotalSeconds} s)";
                 }
 
-                await time.PauseAsync(backoff, stop.Token).ConfigureAwait(false);
+                await time.PauseAsync(pause, stop.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

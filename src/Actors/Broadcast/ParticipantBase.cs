@@ -100,7 +100,7 @@ internal abstract class ParticipantBase : UntypedActor, IWithTimers
     protected void PlanRepair()
     {
         if (!Timers.IsTimerActive(RepairTick.Instance))
-            Timers.StartSingleTimer(RepairTick.Instance, RepairTick.Instance, Backoff.Tick(Settings));
+            Timers.StartSingleTimer(RepairTick.Instance, RepairTick.Instance, RepairSchedule.Tick(Settings));
     }
 
     protected virtual void Deliver(Item item)

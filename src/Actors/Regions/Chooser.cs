@@ -1,3 +1,5 @@
+using Actors.Timing;
+
 namespace Actors.Regions;
 
 /// <summary>Chooses among servers that can all answer a request. It learns from the answers which are near, busy or broken.</summary>
@@ -14,8 +16,7 @@ internal sealed class Chooser<TServer>(Random random)
     private const int Remembered = 20;          // answers and failures; half of them must be failures
     private const double NearFactor = 2;        // servers up to twice as far as the nearest count as near
 
-    private static readonly TimeSpan ShortestBreak = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestBreak = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Breaks = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
     private static readonly TimeSpan Halved = TimeSpan.FromSeconds(10);         // a latency that was not measured again counts half after this time, so that a server that was slow is tried again
     private static readonly TimeSpan Equal = TimeSpan.FromMilliseconds(1);      // smaller differences are chance
 
@@ -69,7 +70,7 @@ internal sealed class Chooser<TServer>(Random random)
         private TimeSpan? _latency;
         private TimeSpan _measuredAt;
         private TimeSpan _outUntil;
-        private TimeSpan _break = ShortestBreak;
+        private TimeSpan _break = Breaks.First;
         private int _failures;                          // one after the other
 
         public int Open { get; set; }
@@ -89,12 +90,12 @@ internal sealed class Chooser<TServer>(Random random)
                 _ends.Dequeue();
             _failures = isFailure ? _failures + 1 : 0;
             if (!isFailure && _ends.All(failed => !failed))
-                _break = ShortestBreak;
+                _break = Breaks.First;
             if (_failures < FailuresInRow && (_ends.Count < Remembered || 2 * _ends.Count(failed => failed) < Remembered))
                 return;
             // One more failure after the break is enough for the next one, which is longer.
             (_outUntil, _failures) = (now + _break, FailuresInRow - 1);
-            _break = 2 * _break < LongestBreak ? 2 * _break : LongestBreak;
+            _break = Breaks.Next(_break);
             _ends.Clear();
         }
     }

@@ -1,3 +1,5 @@
+using Actors.Timing;
+
 namespace Actors.Replication;
 
 /// <summary>How a node calls the handler of effects.</summary>
@@ -29,8 +31,7 @@ public sealed record EffectSettings
             ?? FlawOf(nameof(RetryAfter), RetryAfter, TimeSpan.FromMilliseconds(1))
             ?? FlawOf(nameof(MaxRetryAfter), MaxRetryAfter, RetryAfter);
 
-    internal TimeSpan PauseAfter(int attempts) =>
-        TimeSpan.FromTicks((long)Math.Min(RetryAfter.Ticks * Math.Pow(2, attempts - 1), MaxRetryAfter.Ticks));
+    internal TimeSpan PauseAfter(int attempts) => new Backoff(RetryAfter, MaxRetryAfter).PauseAfter(attempts - 1);
 
     private static string? FlawOf(string name, TimeSpan value, TimeSpan least) =>
         value >= least && value <= Longest ? null : $"{name} = {value} must be from {least} to {Longest.Days} days";

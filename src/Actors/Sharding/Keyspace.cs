@@ -7,6 +7,7 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
+using Actors.Timing;
 
 namespace Actors.Sharding;
 
@@ -17,10 +18,9 @@ namespace Actors.Sharding;
 /// <param name="timeout">How long a request waits for the map, and for a range that is handed over, unless it has its own time-out.</param>
 internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IReplicatedGroup> group, TimeSpan timeout) : IKeyspace
 {
-    /// <summary>The longest pause between two tries of a request.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    /// <summary>The pauses between two tries of a request.</summary>
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(50));
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<GroupId, IReplicatedGroup> _groups = [];
@@ -162,7 +162,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
         {
             if (!map.Moves.Any(move => move.Number == number && move.State is MoveState.Open))
                 throw await GivenUpAsync(begun).ConfigureAwait(false);
-            await Task.Delay(Pause, Time, cancellation).ConfigureAwait(false);
+            await Task.Delay(Backoff.Longest, Time, cancellation).ConfigureAwait(false);
             map = await Table.ReadAsync().ConfigureAwait(false);
         }
 
@@ -231,7 +231,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     {
         if (_routes is { } routes && await SendNowAsync(routes, place, limit, send).ConfigureAwait(false) is { Outcome: not Outcome.Elsewhere } reply)
             return reply;
-        var (start, most, pause) = (Time.GetTimestamp(), limit ?? timeout, FirstPause);
+        var (start, most, pause) = (Time.GetTimestamp(), limit ?? timeout, Backoff.First);
         try
         {
             for (routes = await OpenedAsync(most, default).ConfigureAwait(false); ; routes = _routes!)
@@ -244,7 +244,7 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
                     return reply;
                 Refresh();
                 await Task.Delay(pause, Time).ConfigureAwait(false);
-                pause = pause < Pause / 2 ? 2 * pause : Pause;
+                pause = Backoff.Next(pause);
             }
         }
         catch (OperationFailedException e)
@@ -282,7 +282,8 @@ internal sealed class Keyspace(string name, PlaceOrder order, Func<GroupId, IRep
     /// <exception cref="OperationFailedException">There were none in time, or this node cannot serve the keyspace.</exception>
     public async Task<Routes> OpenedAsync(TimeSpan limit, CancellationToken cancellation)
     {
-        for (var start = Time.GetTimestamp(); _routes is null && _fault is null; await Task.Delay(FirstPause, Time, cancellation).ConfigureAwait(false))
+        for (var start = Time.GetTimestamp(); _routes is null && _fault is null;
+            await Task.Delay(Backoff.First, Time, cancellation).ConfigureAwait(false))
         {
             if (Time.GetElapsedTime(start) > limit)
                 throw new OperationFailedException(Outcome.Unavailable, $"this node has not learned the shards of keyspace '{Name}' within {limit.TotalSeconds} s: group '{ShardMaps.Group}' does not answer");

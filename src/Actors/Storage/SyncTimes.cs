@@ -1,3 +1,5 @@
+using Actors.Timing;
+
 namespace Actors.Storage;
 
 /// <summary>Measures the syncs of a node's disk, and finds that it is far slower than it was. One thread adds, and all may read.</summary>
@@ -20,8 +22,7 @@ internal sealed class SyncTimes
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan NeverSlow = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan FirstProbation = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LongestProbation = TimeSpan.FromSeconds(80);
+    private static readonly Backoff Probations = new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(80));
     private static readonly TimeSpan RelapseWithin = TimeSpan.FromMinutes(10);
 
     private readonly long[] _latest = new long[Latest];
@@ -88,7 +89,7 @@ internal sealed class SyncTimes
             return;
         (IsSlow, _differsSince) = (seemsSlow, null);
         if (IsSlow)
-            _probation = now - _recoveredAt < RelapseWithin ? Min(2 * _probation, LongestProbation) : FirstProbation;
+            _probation = now - _recoveredAt < RelapseWithin ? Probations.Next(_probation) : Probations.First;
         else
             _recoveredAt = now;
     }

@@ -65,7 +65,8 @@ internal sealed class RttEstimator(TimeSpan minimum, TimeSpan? initial = null, T
 
     private TimeSpan Clamped(TimeSpan timeout, int backoff)
     {
-        var backedOff = (timeout < minimum ? minimum : timeout) * ((1L << backoff) * (1 + _jitter));
+        var first = timeout < minimum ? minimum : timeout;
+        var backedOff = new Backoff(first, _maximum).PauseAfter(backoff) * (1 + _jitter);
         return backedOff > _maximum ? _maximum : backedOff;
     }
 

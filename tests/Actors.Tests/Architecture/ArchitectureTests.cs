@@ -25,12 +25,12 @@ public sealed class ArchitectureTests
         ["Storage"] = ["Timing", "Wire"],       // the writer measures its syncs with the node's clock
         ["Delivery"] = ["Membership", "Timing", "Storage", "Wire"],
         ["Broadcast"] = ["Delivery", "Membership", "Timing", "Storage", "Wire"],
-        ["Regions"] = [],
+        ["Regions"] = ["Timing"],
         ["Replication"] = ["Membership", "Regions", "Timing", "Storage", "Wire"],
         ["Typed"] = ["Membership", "Replication", "Wire"],
         ["GroupDirectory"] = ["Membership", "Replication", "Wire"],
         ["Balancing"] = ["Membership", "Replication"],
-        ["Sharding"] = ["Balancing", "Membership", "Replication", "Storage", "Typed", "Wire"],
+        ["Sharding"] = ["Balancing", "Membership", "Replication", "Storage", "Timing", "Typed", "Wire"],
         ["Backups"] = ["Membership", "Replication", "Sharding", "Timing", "Wire"],
         ["Clustering"] =
             ["Backups", "Balancing", "Broadcast", "GroupDirectory", "Membership", "Replication", "Sharding", "Storage", "Timing", "Wire"],

@@ -10,8 +10,7 @@ namespace Actors.Persistence.Projections;
 /// <remarks>It reads the offset in the target, so it works on each node. The journal says if an event follows that offset.</remarks>
 internal static class ProjectionWait
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(100));
 
     /// <exception cref="OperationFailedException">The time is up.</exception>
     public static async Task RunAsync(ProjectionParts parts, string id, TimeSpan timeout, CancellationToken cancellation)
@@ -36,7 +35,7 @@ internal static class ProjectionWait
         var (slice, tag) = (IdSlice.Of(id, parts.Settings.Slices), parts.Source.TagName);
         var last = (await client.ReadAllAsync(tag, 0, 0).ConfigureAwait(false)).Last;
         var awaited = 0L;       // the place of an event that the slice was seen to lack
-        for (var pause = FirstPause; ; pause = pause < LongestPause / 2 ? pause * 2 : LongestPause)
+        for (var pause = Backoff.First; ; pause = Backoff.Next(pause))
         {
             RequireTime();
             var progress = await ProgressAsync(parts, slice, journal, stop).ConfigureAwait(false);

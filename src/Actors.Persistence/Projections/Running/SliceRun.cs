@@ -1,6 +1,7 @@
 using Actors.Hosting.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 using Actors.Typed;
 using Akka.Event;
 
@@ -21,7 +22,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
     /// <summary>After so many, which take about 11 s, the slice asks for another node.</summary>
     private const int SetbacksBeforeMove = 8;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
+    private static readonly Backoff SetbackBackoff = new(TimeSpan.FromMilliseconds(50), ProjectionControl.Silence);
 
     private readonly SliceSubscription _subscription = new(parts, turn, jobs);
     private volatile bool _isRetry = turn.IsRetry;
@@ -50,9 +51,6 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
 
     public void Stop() => jobs.Stop();
 
-    private static TimeSpan Doubled(TimeSpan first, int times, TimeSpan limit) =>
-        TimeSpan.FromSeconds(Math.Min(first.TotalSeconds * Math.Pow(2, times), limit.TotalSeconds));
-
     private static string Line(string text) => string.Concat(text.ReplaceLineEndings(" ").EnumerateRunes().Take(MaxErrorLength));
 
     /// <summary>Outer exceptions often say only that something has failed.</summary>
@@ -76,7 +74,7 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
                     parts.Log.Warning("projection '{0}' must wait: {1}", parts.Name, _error);
                 if (_setbacks >= SetbacksBeforeMove && turn.Task is ProjectionState.Running or ProjectionState.Clearing)
                     await ((Task)NoteAsync(SliceNews.Stuck)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await parts.PauseAsync(Doubled(FirstPause, _setbacks++, ProjectionControl.Silence), Stopping).ConfigureAwait(false);
+                await parts.PauseAsync(SetbackBackoff.PauseAfter(_setbacks++), Stopping).ConfigureAwait(false);
             }
         }
     }
@@ -205,14 +203,14 @@ internal sealed partial class SliceRun(ProjectionParts parts, Turn turn, Jobs jo
         if (retries < settings.Retries)
         {
             parts.Log.Warning("projection '{0}' will try again: {1}", parts.Name, line);
-            await parts.PauseAsync(Doubled(settings.RetryAfter, retries, ProjectionSettings.LongestPause), Stopping).ConfigureAwait(false);
+            await parts.PauseAsync(settings.Backoff.PauseAfter(retries), Stopping).ConfigureAwait(false);
             return true;
         }
 
         if (settings.OnFailure is not OnFailure.Skip || retries > settings.Retries)     // then even the offset alone has failed
         {
             var mayRetry = settings.OnFailure is OnFailure.Retry || parts.Target is not HandlerTarget;
-            var pause = Doubled(settings.RetryAfter, settings.Retries, ProjectionSettings.LongestPause);
+            var pause = settings.Backoff.PauseAfter(settings.Retries);
             await GiveUpAsync(line, cause, mayRetry ? new Retry(failed.Id, pause) : null).ConfigureAwait(false);
             return false;
         }

@@ -27,7 +27,7 @@ internal sealed class BrachaStream(ParticipantId origin, ByzantineQuorums quorum
     public long KeptBytes { get; private set; }
 
     /// <summary>When to ask for the next message.</summary>
-    public Backoff Repair { get; } = new();
+    public RepairSchedule Repair { get; } = new();
 
     /// <summary>This member has asked for bodies up to this number.</summary>
     public long Pulled { get; set; }

@@ -12,7 +12,7 @@ internal sealed class BroadcastTree(ParticipantId origin)
     private readonly Dictionary<long, Item> _kept = [];
     private readonly Dictionary<NodeId, (long UpTo, byte Depth)> _has = [];
     private readonly HashSet<NodeId> _late = [];        // former parents that were too slow, however short their paths are
-    private readonly Backoff _graft = new();
+    private readonly RepairSchedule _graft = new();
     private long _awaited;      // the delay of this announced message is being timed
 
     public ParticipantId Origin => origin;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Actors.Membership;
 using Actors.Replication.Operations;
+using Actors.Timing;
 
 namespace Actors.Replication.Backlog;
 
@@ -9,8 +10,7 @@ namespace Actors.Replication.Backlog;
 /// <remarks>No guarantee depends on it, because the state ignores a repeated step. So it simply forgets a step that has failed.</remarks>
 internal sealed class Courier
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
 
     /// <summary>A retry reads all waiting messages, so each of them makes the pause longer.</summary>
     private static readonly TimeSpan PauseForMessage = TimeSpan.FromMicroseconds(50);
@@ -30,7 +30,7 @@ internal sealed class Courier
     private readonly BacklogFeed _channels;
     private readonly OrderedDictionary<GroupId, Lane> _lanes = [];
     private readonly Lane _own;
-    private TimeSpan _pause = FirstPause;
+    private TimeSpan _pause = Backoff.First;
     private TimeSpan _retriedAt;
     private TimeSpan? _sweepsAt = TimeSpan.Zero;        // null while a step of the sweep is on its way
 
@@ -144,11 +144,11 @@ internal sealed class Courier
         if (reply.Outcome is not Outcome.Ok)
             Fail(GroupOperations.WhyFailed(group.Name, reply.Error), now);
         if (reply.Outcome is not Outcome.Ok && group == _group)
-            _sweepsAt ??= now + LongestPause;
+            _sweepsAt ??= now + Backoff.Longest;
         foreach (var ((kind, _, content), row, (outcome, reason)) in _lanes[group].EndBatch(reply))
         {
             if (kind is StepKind.Sweep)
-                _sweepsAt = now + (outcome is Outcome.Ok ? FirstPause / 2 : LongestPause);
+                _sweepsAt = now + (outcome is Outcome.Ok ? Backoff.First / 2 : Backoff.Longest);
             else if (kind is StepKind.Forget && outcome is Outcome.Failed)
                 _own.Add(new BacklogStep(StepKind.Close, row, content), row);
             else if (kind is StepKind.Forget)
@@ -208,7 +208,7 @@ internal sealed class Courier
         Trouble = trouble ?? Trouble;
         if (RetryAt is not null)
             return;
-        _pause = now - _retriedAt > LongestPause ? FirstPause : _pause < LongestPause / 2 ? 2 * _pause : LongestPause;
+        _pause = now - _retriedAt > Backoff.Longest ? Backoff.First : Backoff.Next(_pause);
         RetryAt = now + _pause + ((_index.CountOf(BacklogList.Messages) + _index.CountOf(InnerLists.Channels)) * PauseForMessage);
     }
 }

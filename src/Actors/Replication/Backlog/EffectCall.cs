@@ -13,8 +13,7 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
 {
     private const int LongestError = 300;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private readonly EffectSettings _settings = parts.Settings;
     private long _heldSince = parts.Time.GetTimestamp();
@@ -85,7 +84,7 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
         }
 
         // A result may still count after a long silence, and then the call need not be repeated.
-        for (var pause = FirstPause; ; pause = pause < LongestPause / 2 ? 2 * pause : LongestPause)
+        for (var pause = Backoff.First; ; pause = Backoff.Next(pause))
         {
             var result = await SendAsync(kind, report).ConfigureAwait(false);
             if (!result.MustWait)
@@ -136,7 +135,7 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
 
             if (kind is StepKind.Claim && SpaceRule.IsRefusal(result.Outcome, result.Reason))
                 return false;       // a full shard must not hold the room of the others
-            var pause = TimeSpan.FromTicks(Math.Clamp(ClaimLeft.Ticks / 20, FirstPause.Ticks / 10, LongestPause.Ticks));
+            var pause = TimeSpan.FromTicks(Math.Clamp(ClaimLeft.Ticks / 20, Backoff.First.Ticks / 10, Backoff.Longest.Ticks));
             await parts.Time.PauseAsync(pause, CancellationToken.None).ConfigureAwait(false);
         }
 

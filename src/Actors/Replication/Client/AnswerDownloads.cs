@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Timing;
 using Akka.Actor;
 
 namespace Actors.Replication.Client;
@@ -128,7 +129,8 @@ internal sealed class AnswerDownloads(GroupId group, string address, IPeers peer
             Error = $"the answer of {offer.Length} bytes did not arrive in time: allow more time, or ask for less",
         };
 
-        public bool IsOverdue(TimeSpan now, TimeSpan timeout) => Asked.Count > 0 && now - WaitsSince >= timeout * (1 << Timeouts);
+        public bool IsOverdue(TimeSpan now, TimeSpan timeout) =>
+            Asked.Count > 0 && now - WaitsSince >= new Backoff(timeout, TimeSpan.MaxValue).PauseAfter(Timeouts);
 
         public void RestartTimeout(TimeSpan now)
         {

@@ -6,6 +6,7 @@ using Actors.Replication.Chain;
 using Actors.Replication.Client;
 using Actors.Replication.PrimaryBackup;
 using Actors.Storage;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Event;
 
@@ -23,8 +24,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
 {
     private const int MaxKeptMessages = 2048;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    private static readonly Backoff RestartBackoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
     private readonly ReplicationEnvironment _environment;
     private readonly ClientSettings _client;
@@ -387,8 +387,8 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             return;
         }
 
-        var pause = _pauses.GetValueOrDefault(group, FirstPause);
-        _pauses[group] = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+        var pause = _pauses.GetValueOrDefault(group, RestartBackoff.First);
+        _pauses[group] = RestartBackoff.Next(pause);
         NoteRole(group, ReplicaRole.Joining);
         _replicas.Remove(group);        // until the next run, the client serves watches
         if (failure is SupersededException)

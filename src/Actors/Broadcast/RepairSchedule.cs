@@ -1,7 +1,9 @@
+using Actors.Timing;
+
 namespace Actors.Broadcast;
 
 /// <summary>Decides when a member asks for a message that does not come. The wait doubles with each request.</summary>
-internal sealed class Backoff
+internal sealed class RepairSchedule
 {
     private TimeSpan? _since;
 
@@ -18,7 +20,9 @@ internal sealed class Backoff
     public bool IsDue(TimeSpan now, BroadcastSettings settings)
     {
         _since ??= now;
-        if (now - _since < Tick(settings) * (2 << Math.Min(Requests, 4)))
+        var tick = Tick(settings);
+        var backoff = new Backoff(2 * tick, 32 * tick);
+        if (now - _since < backoff.PauseAfter(Requests))
             return false;
         _since = now;
         Requests++;

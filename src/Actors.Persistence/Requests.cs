@@ -23,8 +23,7 @@ internal static class Requests
             var reply = await ask(left > Pause ? left : Pause).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
-            var mayRepeat = reply.Outcome is Outcome.Unavailable or Outcome.Overloaded or Outcome.Expired || (isHarmlessTwice && reply.Outcome is Outcome.Unknown);
-            if (!mayRepeat || time.GetElapsedTime(start) > patience)
+            if (!reply.Outcome.MayRetry(isIdempotent: isHarmlessTwice) || time.GetElapsedTime(start) > patience)
                 throw new OperationFailedException(reply.Outcome, $"group '{group.Id}': {reply.Error}");
             await Task.Delay(reply.RetryAfter > Pause ? reply.RetryAfter : Pause, time).ConfigureAwait(false);
         }

@@ -31,13 +31,13 @@ public sealed class Warehouse(IReplication replication)
 
     private Task<GroupReply> Submit(string command) => UntilServed(() => _inventory.SubmitAsync(Encoding.UTF8.GetBytes(command)));
 
-    // Unavailable and Overloaded say that nothing was applied, so asking again is safe: a failover, or a burst, is over in a moment.
+    // These three outcomes say that nothing was applied, so asking again is safe: a failover, or a burst, is over in a moment.
     private static async Task<GroupReply> UntilServed(Func<Task<GroupReply>> ask)
     {
         for (var since = Stopwatch.StartNew(); ; await Task.Delay(50))
         {
             var reply = await ask();
-            if (reply.Outcome is not (Outcome.Unavailable or Outcome.Overloaded) || since.Elapsed > Patience)
+            if (reply.Outcome is not (Outcome.Unavailable or Outcome.Overloaded or Outcome.Expired) || since.Elapsed > Patience)
                 return reply;
         }
     }

@@ -101,7 +101,8 @@ internal sealed class WriteBatches(Func<ByteWriter, Task<ReadOnlyMemory<byte>>> 
         lock (_lock)
         {
             _flying -= writes.Count;
-            if (writes.Count > 1 && failure is OperationFailedException { Outcome: Outcome.Failed or Outcome.TooLarge })
+            var isRefused = failure is OperationFailedException refusal && refusal.Outcome.IsPermanentFailure();
+            if (writes.Count > 1 && isRefused)
             {
                 // Nothing was stored. Alone, a write cannot fail for another one.
                 _refusedAt = time.GetTimestamp();

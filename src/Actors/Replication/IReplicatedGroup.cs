@@ -77,7 +77,7 @@ public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> P
     public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Error);
 
     /// <summary>True when the request is known to have changed nothing.</summary>
-    public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);
+    public bool NotApplied => Outcome.IsNotApplied();
 
     /// <summary>Returns this reply when its outcome is <see cref="Outcome.Ok"/>.</summary>
     /// <exception cref="OperationFailedException">The request had another outcome.</exception>

@@ -65,7 +65,7 @@ internal sealed class EffectRunner(IReplicatedGroup group, TimeProvider time, Ti
         {
             var sentAt = time.GetTimestamp();
             var reply = await group.SubmitAsync(EffectOutbox.ClaimCommand(seen)).ConfigureAwait(false);
-            if (reply.Outcome is Outcome.Ok or Outcome.Failed)
+            if (reply.Outcome.IsDecided())
                 return reply.Payload.IsEmpty ? null : new ClaimedEffect(seen.Number, reply.Payload[1..], sentAt);
             await Task.Delay(Pause, time).ConfigureAwait(false);
         }

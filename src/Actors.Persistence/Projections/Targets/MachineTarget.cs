@@ -24,7 +24,7 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
             await offsets.CommitAsync(fence, events[count - 1].OffsetText, commands.Written, step).ConfigureAwait(false);
             return count;
         }
-        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed or Outcome.TooLarge)
+        catch (OperationFailedException e) when (e.Outcome.IsPermanentFailure())
         {
             throw new EventFailedException(e);
         }

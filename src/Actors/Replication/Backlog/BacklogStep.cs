@@ -85,7 +85,7 @@ internal readonly record struct StepResult(Outcome Outcome, string Reason = "")
     /// <summary>The target may have forgotten this message. The reason is its <see cref="BacklogIndex.ChannelFloor"/> in digits.</summary>
     public const Outcome Stale = (Outcome)(byte.MaxValue - 1);
 
-    public bool MustWait => Outcome is not (Outcome.Ok or Outcome.Failed or Blamed or Stale);
+    public bool MustWait => !Outcome.IsDecided() && Outcome is not (Blamed or Stale);
 
     public static StepResult Read(ref ByteReader r) =>
         (Outcome)r.Byte() is not Outcome.Ok and var outcome ? new(outcome, r.Text()) : new(Outcome.Ok);

@@ -159,7 +159,7 @@ internal sealed class Courier
                 Fail($"group '{group.Name}' takes so late a message only when all nodes of its sender have this version", now);
             else if (outcome is StepResult.Blamed)
                 Report(StepKind.Park, row, reason);
-            else if (outcome is not (Outcome.Ok or Outcome.Failed))
+            else if (!outcome.IsDecided())
                 Fail(reason.Length > 0 ? $"group '{group.Name}': {reason}" : null, now);
             else if (kind is StepKind.Deliver)
                 Report(outcome is Outcome.Ok ? StepKind.Confirm : StepKind.Return, row, reason);

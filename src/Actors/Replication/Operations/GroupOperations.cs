@@ -193,7 +193,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var reply = await SubmitAsync(operation, null).WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
-            if (reply.Outcome is Outcome.Failed or Outcome.TooLarge || Time.GetElapsedTime(start) > (patience ?? Patience))
+            if (!reply.Outcome.MayRetry(isIdempotent: true) || Time.GetElapsedTime(start) > (patience ?? Patience))
                 throw new OperationFailedException(reply.Outcome, reply.Error);
         }
     }

@@ -41,7 +41,7 @@ public sealed class OperationFailedException : Exception
     public Outcome Outcome { get; }
 
     /// <summary>True when the request that failed is known to have changed nothing.</summary>
-    public bool NotApplied => Outcome is not (Outcome.Ok or Outcome.Unknown);
+    public bool NotApplied => Outcome.IsNotApplied();
 
     /// <summary>See <see cref="GroupReply.IsDiskFull"/>.</summary>
     public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Message);

@@ -42,7 +42,7 @@ internal sealed class ReplicatedOrderer(GroupId group, IActorRef node, long kept
             reply.Outcome switch
             {
                 Outcome.Ok => OrderOutcome.Ordered,
-                Outcome.Failed or Outcome.TooLarge => OrderOutcome.Refused,
+                var outcome when outcome.IsPermanentFailure() => OrderOutcome.Refused,
                 _ => OrderOutcome.Unknown,
             },
             reply.Error)));

@@ -56,7 +56,7 @@ internal sealed class StrikeReporter(RunningCalls calls, NodeId node, ILoggingAd
         /// <summary>Called on the client's thread.</summary>
         public void Complete(GroupReply reply)
         {
-            IsCommitted = reply.Outcome is Outcome.Ok or Outcome.Failed;
+            IsCommitted = reply.Outcome.IsDecided();
             IsUnderWay = false;
         }
     }

@@ -12,7 +12,9 @@ internal static class TransientFailures
     public static bool Include(Exception? failure) => failure switch
     {
         null => false,
-        OperationFailedException { Outcome: Outcome.Unavailable } or OperationFailedException { IsDiskFull: true } => true,
+
+        // These retries have no limit, and the handler's command may have no token.
+        OperationFailedException call when call.Outcome.MayRetry(isIdempotent: false) => true,
         DbException { IsTransient: true } => true,
         DbException { InnerException: TimeoutException or IOException or SocketException } => true,
         DbException error when HasTransientState(error) || HasTransientCode(error) => true,

@@ -2,7 +2,6 @@ using Actors.Hosting;
 using Actors.Hosting.Http;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
-using Actors.Tests.TypedTests;
 using Actors.Typed;
 using Akka.Hosting;
 using Akka.Remote.Hosting;

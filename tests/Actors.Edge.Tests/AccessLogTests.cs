@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Actors.HttpCache.Telemetry;
-using Actors.Tests;
 using Akka.Configuration;
 using CsCheck;
 using Microsoft.AspNetCore.Http;

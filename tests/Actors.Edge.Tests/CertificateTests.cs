@@ -6,8 +6,6 @@ using Actors.Edge.Settings;
 using Actors.Edge.Simulation;
 using Actors.Hosting.Configuration;
 using Actors.Replication.Operations;
-using Actors.Tests;
-using Actors.Tests.KeyValue;
 using Akka.Configuration;
 
 namespace Actors.Edge.Tests;

@@ -4,7 +4,6 @@ using Actors.Edge.Following;
 using Actors.Edge.Settings;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.KeyValue;
 using Akka.Configuration;
 
 namespace Actors.Edge.Tests;

@@ -1,5 +1,4 @@
 using Actors.Hosting.Configuration;
-using Actors.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 

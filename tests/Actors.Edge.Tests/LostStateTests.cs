@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Actors.Edge.Control;
 using Actors.Edge.Settings;
 using Actors.Replication.Operations;
-using Actors.Tests.KeyValue;
 
 namespace Actors.Edge.Tests;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using Actors.Tests;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Tests;

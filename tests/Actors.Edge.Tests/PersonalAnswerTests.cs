@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Actors.Tests.SimulationTests;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Edge.Tests;

@@ -1,6 +1,5 @@
 using Actors.Edge.Simulation;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Edge.Tests;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using Actors.Edge.Settings;
-using Actors.Tests;
 using CsCheck;
 
 namespace Actors.Edge.Tests;

@@ -2,7 +2,6 @@ using System.Globalization;
 using Actors.HttpCache.Storage;
 using Actors.HttpCache.Storage.Disk;
 using Actors.HttpCache.Values;
-using Actors.Tests;
 using CsCheck;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;

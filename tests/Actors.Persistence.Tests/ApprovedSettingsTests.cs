@@ -1,4 +1,3 @@
-using Actors.Tests.Api;
 using Akka.Configuration.Hocon;
 
 namespace Actors.Persistence.Tests;

@@ -1,6 +1,4 @@
 using Actors.Carts;
-using Actors.Tests;
-using Actors.Tests.Manual;
 
 namespace Actors.Persistence.Tests;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Carts;
-using Actors.Tests;
 using Xunit.Abstractions;
 
 namespace Actors.Persistence.Tests;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Actors.Hosting;
-using Actors.Tests;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;

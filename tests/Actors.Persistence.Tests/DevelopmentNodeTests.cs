@@ -5,7 +5,6 @@ using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Replication.KeyValue;
 using Actors.Storage;
-using Actors.Tests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Configuration;

@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Hosting.Connections;
-using Actors.Tests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;

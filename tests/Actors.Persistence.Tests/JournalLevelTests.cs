@@ -1,6 +1,5 @@
 using System.Text;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 
 namespace Actors.Persistence.Tests;
 

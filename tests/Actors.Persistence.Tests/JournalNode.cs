@@ -1,6 +1,5 @@
 using Actors.Hosting;
 using Actors.Replication;
-using Actors.Tests;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;

@@ -2,7 +2,6 @@ using System.Text;
 using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Wire;
 
 namespace Actors.Persistence.Tests;

@@ -1,9 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.TestKit;
-using Actors.Tests.ShardingTests;
-using Actors.Tests.TypedTests;
-using static Actors.Tests.TypedTests.SimulatedNodes;
+using static Actors.Testing.SimulatedNodes;
 
 namespace Actors.Persistence.Tests;
 

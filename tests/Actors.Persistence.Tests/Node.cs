@@ -1,6 +1,5 @@
 using Actors.Carts;
 using Actors.Hosting;
-using Actors.Tests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Hosting.SBR;

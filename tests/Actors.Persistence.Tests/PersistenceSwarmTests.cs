@@ -1,5 +1,3 @@
-using Actors.Tests.SimulationTests;
-
 namespace Actors.Persistence.Tests;
 
 public sealed class PersistenceSwarmTests

@@ -1,4 +1,3 @@
-using Actors.Tests.Api;
 using PublicApiGenerator;
 
 namespace Actors.Persistence.Tests;

@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Tests;
 
 namespace Actors.Persistence.Tests;
 

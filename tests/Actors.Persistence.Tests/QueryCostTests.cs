@@ -1,7 +1,5 @@
 using System.Buffers;
 using Actors.Replication;
-using Actors.Tests.ShardingTests;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Persistence.Tests;
 

@@ -1,4 +1,3 @@
-using Actors.Tests.ShardingTests;
 using Akka.Configuration;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;

@@ -3,7 +3,6 @@ using Actors.Hosting;
 using Actors.Membership;
 using Actors.Replication.Client;
 using Actors.Storage;
-using Actors.Tests;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Hosting;

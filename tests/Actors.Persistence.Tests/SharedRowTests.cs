@@ -1,6 +1,4 @@
 using System.Text;
-using Actors.Tests.ShardingTests;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Persistence.Tests;
 

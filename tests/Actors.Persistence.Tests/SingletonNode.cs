@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Hosting;
-using Actors.Networks;
 using Actors.Persistence.Tests.NamedTypes;
 using Akka.Actor;
 using Akka.Cluster.Hosting;

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using Actors.Carts;
-using Actors.Networks;
-using Actors.Tests;
 using Xunit.Abstractions;
 
 namespace Actors.Persistence.Tests;

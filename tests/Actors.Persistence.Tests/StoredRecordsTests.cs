@@ -1,11 +1,10 @@
 using Actors.Hosting.Projections;
 using Actors.Persistence.Failover;
 using Actors.Persistence.Projections;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using Akka.Actor;
 using Akka.Persistence;
-using static Actors.Tests.Api.StoredBytes;
+using static Actors.Testing.StoredBytes;
 
 namespace Actors.Persistence.Tests;
 

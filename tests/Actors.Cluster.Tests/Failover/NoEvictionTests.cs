@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Benchmarks.Load;
 
 namespace Actors.Cluster.Tests.Failover;
 

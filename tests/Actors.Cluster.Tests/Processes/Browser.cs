@@ -1,4 +1,3 @@
-using Actors.Browsers;
 using Microsoft.Playwright;
 
 namespace Actors.Cluster.Tests;

@@ -7,7 +7,6 @@ using Actors.HttpCache;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
 

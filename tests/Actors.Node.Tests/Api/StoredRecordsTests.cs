@@ -13,13 +13,12 @@ using Actors.Replication.Order;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
 using Actors.Storage;
-using Actors.Tests.ShardingTests;
 using Actors.Wire;
 using Akka.Actor;
 using Guarantee = Actors.Delivery.Guarantee;
 using Inbox = Actors.Delivery.Inbox;
-using static Actors.Tests.Api.StoredBytes;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
+using static Actors.Testing.StoredBytes;
 
 namespace Actors.Tests.Api;
 
@@ -118,7 +117,7 @@ public sealed class StoredRecordsTests
     private static IEnumerable<string> Group()
     {
         var record = new GroupRecord(new Epoch(3), FirstView.View, [Member("n1")], [Member("n2")], 2, "genesis"u8.ToArray()) { Reader = Member("n2"), Losses = FirstView.Losses };
-        foreach (var (kind, keys) in new[] { ("group", Keys), ("group in memory", new GroupKeys(ReplicationTests.Entries.Group, isVolatile: true)) })
+        foreach (var (kind, keys) in new[] { ("group", Keys), ("group in memory", new GroupKeys(Entries.Group, isVolatile: true)) })
         {
             yield return Line($"{kind}, key of its promise", keys.Promise);
             yield return Line($"{kind}, key of its past", keys.Past);
@@ -308,7 +307,7 @@ public sealed class StoredRecordsTests
         space.Put("key"u8.ToArray(), "value"u8.ToArray());
         using var state = space.Freeze();
         var file = new MemoryStream();
-        await BackupFile.WriteAsync(new BackupInfo("demo", ReplicationTests.Entries.Group, "Machine", 17, DateTimeOffset.FromUnixTimeMilliseconds(Time), 0, 0, 0), state, file, default);
+        await BackupFile.WriteAsync(new BackupInfo("demo", Entries.Group, "Machine", 17, DateTimeOffset.FromUnixTimeMilliseconds(Time), 0, 0, 0), state, file, default);
         return [Line("backup", file.ToArray())];
     }
 

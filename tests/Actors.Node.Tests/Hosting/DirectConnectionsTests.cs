@@ -6,7 +6,6 @@ using Actors.Hosting.Connections;
 using Actors.Membership;
 using Actors.Node;
 using Actors.Replication;
-using Actors.Tests.SimulationTests;
 using Actors.Tests.StorageTests;
 using Actors.Timing;
 using Akka.Actor;

@@ -6,7 +6,6 @@ using Actors.Membership;
 using Actors.Node;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.Manual;
 using Actors.Tests.StorageTests;
 using Actors.Tests.TypedTests;
 using Actors.Typed;

@@ -1,7 +1,6 @@
 using Actors.Hosting;
 using Actors.Persistence;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using CsCheck;
 
 namespace Actors.Tests.HostingTests;

@@ -1,7 +1,6 @@
 using System.Text;
 using Actors.Hosting;
 using Actors.Hosting.Configuration;
-using Actors.Tests.Manual;
 using Actors.Tests.StorageTests;
 using Akka.Configuration;
 using Microsoft.Extensions.Configuration;

@@ -5,7 +5,6 @@ using Actors.Hosting.Http;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Tests.NodeTests;
-using Actors.Tests.TypedTests;
 using Actors.Typed;
 
 namespace Actors.Tests.HttpHostingTests;

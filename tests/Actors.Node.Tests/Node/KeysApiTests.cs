@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using Actors.Replication;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.NodeTests;
 

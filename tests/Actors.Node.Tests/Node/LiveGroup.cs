@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Tests.KeyValue;
 
 namespace Actors.Tests.NodeTests;
 

@@ -1,5 +1,3 @@
-using Actors.Tests.Manual;
-
 namespace Actors.Tests.Notices;
 
 /// <summary>The tool ships libraries of others only with their notices, and only under licenses that allow it.</summary>

@@ -2,7 +2,6 @@ using Actors.Membership;
 using Actors.Museum;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Persistence.Tests;
 

@@ -1,6 +1,5 @@
 using Actors.Persistence.Failover;
 using Actors.Replication;
-using Actors.Tests.ShardingTests;
 using Actors.Timing;
 
 namespace Actors.Persistence.Tests;

@@ -28,7 +28,7 @@ public sealed class LossTests : IAsyncLifetime
     [
         (new Event { Paid = Instant.FromUtc(2024, 5, 6, 7, 8) }, "Event.Paid would lose its data in JSON, which keeps no field of Instant"),
         (new Event { Accounts = new() { ["secret"] = new Iban("secret") } }, "Event.Accounts would lose its data"),
-        (new Event { Verdict = new Approved() }, "Event.Verdict has the type Approved, which would be read as Verdict"),
+        (new Event { Verdict = new ApplicationTypes.Approved() }, "Event.Verdict has the type Approved, which would be read as Verdict"),
         (new Event { Amount = new Positive(1) with { Count = 0 } }, "Event.Amount could not be read back"),
     ];
 

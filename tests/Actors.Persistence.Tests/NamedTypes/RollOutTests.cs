@@ -1,6 +1,5 @@
 using System.Globalization;
 using Actors.Carts;
-using Actors.Tests;
 using Xunit.Abstractions;
 
 namespace Actors.Persistence.Tests.NamedTypes;

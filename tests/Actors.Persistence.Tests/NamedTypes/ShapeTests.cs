@@ -86,7 +86,7 @@ public sealed class ShapeTests(ShapeTests.Host host) : IClassFixture<ShapeTests.
             .Needs("add one of System.Text.Json", options => options.Converters.Add(new JsonStringEnumConverter())),
         ["cycle"] = Of(x => ApplicationTypes.Node.Ring(x.Number))
             .Needs("ReferenceHandler", options => options.ReferenceHandler = ReferenceHandler.Preserve),
-        ["subtype without members"] = Of<Verdict>(_ => new Approved())
+        ["subtype without members"] = Of<Verdict>(_ => new ApplicationTypes.Approved())
             .Needs("[JsonDerivedType(typeof(Approved)", Of<CuredVerdict>(_ => new CuredApproved())),
         ["subtype with members"] = Of<Verdict[]>(x => [new Declined(x.Text)])
             .Needs("[JsonDerivedType(typeof(Declined)", Of<CuredVerdict[]>(x => [new CuredDeclined(x.Text)])),

@@ -3,7 +3,6 @@ using Actors.Backups;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
-using Actors.Tests;
 using Actors.Typed;
 using Akka.Persistence.Query;
 

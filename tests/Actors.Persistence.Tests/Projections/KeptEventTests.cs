@@ -1,5 +1,3 @@
-using Actors.Tests.ShardingTests;
-
 namespace Actors.Persistence.Tests;
 
 /// <summary>One group of the journal keeps deleted events for its subscriptions.</summary>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Actors.Tests;
 using Npgsql;
 
 namespace Actors.Persistence.Tests;

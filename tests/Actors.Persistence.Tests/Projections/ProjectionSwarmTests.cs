@@ -1,6 +1,5 @@
 using Actors.Museum;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Persistence.Tests;
 

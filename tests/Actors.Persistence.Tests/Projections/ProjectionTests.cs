@@ -5,7 +5,6 @@ using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using Akka.Configuration;
 using Akka.Persistence.Query;

@@ -1,7 +1,6 @@
 using System.Text;
 using Actors.Hosting.Projections;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 
 namespace Actors.Persistence.Tests;

@@ -3,9 +3,8 @@ using Actors.Hosting.Projections;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
-using static Actors.Tests.Api.StoredBytes;
+using static Actors.Testing.StoredBytes;
 
 namespace Actors.Tests.Api;
 

@@ -1,11 +1,10 @@
 using Actors.Clustering;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Tests.TypedTests;
 using Actors.Typed;
 using Actors.Wire;
-using static Actors.Tests.Api.StoredBytes;
+using static Actors.Testing.StoredBytes;
 
 namespace Actors.Tests.Api;
 

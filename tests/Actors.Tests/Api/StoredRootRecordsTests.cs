@@ -1,8 +1,7 @@
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
-using Actors.Tests.ShardingTests;
-using static Actors.Tests.Api.StoredBytes;
+using static Actors.Testing.StoredBytes;
 
 namespace Actors.Tests.Api;
 

@@ -5,8 +5,8 @@ using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
 using Actors.Storage;
-using static Actors.Tests.Api.StoredBytes;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
+using static Actors.Testing.StoredBytes;
 
 namespace Actors.Tests.Api;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Actors.Tests.Manual;
 
 namespace Actors.Tests.Architecture;
 

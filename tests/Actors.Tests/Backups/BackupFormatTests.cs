@@ -5,7 +5,6 @@ using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Sharding;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 using Actors.Wire;
 
 namespace Actors.Tests.BackupTests;

@@ -1,7 +1,6 @@
 using Actors.Backups;
 using Actors.Clustering;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.BackupTests;
 

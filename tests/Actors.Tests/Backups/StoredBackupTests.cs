@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using Actors.Tests.ClusteringTests;
-using Actors.Tests.Manual;
 
 namespace Actors.Tests.BackupTests;
 

@@ -2,7 +2,6 @@ using Actors.Broadcast;
 using Actors.Membership;
 using Actors.Replication.Operations;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.BroadcastTests;

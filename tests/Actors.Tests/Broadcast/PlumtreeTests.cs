@@ -1,7 +1,6 @@
 using Actors.Broadcast;
 using Actors.Membership;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 using Xunit.Abstractions;
 using static Actors.Tests.SimulationTests.TestActors;
 

@@ -6,7 +6,6 @@ using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Storage;
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.ClusteringTests;
 

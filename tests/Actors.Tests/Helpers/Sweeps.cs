@@ -1,5 +1,4 @@
 using Actors.TestKit;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests;
 

@@ -6,7 +6,7 @@ using Actors.Replication.Operations;
 using Actors.Replication.StateTransfer;
 using Actors.Storage;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -2,7 +2,7 @@ using Actors.Replication;
 using Actors.Replication.Client;
 using Actors.Storage;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -4,7 +4,7 @@ using Actors.Replication.StateTransfer;
 using Actors.Storage;
 using Actors.Wire;
 using Akka.Actor;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -1,7 +1,7 @@
 using Actors.GroupDirectory;
 using Actors.Membership;
 using Actors.Replication;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

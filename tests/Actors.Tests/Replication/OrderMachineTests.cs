@@ -4,7 +4,6 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Order;
-using Actors.Tests.KeyValue;
 
 namespace Actors.Tests.ReplicationTests;
 

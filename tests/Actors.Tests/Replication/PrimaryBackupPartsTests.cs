@@ -2,7 +2,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.PrimaryBackup;
 using Actors.Storage;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;

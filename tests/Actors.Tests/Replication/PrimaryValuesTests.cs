@@ -1,6 +1,6 @@
 using Actors.Replication;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 using static Actors.Tests.SimulationTests.TestActors;
 
 namespace Actors.Tests.ReplicationTests;

@@ -8,7 +8,7 @@ using Actors.Replication.StateTransfer;
 using Actors.Wire;
 using Akka.Actor;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

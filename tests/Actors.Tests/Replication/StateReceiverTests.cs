@@ -8,7 +8,7 @@ using Actors.Timing;
 using Akka.Actor;
 using Akka.TestKit;
 using Xunit.Abstractions;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

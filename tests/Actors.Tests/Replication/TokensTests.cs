@@ -1,7 +1,7 @@
 using Actors.Replication;
 using Actors.Storage;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -1,6 +1,6 @@
 using Actors.Membership;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using CsCheck;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
 namespace Actors.Tests.ReplicationTests;
 

@@ -4,7 +4,6 @@ using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Replication.Operations;
 using Actors.Sharding;
-using Actors.Tests.KeyValue;
 using CsCheck;
 
 namespace Actors.Tests.ShardingTests;

@@ -4,7 +4,6 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
-using Actors.Tests.KeyValue;
 using CsCheck;
 
 namespace Actors.Tests.ShardingTests;

@@ -3,7 +3,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.TestKit;
-using Actors.Tests.TypedTests;
 using Actors.Typed;
 using CsCheck;
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Actors.Storage;
-using Actors.Tests.Manual;
 
 namespace Actors.Tests.StorageTests;
 

@@ -1,6 +1,5 @@
 using Actors.Museum;
 using Actors.Storage;
-using Actors.Tests.SimulationTests;
 
 namespace Actors.Tests.StorageTests;
 

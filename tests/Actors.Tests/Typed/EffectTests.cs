@@ -1,8 +1,6 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.TestKit;
-using Actors.Tests.ShardingTests;
-using Actors.Tests.SimulationTests;
 using Actors.Typed;
 
 namespace Actors.Tests.TypedTests;

@@ -7,7 +7,6 @@ using Actors.Replication;
 using Actors.Replication.Operations;
 using Actors.Sharding;
 using Actors.Tests.ClusteringTests;
-using Actors.Tests.KeyValue;
 using Actors.Typed;
 
 namespace Actors.Tests.TypedTests;

@@ -70,7 +70,7 @@ public sealed class LateAccessTests
         var reported = new TaskCompletionSource<StateAccessException>(TaskCreationOptions.RunContinuationsAsynchronously);
         var calls = new CallMonitor();
         calls.Misused += (_, misuse) => reported.SetResult(misuse);
-        var state = new StateSpace(new Storage.InMemoryStore(), ReplicationTests.Entries.Keys.State(0)) { Calls = calls };
+        var state = new StateSpace(new Storage.InMemoryStore(), Entries.Keys.State(0)) { Calls = calls };
         _scripts["forget"] = async _ =>
         {
             await _gate.Task;

@@ -1,7 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Typed;
-using static Actors.Tests.TypedTests.SimulatedNodes;
+using static Actors.Testing.SimulatedNodes;
 
 namespace Actors.Tests.TypedTests;
 

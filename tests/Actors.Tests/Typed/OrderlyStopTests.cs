@@ -1,6 +1,6 @@
 using Actors.Replication;
 using Akka.Actor;
-using static Actors.Tests.TypedTests.SimulatedNodes;
+using static Actors.Testing.SimulatedNodes;
 
 namespace Actors.Tests.TypedTests;
 

@@ -2,10 +2,9 @@ using System.Collections.ObjectModel;
 using System.Text.Json;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using CsCheck;
-using static Actors.Tests.TypedTests.SimulatedNodes;
+using static Actors.Testing.SimulatedNodes;
 
 namespace Actors.Tests.TypedTests;
 

@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using CsCheck;
 

@@ -1,4 +1,3 @@
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using CsCheck;
 

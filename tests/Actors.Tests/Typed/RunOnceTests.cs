@@ -144,7 +144,7 @@ public sealed class RunOnceTests : DeskStory
     public void A_failure_of_the_store_is_no_result_although_the_application_catches_it(bool isScan)
     {
         var recorder = new CallRecorder(null);
-        var context = new KeyValue.TestContext(new FailingState(), 1);
+        var context = new TestContext(new FailingState(), 1);
 
         Assert.Throws<StoreFailedException>(() => recorder.Run(context, new ApplicationCall([], _ =>
         {
@@ -196,7 +196,7 @@ public sealed class RunOnceTests : DeskStory
     [Fact]
     public void A_class_inside_another_state_machine_does_not_run_on_every_replica()
     {
-        var group = new ShardingTests.AppliedGroup(new Wrapper(new Desk(Numbered)));
+        var group = new AppliedGroup(new Wrapper(new Desk(Numbered)));
 
         var fault = Assert.Throws<InvariantViolation>(() => { _ = group.SubmitAsync((byte[])[1, .. "\"x\""u8]); });
 

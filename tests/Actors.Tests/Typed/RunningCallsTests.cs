@@ -1,6 +1,5 @@
 using Actors.Replication;
 using Actors.Storage;
-using Actors.Tests.ReplicationTests;
 using Actors.Tests.StorageTests;
 
 namespace Actors.Tests.TypedTests;

@@ -1,7 +1,6 @@
 using System.Text;
 using Actors.Replication;
 using Actors.Replication.Operations;
-using Actors.Tests.ShardingTests;
 using Actors.Typed;
 using CsCheck;
 

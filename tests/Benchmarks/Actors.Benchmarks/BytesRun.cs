@@ -1,6 +1,5 @@
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
-using Actors.Networks;
 
 namespace Actors.Benchmarks;
 

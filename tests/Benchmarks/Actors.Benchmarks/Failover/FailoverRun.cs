@@ -1,5 +1,4 @@
 using Actors.Benchmarks.Systems;
-using Actors.Networks;
 
 namespace Actors.Benchmarks.Failover;
 

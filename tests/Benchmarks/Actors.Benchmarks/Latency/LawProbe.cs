@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Actors.Benchmarks.Load;
 using Actors.Benchmarks.Systems;
-using Actors.Networks;
 using Actors.Replication;
 
 namespace Actors.Benchmarks.Latency;

@@ -1,5 +1,4 @@
 using Actors.Benchmarks.Systems;
-using Actors.Networks;
 using ScottPlot;
 
 namespace Actors.Benchmarks.Latency;

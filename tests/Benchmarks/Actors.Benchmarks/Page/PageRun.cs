@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Actors.Benchmarks.Systems;
-using Actors.Browsers;
 using Actors.Hosting.Http.Recording;
 using Actors.Membership;
 using Microsoft.Playwright;

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using Actors.Benchmarks.Load;
-using Actors.Networks;
 
 namespace Actors.Benchmarks.Shops;
 

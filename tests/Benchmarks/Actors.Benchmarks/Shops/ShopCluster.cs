@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Actors.Benchmarks.Systems;
-using Actors.Networks;
 using Npgsql;
 
 namespace Actors.Benchmarks.Shops;

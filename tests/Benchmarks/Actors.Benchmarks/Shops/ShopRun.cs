@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Actors.Benchmarks.Journals;
 using Actors.Benchmarks.Systems;
-using Actors.Networks;
 
 namespace Actors.Benchmarks.Shops;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Actors.Membership;
 using Actors.Replication;
 
-namespace Actors.Tests.ReplicationTests;
+namespace Actors.Testing;
 
 /// <summary>Names, ids and chained log entries for tests of the values.</summary>
 internal static class Entries

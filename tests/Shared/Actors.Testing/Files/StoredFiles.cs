@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Actors.Tests;
+namespace Actors.Testing;
 
 /// <summary>Searches the files of a data folder. It decodes table files, in which a search for plain text would find nothing.</summary>
 /// <remarks>RocksDB's own readers do not help here, because they hide rows that are deleted or overwritten.</remarks>

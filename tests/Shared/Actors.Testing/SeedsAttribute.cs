@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using Xunit.Sdk;
 
-namespace Actors.Tests.SimulationTests;
+namespace Actors.Testing;
 
 /// <summary>Runs a theory once per seed, from 1: <c>[Theory, Seeds(20)] public void Test(int seed)</c>.</summary>
 /// <remarks>The environment asks for other seeds: <c>SEED=17</c> replays one, <c>SEEDS=5000</c> sweeps more.</remarks>

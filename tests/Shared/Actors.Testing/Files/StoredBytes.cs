@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Actors.Tests.Api;
+namespace Actors.Testing;
 
 /// <summary>Shows stored records as lines of text, and compares them with the approved lines.</summary>
 internal static class StoredBytes

@@ -1,6 +1,4 @@
-using System.Runtime.CompilerServices;
-
-namespace Actors.Tests.Api;
+namespace Actors.Testing;
 
 /// <summary>Compares with approved text files. Programs, configurations and data outside this repository rely on their content, so nobody should change them by accident.</summary>
 internal static class Approved
@@ -35,5 +33,5 @@ internal static class Approved
         return [.. lines.Where(line => (left[line] = left.GetValueOrDefault(line) - 1) < 0)];
     }
 
-    private static string FileOf(string name, string kind, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, $"{name}.{kind}.txt");
+    private static string FileOf(string name, string kind) => ManualPage.FileOf($"tests/Actors.Tests/Api/{name}.{kind}.txt");
 }

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
-namespace Actors.Networks;
+namespace Actors.Testing;
 
 /// <summary>What is made in a network namespace other than this process's own, by calls into the system that .NET has no name for.</summary>
 internal static partial class NetworkNamespace

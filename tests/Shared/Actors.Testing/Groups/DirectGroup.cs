@@ -4,7 +4,7 @@ using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.KeyValue;
 
-namespace Actors.Tests.KeyValue;
+namespace Actors.Testing;
 
 /// <summary>A simple state space in memory.</summary>
 internal sealed class MemorySpace : IStateSpace

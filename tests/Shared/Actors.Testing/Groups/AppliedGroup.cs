@@ -2,9 +2,9 @@ using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Storage;
-using static Actors.Tests.ReplicationTests.Entries;
+using static Actors.Testing.Entries;
 
-namespace Actors.Tests.ShardingTests;
+namespace Actors.Testing;
 
 /// <summary>A group with one member, whose entries are applied at once, with their sessions and tokens.</summary>
 /// <remarks>Watches run on other threads than their test, so each request takes a lock.</remarks>

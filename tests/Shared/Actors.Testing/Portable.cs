@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Actors.Tests;
+namespace Actors.Testing;
 
 /// <summary>Paths, files, certificates and messages in a form that works on each system.</summary>
 internal static class Portable

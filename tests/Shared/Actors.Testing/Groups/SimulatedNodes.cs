@@ -5,7 +5,7 @@ using Actors.Replication.Client;
 using Actors.TestKit;
 using Akka.Actor;
 
-namespace Actors.Tests.TypedTests;
+namespace Actors.Testing;
 
 /// <summary>Three simulated nodes with one group of a test's own state machine.</summary>
 internal sealed class SimulatedNodes : IDisposable

@@ -1,4 +1,4 @@
-namespace Actors.Tests;
+namespace Actors.Testing;
 
 /// <summary>Requirements of tests. A test is skipped where one is missing. In CI it fails instead, so that no skip hides a problem.</summary>
 internal static class Needs

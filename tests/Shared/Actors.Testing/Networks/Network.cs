@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 
-namespace Actors.Networks;
+namespace Actors.Testing;
 
 /// <summary>A network that exists only in this kernel: a namespace for each node, joined by a bridge in a namespace of its own (the hub) or by a <see cref="PacketRelay"/>.</summary>
 /// <remarks>What is cut is the link itself. Needs root and ip(8); nothing of it shows in the machine's own network. Another process may be handed the record, to cut and heal.</remarks>

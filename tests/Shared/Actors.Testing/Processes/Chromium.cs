@@ -1,6 +1,6 @@
 using Microsoft.Playwright;
 
-namespace Actors.Browsers;
+namespace Actors.Testing;
 
 /// <summary>Starts Debian's Chromium, for tests and benchmarks. It may reach nothing but this machine.</summary>
 internal static class Chromium

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Actors.Tests.Manual;
+namespace Actors.Testing;
 
 /// <summary>The pages of the manual in this source tree.</summary>
 internal static class ManualPage
@@ -25,5 +25,5 @@ internal static class ManualPage
         return manual.Concat(beside).Append(FileOf("README.md")).Order(StringComparer.Ordinal);
     }
 
-    private static string Root([CallerFilePath] string here = "") => Path.GetFullPath("../../..", Path.GetDirectoryName(here)!);
+    private static string Root([CallerFilePath] string here = "") => Path.GetFullPath("../../../..", Path.GetDirectoryName(here)!);
 }

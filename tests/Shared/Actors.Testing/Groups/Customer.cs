@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Typed;
 
-namespace Actors.Tests.TypedTests;
+namespace Actors.Testing;
 
 [JsonDerivedType(typeof(Buy), "buy"), JsonDerivedType(typeof(Remind), "remind")]
 [JsonDerivedType(typeof(Greet), "greet"), JsonDerivedType(typeof(Hoard), "hoard")]

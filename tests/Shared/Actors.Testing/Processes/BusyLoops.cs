@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Actors.Benchmarks.Load;
+namespace Actors.Testing;
 
 /// <summary>Programs that take the processor, until they are disposed.</summary>
 internal sealed class BusyLoops(int count) : IDisposable

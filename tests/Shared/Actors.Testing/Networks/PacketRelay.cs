@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace Actors.Networks;
+namespace Actors.Testing;
 
 /// <summary>Carries IP packets between the nodes of a <see cref="Network"/> through this process, and loses and delays some: what <c>tc netem</c> does where the kernel has it.</summary>
 /// <param name="seed">Of which packets are lost.</param>

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Hosting;
 
-namespace Actors.Tests;
+namespace Actors.Testing;
 
 /// <summary>TCP ports of 127.0.0.1 that stay free between their choice and the start of a node.</summary>
 /// <remarks>

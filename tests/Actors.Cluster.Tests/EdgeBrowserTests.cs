@@ -95,8 +95,6 @@ public sealed class EdgeBrowserTests : IDisposable
 
     private static async Task UntilListeningAsync(LoggedProcess edge)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!edge.Log.Contains("serving", StringComparison.Ordinal))
-            await Task.Delay(20, limit.Token);
+        await new Poller(TimeSpan.FromSeconds(30)).UntilAsync(() => edge.Log.Contains("serving", StringComparison.Ordinal));
     }
 }

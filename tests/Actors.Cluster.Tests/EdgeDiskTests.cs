@@ -148,8 +148,7 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     {
         _edge!.Start();
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!await AnswersAsync())
-            await Task.Delay(20, limit.Token);
+        await new Poller(limit).UntilAsync(AnswersAsync);
 
         async Task<bool> AnswersAsync()
         {
@@ -177,8 +176,9 @@ public sealed class EdgeDiskTests : IAsyncLifetime, IDisposable
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var figure = $"http_cache_storage=\"disk\"}} {count}\n";
-        while (!(await _client.GetStringAsync(new Uri($"http://127.0.0.1:{_port + 2}/metrics"), limit.Token)).Contains(figure, StringComparison.Ordinal))
-            await Task.Delay(20, limit.Token);
+        await new Poller(limit).UntilAsync(
+            () => _client.GetStringAsync(new Uri($"http://127.0.0.1:{_port + 2}/metrics"), limit.Token),
+            text => text.Contains(figure, StringComparison.Ordinal));
     }
 
     private async Task AssertWholeAsync(string path)

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Actors.Cluster.Tests;
 
 /// <summary>Tests <c>actors up</c>, and the commands that work with its nodes.</summary>
@@ -85,8 +83,8 @@ public class UpTests(ITestOutputHelper output)
     {
         var status = await up.WholeAsync();
         up.Kill();
-        for (var clock = Stopwatch.StartNew(); status.Nodes.Any(node => NodeProgram.IsAlive(node.Pid)); await Task.Delay(50))
-            Assert.True(clock.Elapsed < OrphanLimit, $"nodes still run {OrphanLimit.TotalSeconds} s after their 'up' was killed");
+        await new Poller(OrphanLimit, intervalMs: 50).UntilAsync(
+            () => !status.Nodes.Any(node => NodeProgram.IsAlive(node.Pid)), "the nodes end after their 'up' was killed");
     });
 
     [LongFact]

@@ -33,8 +33,9 @@ public sealed class EmbeddedNetworkTests : IDisposable
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = "site.test" } };
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var url = new Uri($"http://127.0.0.1:{viewers}/");
-        while ((int)(await client.GetAsync(url, limit.Token)).StatusCode is 503 or 421)
-            await Task.Delay(100, limit.Token);     // the edge has no settings yet, or not the distribution
+        // The edge answers 503 or 421 until it has its settings and the distribution.
+        await new Poller(limit, intervalMs: 100).UntilAsync(
+            async () => (int)(await client.GetAsync(url, limit.Token)).StatusCode is not (503 or 421));
         Assert.Equal("call 1", await client.GetStringAsync(url));
 
         await app.StopAsync();

@@ -33,7 +33,7 @@ public sealed class ConnectionLoginTests
         var own = await Task.WhenAll(Enumerable.Repeat(login, 6).Select(ConnectionOfAsync));
 
         Assert.Distinct(own.Append(pooled));
-        await Site.UntilAsync(() => !own.Except(closed).Any());
+        await Site.Poll.UntilAsync(() => !own.Except(closed).Any());
         Assert.Equal(pooled, await ConnectionOfAsync("Bearer Ym9i"));
 
         async Task<string> ConnectionOfAsync(string authorization)

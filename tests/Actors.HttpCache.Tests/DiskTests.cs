@@ -57,7 +57,7 @@ public sealed class DiskTests : IDisposable
             options => (options.DiskPath, options.MaxObjectBytes) = (_folder, 1_000));
 
         await site.GetAsync("/a");
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
 
         Assert.Equal(bytes, (await site.GetAsync("/a")).Text.Length);
         Assert.Equal(expected, requests);
@@ -358,7 +358,7 @@ public sealed class DiskTests : IDisposable
     }
 
     /// <summary>The disk is written after the client has its answer.</summary>
-    private static Task UntilSavedAsync(Site site) => Site.UntilAsync(() => site.IsIdle);
+    private static Task UntilSavedAsync(Site site) => Site.Poll.UntilAsync(() => site.IsIdle);
 
     private static Task<HttpResponseMessage> GetAsync(Site site, string path, params (string Name, string Value)[] headers) =>
         site.ResponseAsync(path, [("Host", Host), .. headers]);

@@ -94,7 +94,7 @@ public sealed class EdgeTests
         for (var i = 0; i < 5; i++)
             Assert.Equal("v1", (await site.GetAsync("/")).Text);
         release.SetResult();
-        await Site.UntilAsync(() => site.GetAsync("/").Result.Text == "v2");
+        await Site.Poll.UntilAsync(() => site.GetAsync("/").Result.Text == "v2");
         Assert.Equal(2, site.Requests);
     }
 

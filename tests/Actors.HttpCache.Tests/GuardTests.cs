@@ -103,7 +103,7 @@ public sealed class GuardTests
             },
             options => options.MaxWaiting = 2);
         var first = new[] { site.GetAsync("/"), site.GetAsync("/") };
-        await Site.UntilAsync(() => site.Waiting == 2);
+        await Site.Poll.UntilAsync(() => site.Waiting == 2);
         using (var refused = await site.Client.GetAsync("/"))
         {
             Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);

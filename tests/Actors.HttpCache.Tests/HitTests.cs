@@ -71,7 +71,8 @@ public sealed class HitTests : IAsyncLifetime
                     foreach (var client in new[] { usual, usual, quick })
                     {
                         answers.Add(await client.AskAsync(request));
-                        await Site.UntilAsync(() => _server!.Services.GetRequiredService<Fetches>().Count == 0); // the next one must not share this fetch
+                        await Site.Poll.UntilAsync(() =>
+                            _server!.Services.GetRequiredService<Fetches>().Count == 0); // the next one must not share this fetch
                     }
 
                     // The first one may have stored it. The length of a response that still arrives may be unknown.

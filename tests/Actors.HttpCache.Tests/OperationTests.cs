@@ -29,9 +29,7 @@ public sealed class OperationTests
 
         resolved = IPEndPoint.Parse(moved.Address);
 
-        using var limit = new CancellationTokenSource(Limit);
-        while ((await site.GetAsync("/")).Text != "new")
-            await Task.Delay(10, limit.Token);
+        await new Poller(Limit, intervalMs: 10).UntilAsync(async () => (await site.GetAsync("/")).Text == "new");
     }
 
     [Theory]
@@ -85,7 +83,7 @@ public sealed class OperationTests
         using (var client = await site.ConnectAsync())
         {
             await client.GetStream().WriteAsync((byte[])[.. "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 90000\r\n\r\n"u8, .. new byte[30_000]]);
-            await Site.UntilAsync(() => site.Requests == 1);
+            await Site.Poll.UntilAsync(() => site.Requests == 1);
         }
 
         await ended.Task.WaitAsync(Limit);
@@ -114,7 +112,7 @@ public sealed class OperationTests
             await client.GetStream().ReadExactlyAsync(new byte[600]);
         }
 
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
         Assert.Equal(0, site.Statistics.MemoryObjects);
     }
 
@@ -146,7 +144,7 @@ public sealed class OperationTests
         for (var i = 0; i < 30; i++)
             await site.GetAsync($"/{i}?{new string('q', query)}", ("Cookie", new string('c', cookie)));
 
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
         Assert.InRange(site.Statistics.MemoryObjects, 5, 100_000 / (5_000 * sizeof(char)));
     }
 

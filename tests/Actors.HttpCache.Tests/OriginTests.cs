@@ -34,7 +34,7 @@ public sealed class OriginTests
         await using var site = await Site.StartRawAsync((_, stream) => stream.WriteAsync(
             "HTTP/1.1 200 OK\r\nCache-Tag: стих, a\r\nCache-Control: max-age=60\r\nConnection: close\r\n\r\n"u8.ToArray()).AsTask());
         await site.GetAsync("/");
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
         Assert.Equal(1, await site.PurgeAsync("tag:стих"));
     }
 
@@ -193,7 +193,7 @@ public sealed class OriginTests
             await Assert.ThrowsAnyAsync<HttpRequestException>(() => site.Client.GetStringAsync("/"));
         else
             Assert.Equal(status, (await site.GetAsync("/")).Status);
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
     }
 
     [Fact]

@@ -68,9 +68,9 @@ public sealed class PersonalAnswerTests
         await site.AdvanceAsync(1);
 
         var ofUser = site.GetAsync("/", across, (Key, "a"));
-        await Site.UntilAsync(() => site.Waiting == 2);
+        await Site.Poll.UntilAsync(() => site.Waiting == 2);
         var waiting = site.GetAsync("/", across);
-        await Site.UntilAsync(() => site.Waiting == 3);
+        await Site.Poll.UntilAsync(() => site.Waiting == 3);
         held.SetResult();
 
         Assert.Equal(["-a", "--", "--"], [(await ofUser).Text, (await waiting).Text, (await site.GetAsync("/", across)).Text]);

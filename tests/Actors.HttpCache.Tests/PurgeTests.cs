@@ -28,7 +28,7 @@ public sealed class PurgeTests : IDisposable
         foreach (var path in new[] { "/images/a", "/images/b", "/c" })
             await site.GetAsync(path);
         var slow = site.GetAsync("/images/slow");
-        await Site.UntilAsync(() => site.Requests == 4);
+        await Site.Poll.UntilAsync(() => site.Requests == 4);
 
         Assert.Equal(2, await site.PurgeAsync(root + "images/*"));
         Assert.Equal(1, await site.PurgeAsync(root + "c"));
@@ -48,7 +48,7 @@ public sealed class PurgeTests : IDisposable
         string[] paths = ["/Cache-Tag/shop,news", "/Cache-Tag/workshop", "/Surrogate-Key/news shop", "/Surrogate-Key/news"];
         foreach (var path in paths)
             await site.GetAsync(path, Host);
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
         await site.RestartEdgeAsync(OnDisk);
         await site.GetAsync(paths[0], Host);
         Assert.Equal(4, site.Requests);
@@ -73,7 +73,7 @@ public sealed class PurgeTests : IDisposable
         string[] paths = ["/a@b,c", "/a%40b,c", "/a@b%2Cc", "/a%2540b,c", "/a@b"];
         foreach (var path in paths)
             await site.GetAsync(path, Host);
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
         Assert.Equal(5, site.Requests);
 
         await site.PurgeAsync("http://shop.test" + target);
@@ -92,7 +92,7 @@ public sealed class PurgeTests : IDisposable
     {
         await using var site = await Site.StartAsync(Tagged);
         await site.GetAsync("/Cache-Tag/shop", Host);
-        await Site.UntilAsync(() => site.IsIdle);
+        await Site.Poll.UntilAsync(() => site.IsIdle);
         var key = new CacheKey("http://shop.test/Cache-Tag/shop");
         var stored = site.Store.Variants(key).Single();
         Action? onRead = null;
@@ -119,7 +119,7 @@ public sealed class PurgeTests : IDisposable
             await Tagged(context);
         });
         var slow = site.GetAsync("/Cache-Tag/shop");
-        await Site.UntilAsync(() => site.Requests == 1);
+        await Site.Poll.UntilAsync(() => site.Requests == 1);
         await site.PurgeAsync("tag:shop");
         release.SetResult();
         await slow;

@@ -71,7 +71,7 @@ public sealed class RangeTests
         Assert.Equal(["", "bytes=20971520-22020095"], _asked);
         await AssertRangeAsync(site, (20 * Megabyte) + 50, 10, "actors; hit; ttl=60");
         Assert.Equal(2, site.Requests);
-        await Site.UntilAsync(() => site.IsIdle); // the fetch of the whole object ends without a client
+        await Site.Poll.UntilAsync(() => site.IsIdle); // the fetch of the whole object ends without a client
     }
 
     [Theory, Gate]
@@ -153,9 +153,9 @@ public sealed class RangeTests
         var release = new TaskCompletionSource();
         await using var site = await StartAsync(options => options.MaxObjectBytes = Megabyte, release.Task);
         var first = GetAsync(site, null);
-        await Site.UntilAsync(() => site.Requests == 1);
+        await Site.Poll.UntilAsync(() => site.Requests == 1);
         var second = GetAsync(site, null);
-        await Site.UntilAsync(() => site.Waiting == 2);
+        await Site.Poll.UntilAsync(() => site.Waiting == 2);
         release.SetResult();
         using var slow = await first;
         using var fast = await second;

@@ -17,7 +17,7 @@ public sealed class SharedFetchTests
             await Site.Text("hello", "max-age=60")(context);
         });
         var clients = Enumerable.Range(0, 50).Select(_ => site.GetAsync("/")).ToArray();
-        await Site.UntilAsync(() => site.Waiting == 50);
+        await Site.Poll.UntilAsync(() => site.Waiting == 50);
         release.SetResult();
         Assert.All(await Task.WhenAll(clients), answer => Assert.Equal("hello", answer.Text));
         Assert.Equal(1, site.Requests);
@@ -43,9 +43,9 @@ public sealed class SharedFetchTests
             },
             options => options.Behaviors.Add(new HttpCacheBehavior { DefaultTime = TimeSpan.FromHours(1) }));
         var leader = site.GetAsync("/", (first, "a"));
-        await Site.UntilAsync(() => site.Requests == 1);
+        await Site.Poll.UntilAsync(() => site.Requests == 1);
         var clients = Enumerable.Range(0, 4).Select(_ => site.GetAsync("/", (later, "b"))).Append(leader).ToArray();
-        await Site.UntilAsync(() => site.Waiting == 5);
+        await Site.Poll.UntilAsync(() => site.Waiting == 5);
         release.SetResult();
         Assert.All(await Task.WhenAll(clients), answer => Assert.Equal((status, "no"), ((int)answer.Status, answer.Text)));
         Assert.Equal(asked, site.Requests);
@@ -98,9 +98,9 @@ public sealed class SharedFetchTests
             options => options.MaxObjectBytes = 1 << 20);
         using var stopped = await site.ConnectAsync();
         await stopped.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"GET / HTTP/1.1\r\nHost: {site.Client.BaseAddress!.Authority}\r\n\r\n"));
-        await Site.UntilAsync(() => site.Waiting == 1);
+        await Site.Poll.UntilAsync(() => site.Waiting == 1);
         var other = site.Client.GetByteArrayAsync("/");
-        await Site.UntilAsync(() => site.Waiting == 2);
+        await Site.Poll.UntilAsync(() => site.Waiting == 2);
         release.SetResult();
         Assert.Equal(Size, (await other).Length);
         Assert.Equal(1, site.Requests);
@@ -128,7 +128,7 @@ public sealed class SharedFetchTests
             await Site.Text("mine", "no-store")(context);
         });
         var clients = Enumerable.Range(0, Clients).Select(_ => site.GetAsync("/")).ToArray();
-        await Site.UntilAsync(() => site.Waiting == Clients);
+        await Site.Poll.UntilAsync(() => site.Waiting == Clients);
         first.SetResult();
         Assert.All(await Task.WhenAll(clients), answer => Assert.Equal("mine", answer.Text));
         Assert.Equal(Clients, site.Requests);
@@ -204,7 +204,7 @@ public sealed class SharedFetchTests
         first.Dispose();
         if (isAlone)
         {
-            await Site.UntilAsync(() => isAborted);
+            await Site.Poll.UntilAsync(() => isAborted);
             return;
         }
 

@@ -16,6 +16,8 @@ namespace Actors.HttpCache.Tests;
 /// <summary>A real origin, a real edge in front of it, and a client, on ports that the system gives.</summary>
 internal sealed class Site : IAsyncDisposable
 {
+    internal static readonly Poller Poll = new(TimeSpan.FromSeconds(30), intervalMs: 5);
+
     private readonly List<WebApplication> _servers = [];
     private readonly Socket _closedPort = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private RawOrigin? _rawOrigin;
@@ -42,7 +44,7 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>Lets time pass when the edge is idle. Clients get a response a moment before the edge has stored it.</summary>
     public async Task AdvanceAsync(int seconds)
     {
-        await UntilAsync(() => IsIdle);
+        await Poll.UntilAsync(() => IsIdle);
         Clock.Advance(seconds);
     }
 
@@ -132,14 +134,6 @@ internal sealed class Site : IAsyncDisposable
         context.Response.Headers.CacheControl = cacheControl;
         return context.Response.WriteAsync(text);
     };
-
-    /// <summary>Waits for a state that other threads bring about.</summary>
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!condition())
-            await Task.Delay(5, limit.Token);
-    }
 
     public async Task<(HttpStatusCode Status, string Text, string Cache)> GetAsync(string path, params (string Name, string Value)[] headers)
     {

@@ -31,7 +31,7 @@ public sealed class StreamLimitTests
         await using var site = await StartAsync(Events, streams: 1);
         using var leave = new CancellationTokenSource();
         var silent = OpenAsync(site, Events, "/silent", leave.Token);
-        await Site.UntilAsync(() => site.Requests == 1);
+        await Site.Poll.UntilAsync(() => site.Requests == 1);
 
         Assert.Equal("page", (await site.GetAsync("/page")).Text);
 
@@ -69,7 +69,7 @@ public sealed class StreamLimitTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, second.HttpStatusCode);
 
         first.Abort();
-        await Site.UntilAsync(() => Volatile.Read(ref ended) == 2);
+        await Site.Poll.UntilAsync(() => Volatile.Read(ref ended) == 2);
         using var next = await OpenAsync(site, Events);
         Assert.Equal(HttpStatusCode.OK, next.StatusCode);
     }
@@ -95,7 +95,7 @@ public sealed class StreamLimitTests
             });
         using var request = new HttpRequestMessage(new HttpMethod(method), "/") { Headers = { { "Accept", Events } } };
         await Record.ExceptionAsync(() => site.Client.SendAsync(request));
-        await Site.UntilAsync(() => Volatile.Read(ref ended) > 0 && site.IsIdle);
+        await Site.Poll.UntilAsync(() => Volatile.Read(ref ended) > 0 && site.IsIdle);
 
         Assert.Equal("page", (await site.GetAsync("/page", ("Accept", Events))).Text);
     }
@@ -107,7 +107,7 @@ public sealed class StreamLimitTests
         await site.GetAsync("/page");
         using var leave = new CancellationTokenSource();
         var silent = OpenAsync(site, "*/*", "/silent", leave.Token);
-        await Site.UntilAsync(() => site.Requests == 2);
+        await Site.Poll.UntilAsync(() => site.Requests == 2);
 
         Assert.Equal("page", (await site.GetAsync("/page")).Text);
 

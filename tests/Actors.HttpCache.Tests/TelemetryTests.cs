@@ -19,7 +19,7 @@ public sealed class TelemetryTests
         await site.GetAsync("/a");
         await site.GetAsync("/no-store");
         using var post = await site.Client.PostAsync("/a", new StringContent("new"));
-        await Site.UntilAsync(() => told.Count == 6);
+        await Site.Poll.UntilAsync(() => told.Count == 6);
         Assert.Equal(
             [HttpCacheResult.Miss, HttpCacheResult.Hit, HttpCacheResult.Hit, HttpCacheResult.Stale, HttpCacheResult.Miss, HttpCacheResult.Bypass], told);
 
@@ -47,7 +47,7 @@ public sealed class TelemetryTests
             figures[NameOf(instrument, tags)] = figures.GetValueOrDefault(NameOf(instrument, tags)) + 1);
         listener.Start();
         await site.GetAsync("/b");
-        await Site.UntilAsync(() => site.Statistics.Answers(HttpCacheResult.Miss) == 2);
+        await Site.Poll.UntilAsync(() => site.Statistics.Answers(HttpCacheResult.Miss) == 2);
         listener.RecordObservableInstruments();
         Assert.Equal(2, figures["http_cache.responses{response} miss"]);
         Assert.Equal(1, figures["http_cache.responses{response} hit"]);
@@ -80,11 +80,12 @@ public sealed class TelemetryTests
         const string Trace = "0af7651916cd43dd8448eb211c80319c";
         await using var site = await Site.StartAsync(Hello);
         await site.GetAsync("/traced", ("traceparent", $"00-{Trace}-b7ad6b7169203331-01"));
-        await Site.UntilAsync(() => OfTrace().Any(activity => activity.Source.Name == "Actors.HttpCache"));
+        await Site.Poll.UntilAsync(() => OfTrace().Any(activity => activity.Source.Name == "Actors.HttpCache"));
         var fetch = OfTrace().First(activity => activity.Source.Name == "Actors.HttpCache");
         Assert.EndsWith("/traced", (string)fetch.GetTagItem("url.full")!, StringComparison.Ordinal);
         Assert.Equal(200, fetch.GetTagItem("http.response.status_code"));
-        await Site.UntilAsync(() => OfTrace().Any(activity => activity.SpanId == fetch.ParentSpanId && (string?)activity.GetTagItem("http_cache.result") == "miss"));
+        await Site.Poll.UntilAsync(() => OfTrace().Any(activity =>
+            activity.SpanId == fetch.ParentSpanId && (string?)activity.GetTagItem("http_cache.result") == "miss"));
 
         List<Activity> OfTrace()
         {

@@ -1,17 +1,11 @@
-using System.Diagnostics;
-
 namespace Actors.Persistence.Tests;
 
 /// <summary>Waits for real processes.</summary>
 internal static class Eventually
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    private static readonly Poller Poll = new(TimeSpan.FromMinutes(3), intervalMs: 200);
 
-    public static Task TrueAsync(string goal, Func<bool> condition) => TrueAsync(goal, () => Task.FromResult(condition()));
+    public static Task TrueAsync(string goal, Func<bool> condition) => Poll.UntilAsync(condition, goal);
 
-    public static async Task TrueAsync(string goal, Func<Task<bool>> condition)
-    {
-        for (var clock = Stopwatch.StartNew(); !await condition(); await Task.Delay(200))
-            Assert.True(clock.Elapsed < Limit, $"not within {Limit.TotalSeconds} s: {goal}");
-    }
+    public static Task TrueAsync(string goal, Func<Task<bool>> condition) => Poll.UntilAsync(condition, goal);
 }

@@ -97,9 +97,7 @@ public sealed class JournalFixtureTests
     internal static async Task AwaitCountAsync(IServiceProvider services, int count)
     {
         var items = services.GetRequiredService<TypedGroup<string, int>>();
-        using var limit = new CancellationTokenSource(Patience);
-        while (await items.QueryAsync("get") != count)
-            await Task.Delay(50, limit.Token);
+        await new Poller(Patience, intervalMs: 50).UntilAsync(() => items.QueryAsync("get"), answer => answer == count);
     }
 
     public sealed class Tagger : IWriteEventAdapter

@@ -68,11 +68,8 @@ internal sealed class AccountsCluster : IDisposable
     /// <summary>The quiet accounts that ran on this node when the cluster was last whole.</summary>
     public int[] AccountsOn(AccountsNode node) => [.. _homes.Keys.Where(account => _homes[account] == node.Number)];
 
-    public async Task UntilAsync(string what, Func<Task<bool>> holds)
-    {
-        for (var clock = Stopwatch.StartNew(); !await holds(); await Task.Delay(_setup.Interval))
-            Assert.True(clock.Elapsed < _setup.Limit, $"not within {_setup.Limit.TotalSeconds} s: {what}");
-    }
+    public Task UntilAsync(string what, Func<Task<bool>> holds) =>
+        new Poller(_setup.Limit, _setup.Interval.TotalMilliseconds).UntilAsync(holds, what);
 
     /// <summary>Waits until all nodes are members, each has its share of the shards, and the singleton works. No process may end.</summary>
     public async Task WholeAsync()

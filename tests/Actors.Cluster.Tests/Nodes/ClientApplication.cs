@@ -49,13 +49,14 @@ internal sealed class ClientApplication(IHost host) : IAsyncDisposable
     /// <summary>Waits until the health check has this status, and a description with this text.</summary>
     public async Task AwaitHealthAsync(HealthStatus status, string text = "")
     {
-        using var limit = new CancellationTokenSource(Patience);
-        for (var checks = host.Services.GetRequiredService<HealthCheckService>(); ; await Task.Delay(100))
+        var checks = host.Services.GetRequiredService<HealthCheckService>();
+        await new Poller(Patience, intervalMs: 100).UntilAsync(
+            ReadAsync, health => health.Status == status && health.Text.Contains(text, StringComparison.Ordinal), $"{status} {text}");
+
+        async Task<(HealthStatus Status, string Text)> ReadAsync()
         {
             var health = (await checks.CheckHealthAsync(check => check.Name == "replication")).Entries.Single().Value;
-            if (health.Status == status && $"{health.Description}".Contains(text, StringComparison.Ordinal))
-                return;
-            Assert.False(limit.IsCancellationRequested, $"{health.Status}: {health.Description}");
+            return (health.Status, $"{health.Description}");
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace Actors.Cluster.Tests;
@@ -17,8 +16,7 @@ internal sealed class RealCluster : IDisposable
     private const int LogLines = 60;
     private const int RemotingPort = 4051;
     private const int HttpPort = 8081;
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly Poller Poll = new(TimeSpan.FromSeconds(90), intervalMs: 50);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actors-cluster-").FullName;
 
@@ -175,19 +173,11 @@ internal sealed class RealCluster : IDisposable
 
     /// <summary>Asks until there is an answer.</summary>
     public static async Task<T> UntilAsync<T>(string what, Func<Task<T?>> ask)
-        where T : class
-    {
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Limit; await Task.Delay(Pause))
-        {
-            if (await ask() is { } answer)
-                return answer;
-        }
-
-        throw new TimeoutException($"not within {Limit.TotalSeconds} s: {what}");
-    }
+        where T : class =>
+        (await Poll.UntilAsync(ask, answer => answer is not null, what))!;
 
     /// <summary>Waits until a condition holds.</summary>
-    public static Task UntilAsync(string what, Func<bool> isTrue) => UntilAsync(what, () => Task.FromResult(isTrue() ? what : null));
+    public static Task UntilAsync(string what, Func<bool> isTrue) => Poll.UntilAsync(isTrue, what);
 
     public void Dispose()
     {

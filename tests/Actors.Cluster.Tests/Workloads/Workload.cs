@@ -78,11 +78,14 @@ internal sealed class Workload : IDisposable
     public async Task ProgressAsync(int steps = Steps)
     {
         var start = _sums.Count;
-        for (var clock = Stopwatch.StartNew(); _sums.Count < start + steps; await Task.Delay(Pause))
+        var poll = new Poller(ProgressLimit, Pause.TotalMilliseconds);
+        await poll.UntilAsync(CountStepsAsync, done => done >= steps, $"{steps} acknowledged steps");
+
+        async Task<int> CountStepsAsync()
         {
             if (_clients.IsFaulted)
                 await _clients;
-            Assert.True(clock.Elapsed < ProgressLimit, $"{_sums.Count - start} of {steps} steps acknowledged within {ProgressLimit.TotalSeconds} s");
+            return _sums.Count - start;
         }
     }
 

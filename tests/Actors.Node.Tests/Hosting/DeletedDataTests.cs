@@ -75,7 +75,7 @@ public sealed class DeletedDataTests
         await using var nodes = await new EmbeddedNodes(1, options =>
             options.AddKeyspace("orders", () => new KeyValueMachine(), settings => settings with { Shards = 2 })).StartAsync();
         var keyspace = nodes[1].Keyspace("orders");
-        await Storing.UntilAsync(() => keyspace.Shards.Count == 2);
+        await Storing.Poll.UntilAsync(() => keyspace.Shards.Count == 2);
         var keys = new KeyValueClient(keyspace.Keys);
         var names = Enumerable.Range(0, 20).Select(i => Bytes($"{i}-{Secret}")).ToList();
         Assert.All(await Task.WhenAll(names.Select(name => keys.PutAsync(name, Bytes(Secret)))), put => Assert.True(put.Changed));
@@ -117,7 +117,7 @@ public sealed class DeletedDataTests
         await nodes.StartAsync();
 
         // The last segment of the log has its full length, but takes no space.
-        await Storing.UntilAsync(() => Storing.BytesIn(nodes.FolderOf(1)) - WriteAheadLog.SegmentBytes < full / 20);
+        await Storing.Poll.UntilAsync(() => Storing.BytesIn(nodes.FolderOf(1)) - WriteAheadLog.SegmentBytes < full / 20);
         Assert.InRange(Assert.Single(await nodes[1].StatusAsync(EmbeddedNodes.Group, Limit)).StateBytes, 0, 1 << 20);
     }
 

@@ -53,9 +53,8 @@ internal sealed class EmbeddedNodes(int count, Action<ReplicationOptions>? confi
 
     public async Task WaitUntilWholeAsync(GroupId group)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!AreWhole(await this[1].StatusAsync(group, TimeSpan.FromSeconds(1))))
-            await Task.Delay(20, limit.Token);
+        await new Poller(TimeSpan.FromSeconds(60)).UntilAsync(
+            async () => AreWhole(await this[1].StatusAsync(group, TimeSpan.FromSeconds(1))));
     }
 
     public async Task StopAsync(int node)

@@ -173,9 +173,7 @@ public sealed partial class ExistingApplicationTests : IAsyncLifetime, IDisposab
     /// <summary>Submits a command as soon as the node is ready.</summary>
     private static async Task<long> SubmitAsync(IHost host)
     {
-        using var limit = new CancellationTokenSource(Limit);
-        while ((await ReplicationHealth.Ready(SystemOf(host))).Status is not HealthStatus.Healthy)
-            await Task.Delay(20, limit.Token);
+        await new Poller(Limit).UntilAsync(async () => (await ReplicationHealth.Ready(SystemOf(host))).Status is HealthStatus.Healthy);
         return await new TypedGroup<string, long>(host.Services.GetRequiredService<IRequiredGroup<Mailer>>().Group).SubmitAsync("mail", timeout: Limit);
     }
 

@@ -46,8 +46,7 @@ public sealed class HostedMachineTests
         await using var nodes = await NodeWith(_ => mayReturn.Wait(Limit)).StartAsync();
 
         var reply = SubmitAsync(nodes, "hang");
-        while (await TroubleAsync() is not { Kind: TroubleKind.StateMachine })
-            await Task.Delay(100, limit.Token);
+        await new Poller(limit, intervalMs: 100).UntilAsync(async () => await TroubleAsync() is { Kind: TroubleKind.StateMachine });
         var trouble = await TroubleAsync();
         mayReturn.Set();
 

@@ -27,6 +27,8 @@ namespace Actors.Tests.HostingTests;
 
 public sealed class ReplicatedNodeTests : IDisposable
 {
+    private static readonly Poller Poll = new(TimeSpan.FromSeconds(30));
+
     private static readonly byte[] Key = Encoding.UTF8.GetBytes("key");
     private static readonly byte[] Value = Encoding.UTF8.GetBytes("value");
 
@@ -110,7 +112,7 @@ public sealed class ReplicatedNodeTests : IDisposable
 
         await ReadyAsync(other);
         Assert.Equal(Outcome.Ok, (await KeyValue(other).PutAsync(Key, Value)).Outcome);
-        await UntilAsync(() => Task.FromResult(directMapping.HasAnswered));
+        await Poll.UntilAsync(() => directMapping.HasAnswered);
         await Task.WhenAll(mapped.StopAsync(), other.StopAsync());
     }
 
@@ -122,7 +124,9 @@ public sealed class ReplicatedNodeTests : IDisposable
         {
             using var host = await StartedAsync(Config(ports[..1], $"actors.groups.default {{ protocol = chain, min-in-view = 1 }}\n{added}"));
             var replication = host.Services.GetRequiredService<IReplication>();
-            await UntilAsync(async () => (await replication.StatusAsync(GroupSettings.Directory, TimeSpan.FromMilliseconds(200))).Any(replica => replica.Role is ReplicaRole.Primary));
+            await Poll.UntilAsync(
+                () => replication.StatusAsync(GroupSettings.Directory, TimeSpan.FromMilliseconds(200)),
+                replicas => replicas.Any(replica => replica.Role is ReplicaRole.Primary));
             await ReadyAsync(host);
             Assert.Equal(Outcome.Ok, (await KeyValue(host).PutAsync(Key, Value)).Outcome);
             await host.StopAsync();
@@ -146,7 +150,7 @@ public sealed class ReplicatedNodeTests : IDisposable
 
         Assert.IsType<NoDowning>(cluster.DowningProvider);
         Assert.Equal("demo", cluster.System.Name);
-        await UntilAsync(() => Task.FromResult(cluster.IsUp));
+        await Poll.UntilAsync(() => cluster.IsUp);
         await host.StopAsync();
     }
 
@@ -158,7 +162,7 @@ public sealed class ReplicatedNodeTests : IDisposable
         {
             using var host = await StartedAsync(config);
             await ReadyAsync(host);
-            await UntilAsync(() => Task.FromResult(Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).IsUp));
+            await Poll.UntilAsync(() => Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).IsUp);
             await host.StopAsync();
         }
     }
@@ -468,25 +472,19 @@ public sealed class ReplicatedNodeTests : IDisposable
     private static Task ReadyAsync(IHost host)
     {
         var health = host.Services.GetRequiredService<HealthCheckService>();
-        return UntilAsync(async () => (await health.CheckHealthAsync(check => check.Tags.Contains("ready"))).Status == HealthStatus.Healthy);
+        return Poll.UntilAsync(async () =>
+            (await health.CheckHealthAsync(check => check.Tags.Contains("ready"))).Status == HealthStatus.Healthy);
     }
 
     private static async Task<ReplicaStatus> PrimaryAsync(IHost host)
     {
         ReplicaStatus? primary = null;
-        await UntilAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             var statuses = await host.Services.GetRequiredService<IReplication>().StatusAsync(TimeSpan.FromMilliseconds(200));
             primary = statuses.Where(s => s.Role is ReplicaRole.Primary).MaxBy(s => s.Epoch);
             return primary is not null;
         });
         return primary!;
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!await condition())
-            await Task.Delay(20, limit.Token);
     }
 }

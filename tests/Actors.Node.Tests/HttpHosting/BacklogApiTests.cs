@@ -25,8 +25,7 @@ public sealed class BacklogApiTests
 
         await ann.SubmitAsync(new Pay("bob", 900));
         await ann.SubmitAsync(new Pay("bob", 200));
-        while (await ann.SubmitAsync(new Credit(0)) != -900)
-            await Task.Delay(10, limit.Token);
+        await new Poller(limit, intervalMs: 10).UntilAsync(() => ann.SubmitAsync(new Credit(0)), answer => answer == -900);
         Assert.Equal(900, await bob.SubmitAsync(new Credit(0)));
 
         Assert.Contains("backlog of keyspace wallets: messages 0, timers 1, age 0 s", await RunAsync("status"));

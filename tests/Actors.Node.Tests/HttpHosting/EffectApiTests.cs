@@ -51,10 +51,11 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
 
         await diaries.Of("ann").SubmitAsync("call order-1 declined");
         await diaries.Of("bob").SubmitAsync("call order-2 visa");
-        await UntilAsync(async () => await diaries.Of("bob").QueryAsync("look") is "visa");
+        var poll = new Poller(_limit, intervalMs: 10);
+        await poll.UntilAsync(async () => await diaries.Of("bob").QueryAsync("look") is "visa");
         Assert.Contains(Calls, call => call is { Key: "order-2", ShardKey: "bob", Attempt: 1 });
 
-        await UntilAsync(async () => (await RunAsync("status")).Contains("effects 1 (1 failing)", StringComparison.Ordinal));
+        await poll.UntilAsync(async () => (await RunAsync("status")).Contains("effects 1 (1 failing)", StringComparison.Ordinal));
         var metrics = await (await _node.SendAsync("GET /metrics")).TextAsync();
         Assert.DoesNotMatch(@"\bann\b|order-1|declined|payment required", metrics);
         var row = (await RunAsync("backlog --keyspace diaries")).Split('\n')[1];
@@ -82,12 +83,6 @@ public sealed class EffectApiTests : IAsyncLifetime, IDisposable
         var refusal = Assert.Throws<ConfigurationException>(() => akka.WithEffectHandler<Cards>("a", new() { ClaimTimeout = default }));
 
         Assert.Equal("the effect handler for 'a': ClaimTimeout = 00:00:00 must be from 00:00:01 to 7 days", refusal.Message);
-    }
-
-    private async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        while (!await holds())
-            await Task.Delay(10, _limit.Token);
     }
 
     private async Task<string> RunAsync(string line, int exitCode = 0)

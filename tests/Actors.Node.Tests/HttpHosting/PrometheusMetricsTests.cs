@@ -20,9 +20,8 @@ public sealed class PrometheusMetricsTests
 
         await RunAsync("keyspace delete short-lived --yes");
 
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while ((await ScrapeAsync()).Contains("short-lived", StringComparison.Ordinal))
-            await Task.Delay(50, timeout.Token);
+        await new Poller(TimeSpan.FromSeconds(60), intervalMs: 50).UntilAsync(
+            () => ScrapeAsync(), text => !text.Contains("short-lived", StringComparison.Ordinal));
         Assert.Matches("actors_kicks_total.*\"stock\"", await ScrapeAsync());
 
         Task RunAsync(string line) => WebNode.RunAsync([.. line.Split(' '), "--at", node.Url]);

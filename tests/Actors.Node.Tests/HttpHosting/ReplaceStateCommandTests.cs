@@ -18,9 +18,9 @@ public sealed class ReplaceStateCommandTests
         WebNode[] nodes = [n1, n2, n3];
         await Task.WhenAll(nodes.Select(node => node.StartWebAsync(app => app.MapReplication("/ops"), Unguarded)));
         await Task.WhenAll(nodes.Select(node => node.ReadyAsync("/ops")));
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while ((await n1.Service<IClusterAdmin>().StatusAsync("refunds")).Count(replica => replica.Level == GroupLevel.Newest) < 3)
-            await Task.Delay(50, limit.Token);
+        await new Poller(TimeSpan.FromMinutes(1), intervalMs: 50).UntilAsync(
+            () => n1.Service<IClusterAdmin>().StatusAsync("refunds"),
+            replicas => replicas.Count(replica => replica.Level == GroupLevel.Newest) >= 3);
         await GroupOf("refunds").SubmitAsync(1);
         var at = n1.Url + "/ops";
         var file = n1.FileOf("old.backup");

@@ -28,12 +28,12 @@ public sealed class TelemetryPrivacyTests
         using var limit = new CancellationTokenSource(Limit);
         await using var node = await StartAsync();
         await UseAsync(node);
-        while (!(await TextAsync(node, "v1/keyspaces/tellers/backlog?list=parked")).Contains(Secret, StringComparison.Ordinal))
-            await Task.Delay(20, limit.Token);
+        await new Poller(limit).UntilAsync(
+            () => TextAsync(node, "v1/keyspaces/tellers/backlog?list=parked"), text => text.Contains(Secret, StringComparison.Ordinal));
 
         _ = TellerOf(node).SubmitAsync($"break {Secret}", timeout: Limit);      // its replica never answers
-        while (!(await TextAsync(node, "healthz/ready")).Contains("out of service", StringComparison.Ordinal))
-            await Task.Delay(20, limit.Token);
+        await new Poller(limit).UntilAsync(
+            () => TextAsync(node, "healthz/ready"), text => text.Contains("out of service", StringComparison.Ordinal));
 
         Assert.Contains("actors_replica_role", await TextAsync(node, "metrics"), StringComparison.Ordinal);
         foreach (var path in (string[])["healthz/live", "healthz/ready", "healthz/serving", "healthz/can-stop", "metrics"])
@@ -42,8 +42,8 @@ public sealed class TelemetryPrivacyTests
         Assert.Contains(checks, check => $"{check.Description}".Contains("Teller has thrown InvariantViolation", StringComparison.Ordinal));
         Assert.All(checks, check => Assert.DoesNotContain(
             Secret, $"{check.Description} {check.Exception} {string.Concat(check.Data)}", StringComparison.Ordinal));
-        while (!node.Lines.Any(line => line.Contains($"out of service: break {Secret}", StringComparison.Ordinal)))
-            await Task.Delay(20, limit.Token);
+        await new Poller(limit).UntilAsync(
+            () => node.Lines.Any(line => line.Contains($"out of service: break {Secret}", StringComparison.Ordinal)));
     }
 
     [Fact, Gate]
@@ -70,8 +70,7 @@ public sealed class TelemetryPrivacyTests
             await node.SendAsync("GET /own/keys/a?page=2");
         }
 
-        while (Spans().Count(span => span.Source.Name == "Microsoft.AspNetCore") < requests)
-            await Task.Delay(20, limit.Token);
+        await new Poller(limit).UntilAsync(() => Spans().Count(span => span.Source.Name == "Microsoft.AspNetCore") >= requests);
 
         var texts = Spans().Select(TextOf).ToList();
         Assert.All(texts, text => Assert.DoesNotContain(Secret, text, StringComparison.Ordinal));

@@ -81,9 +81,8 @@ internal sealed class WebNode : IAsyncDisposable, ILoggerProvider, ILogger
     /// <summary>Waits until the health check below <paramref name="prefix"/> succeeds.</summary>
     public async Task ReadyAsync(string prefix)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!(await SendAsync($"GET {prefix}/healthz/ready")).IsSuccessStatusCode)
-            await Task.Delay(20, limit.Token);
+        await new Poller(TimeSpan.FromSeconds(60)).UntilAsync(
+            async () => (await SendAsync($"GET {prefix}/healthz/ready")).IsSuccessStatusCode);
     }
 
     /// <summary>Sends a request such as <c>GET /a</c>. Its path goes out exactly as it is written.</summary>

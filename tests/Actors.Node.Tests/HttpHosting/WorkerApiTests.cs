@@ -59,9 +59,9 @@ public sealed class WorkerApiTests
         await using var node = new WebNode { Replication = options => options.Http = new NodeAddress("127.0.0.1", port) };
         await node.StartWorkerAsync(_ => { });
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!node.Lines.Any(line => line.Contains("WithReplicationApi", StringComparison.Ordinal)))
-            await Task.Delay(10, limit.Token);      // Akka logs by an actor
+        // Akka logs by an actor.
+        await new Poller(TimeSpan.FromSeconds(30), intervalMs: 10).UntilAsync(
+            () => node.Lines.Any(line => line.Contains("WithReplicationApi", StringComparison.Ordinal)));
         using var client = new TcpClient();
         await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(IPAddress.Loopback, port));
     }

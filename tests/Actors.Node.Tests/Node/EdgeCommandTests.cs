@@ -206,9 +206,11 @@ public sealed class EdgeCommandTests
 
         RenewalFolder.Renew(folder.Root, "new");
 
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        for (; subject != "CN=new"; await Task.Delay(100, limit.Token))
+        await new Poller(TimeSpan.FromSeconds(30), intervalMs: 100).UntilAsync(async () =>
+        {
             Assert.Equal("hello", await client.GetStringAsync($"https://127.0.0.1:{edge.Port}/"));
+            return subject == "CN=new";
+        });
     }
 
     [SkippableFact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
@@ -31,12 +30,13 @@ public abstract class ProjectionNode : JournalNode
 
     protected async Task<T> UntilAsync<T>(Func<Task<T>> read, Func<T, bool> holds)
     {
-        for (var clock = Stopwatch.StartNew(); ; await Task.Delay(20))
+        try
         {
-            if (await read() is var value && holds(value))
-                return value;
-            if (clock.Elapsed > Limit)
-                Assert.Fail($"still {value}: {string.Join(", ", await SlicesAsync())}");
+            return await new Poller(Limit).UntilAsync(read, holds, "the expected state of the projection");
+        }
+        catch (TimeoutException e)
+        {
+            throw new TimeoutException($"{e.Message}\nslices: {string.Join(", ", await SlicesAsync())}", e);
         }
     }
 

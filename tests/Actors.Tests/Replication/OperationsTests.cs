@@ -238,19 +238,10 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
 
     private static async Task<ReplicaStatus> OwnAsync(LocalCluster cluster, NodeId node) => (await cluster.Client(node).StatusAsync(TimeSpan.FromMilliseconds(300))).Single(s => s.Node == node);
 
-    private static async Task<IReadOnlyList<ReplicaStatus>> UntilAsync(LocalCluster cluster, NodeId node, Func<IReadOnlyList<ReplicaStatus>, bool> isSo)
-    {
-        IReadOnlyList<ReplicaStatus> statuses = [];
-        for (var clock = System.Diagnostics.Stopwatch.StartNew(); clock.Elapsed < Limit; await Task.Delay(50))
-        {
-            statuses = await cluster.Client(node).StatusAsync(TimeSpan.FromMilliseconds(300));
-            if (isSo(statuses))
-                return statuses;
-        }
-
-        Assert.Fail(string.Join("\n", statuses));
-        return statuses;
-    }
+    private static Task<IReadOnlyList<ReplicaStatus>> UntilAsync(
+        LocalCluster cluster, NodeId node, Func<IReadOnlyList<ReplicaStatus>, bool> isSo) =>
+        new Poller(Limit, intervalMs: 50).UntilAsync(
+            () => cluster.Client(node).StatusAsync(TimeSpan.FromMilliseconds(300)), isSo, $"the expected status at {node}");
 
     private static GroupOperations Operations(LocalCluster cluster, string node) => cluster.Client(new NodeId(node)).Operations;
 
@@ -288,14 +279,10 @@ public sealed class OperationsTests(ITestOutputHelper output) : RealTimeTest(Act
     /// <summary>The place of the group's only key in a node's store. Waits until the store has it.</summary>
     private static async Task<byte[]> StoredKeyAsync(LocalCluster cluster, string node)
     {
-        for (var clock = System.Diagnostics.Stopwatch.StartNew(); clock.Elapsed < Limit; await Task.Delay(20))
-        {
-            var pair = cluster.Store(new NodeId(node)).Scan(Table.State, [], null).LastOrDefault(p => p.Key is [.., StateSpace.MachineSpace, (byte)'a']);
-            if (pair.Key is not null)
-                return pair.Key;
-        }
+        return await new Poller(Limit).UntilAsync(() => Task.FromResult(Find()), key => key is not null, $"the key in the store of {node}");
 
-        throw new TimeoutException($"the store of {node} does not get the key");
+        byte[] Find() => cluster.Store(new NodeId(node)).Scan(Table.State, [], null)
+            .LastOrDefault(pair => pair.Key is [.., StateSpace.MachineSpace, (byte)'a']).Key;
     }
 
     /// <summary>Cancels the restore that reads it after <paramref name="after"/> bytes in all.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Actors.Membership;
@@ -12,6 +11,8 @@ namespace Actors.Tests.ShardingTests;
 /// <summary>Reads of a keyspace whose shards are far away.</summary>
 public sealed class NearCopiesTests
 {
+    private static readonly Poller Poll = new(Reads.Limit, intervalMs: 1);
+
     private static readonly byte[] Key = Encoding.UTF8.GetBytes("paper/7");
 
     private readonly Keyspace _keyspace;
@@ -124,7 +125,7 @@ public sealed class NearCopiesTests
         Assert.Equal(Outcome.Ok, (await _keyspace.Group(source).SubmitAsync(new RangeStep(RangeStepKind.Seal) { Number = 2 }.Encode())).Outcome);
         _time.Advance(TimeSpan.FromSeconds(4));
         var refreshes = _refreshes;
-        await UntilAsync("two requests for a later map", () => Task.FromResult(_refreshes >= refreshes + 2));
+        await Poll.UntilAsync(() => _refreshes >= refreshes + 2, "two requests for a later map");
         Assert.InRange((await _copies.GetAsync(Key, _ => CutOffAsync(), null)).Age, TimeSpan.FromSeconds(4), TimeSpan.MaxValue);
     }
 
@@ -135,7 +136,10 @@ public sealed class NearCopiesTests
         await FollowedAsync();
         _keyspace.Open(_keyspace.Map!.Next());
         _time.Advance(TimeSpan.FromSeconds(4));
-        await UntilAsync("a fresh copy", async () => await _copies.GetAsync(Key, _ => CutOffAsync(), null) is { Outcome: Outcome.Ok } reply && reply.Age <= TimeSpan.FromSeconds(4));
+        await Poll.UntilAsync(
+            () => _copies.GetAsync(Key, _ => CutOffAsync(), null),
+            reply => reply.Outcome is Outcome.Ok && reply.Age <= TimeSpan.FromSeconds(4),
+            "a fresh copy");
     }
 
     [Fact]
@@ -166,20 +170,15 @@ public sealed class NearCopiesTests
     private static Task<GroupReply> CutOffAsync() => Task.FromResult(new GroupReply(Outcome.Unavailable, default, 0, default, "cut off"));
 
     /// <summary>Reads until a read needs no fetch, because the copies follow the changes.</summary>
-    private Task FollowedAsync() => UntilAsync("a read without a fetch", async () =>
+    private Task FollowedAsync() => Poll.UntilAsync(async () =>
     {
         var fetches = _fetches;
         await ReadAsync();
         return fetches == _fetches;
-    });
+    }, "a read without a fetch");
 
-    private Task UntilReadAsync(string? value, byte[]? key = null) => UntilAsync($"the value {value ?? "(none)"}", async () => await ReadAsync(key) == value);
-
-    private static async Task UntilAsync(string awaited, Func<Task<bool>> hasCome)
-    {
-        for (var waited = Stopwatch.StartNew(); !await hasCome(); await Task.Delay(1))
-            Assert.True(waited.Elapsed < Reads.Limit, $"waited in vain for {awaited}");
-    }
+    private Task UntilReadAsync(string? value, byte[]? key = null) =>
+        Poll.UntilAsync(() => ReadAsync(key), read => read == value, $"the value {value ?? "(none)"}");
 
     /// <summary>The system's time, which the test can put forward.</summary>
     private sealed class ShiftedTime : TimeProvider

@@ -63,7 +63,7 @@ public sealed class LostFilesTests : IDisposable
             before = new FileInfo(Manifest()).Length;
             store.Append(1, Rows, table: Table.State);
             store.Reclaimer.Reclaim([255], [255, 255]);
-            await Storing.UntilAsync(() => File.ReadLines(Path.Combine(_folder.Log, "start")).First() == "first 2");
+            await Storing.Poll.UntilAsync(() => File.ReadLines(Path.Combine(_folder.Log, "start")).First() == "first 2");
         }
 
         Damage(Manifest(), before);

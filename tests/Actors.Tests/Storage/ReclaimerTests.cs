@@ -47,7 +47,7 @@ public sealed class ReclaimerTests : IDisposable
         var snapshot = ((IStore)store).SnapshotOfState();
         Write(store, (writes, table) => writes.Delete(table, Bytes("the-only-key")));
         var erasure = store.EraseAsync();
-        await Storing.UntilAsync(() => !File.Exists(Path.Combine(_folder.Log, "0001.wal")));
+        await Storing.Poll.UntilAsync(() => !File.Exists(Path.Combine(_folder.Log, "0001.wal")));
         Assert.Equal(Bytes(Secret), Assert.Single(snapshot.Scan(Table.State, [], null)).Value);
         Assert.False(erasure.IsCompleted);
         snapshot.Dispose();
@@ -63,7 +63,7 @@ public sealed class ReclaimerTests : IDisposable
         store.Append(1, 1, table: Table.State);
         var done = new TaskCompletionSource<string>();
         store.Reclaimer.Erase(done.SetResult);
-        await Storing.UntilAsync(() => File.Exists(Path.Combine(_folder.Log, "0002.wal")));
+        await Storing.Poll.UntilAsync(() => File.Exists(Path.Combine(_folder.Log, "0002.wal")));
         store.Dispose();
         Assert.Equal("the store was closed", await done.Task);
     }
@@ -78,7 +78,7 @@ public sealed class ReclaimerTests : IDisposable
         var writes = new WriteSet();
         writes.DeleteRange(Table.State, new byte[] { 0 }, new byte[] { 1 });
         store.Write(writes, sync: true);
-        await Storing.UntilAsync(() => Storing.BytesIn(_folder.Database) < 1 << 20);
+        await Storing.Poll.UntilAsync(() => Storing.BytesIn(_folder.Database) < 1 << 20);
     }
 
     [Fact]

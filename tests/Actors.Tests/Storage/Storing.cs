@@ -6,19 +6,13 @@ namespace Actors.Tests.StorageTests;
 internal static class Storing
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
+    public static readonly Poller Poll = new(Limit);
 
     public static async Task EraseAsync(this RocksDbStore store)
     {
         var done = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         store.Reclaimer.Erase(done.SetResult);
         Assert.Equal("", await done.Task.WaitAsync(Limit));
-    }
-
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(Limit);
-        while (!condition())
-            await Task.Delay(20, limit.Token);
     }
 
     /// <summary>The size of the files in a folder, which may change meanwhile.</summary>

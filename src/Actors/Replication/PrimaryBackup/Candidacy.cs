@@ -1,4 +1,5 @@
 using Actors.Membership;
+using Actors.Timing;
 
 namespace Actors.Replication.PrimaryBackup;
 
@@ -21,8 +22,8 @@ internal sealed class Candidacy
     /// <summary>The silence of the primary after which the candidate asks for votes. It is random, so that two members do not ask at the same time.</summary>
     public TimeSpan ElectAfter { get; private set; }
 
-    /// <summary>The factor for the wait after a vote. One split vote is chance, but more failures suggest that voters are slow.</summary>
-    public int Backoff => 1 << Math.Clamp(_votesCast - 2, 0, 4);
+    /// <summary>The wait after a vote. One split vote is chance, but more failures suggest that voters are slow.</summary>
+    public TimeSpan VoteTimeout(TimeSpan first) => new Backoff(first, 16 * first).PauseAfter(_votesCast - 2);
 
     public void OnVoteCast() => _votesCast++;
 

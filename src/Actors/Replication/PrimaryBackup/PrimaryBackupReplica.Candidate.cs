@@ -100,7 +100,7 @@ internal sealed partial class PrimaryBackupReplica
 
     // A vote counts only when it is on the voter's disk.
     private TimeSpan RandomVoteTimeout() =>
-        ForDisks(new TimeSpan(Math.Max(ElectionTimeout.Ticks, _candidacy.Backoff * _settings.ElectionTimeout.Ticks)))
+        ForDisks(new TimeSpan(Math.Max(ElectionTimeout.Ticks, _candidacy.VoteTimeout(_settings.ElectionTimeout).Ticks)))
         * (1 + _random.NextDouble());
 
     /// <summary>True when this replica cannot reach a quorum, as far as it knows. Then no replica on its side of a partition can serve.</summary>

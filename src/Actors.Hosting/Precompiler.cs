@@ -32,9 +32,10 @@ internal sealed class Precompiler(Assembly assembly)
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
+    /// <summary>The base classes count too, because calls through an interface cannot be followed.</summary>
     public void Compile(params IEnumerable<Type> types)
     {
-        foreach (var method in types.SelectMany(type => type.GetMethods(Declared)))
+        foreach (var method in types.SelectMany(WithBaseClasses).SelectMany(type => type.GetMethods(Declared)))
             Add(method);
         while (_waiting.TryDequeue(out var method))
         {
@@ -47,6 +48,8 @@ internal sealed class Precompiler(Assembly assembly)
                 Add(method.Module.ResolveMethod(token, ofType, ofMethod)!);
         }
     }
+
+    private static IEnumerable<Type> WithBaseClasses(Type? type) => type is null ? [] : [type, .. WithBaseClasses(type.BaseType)];
 
     private void Add(MethodBase method)
     {

@@ -1,4 +1,5 @@
 using System.Runtime;
+using System.Runtime.CompilerServices;
 using Actors.Hosting;
 using Actors.Replication;
 using Actors.Replication.PrimaryBackup;
@@ -21,10 +22,30 @@ public sealed class PrecompilerTests
     }
 
     [Fact]
+    public void A_method_of_a_base_class_is_prepared_for_a_call_through_an_interface()
+    {
+        var derived = (ICloneable)Activator.CreateInstance<Derived>();
+        new Precompiler(typeof(Derived).Assembly).Compile(typeof(Derived));
+
+        var before = JitInfo.GetCompiledMethodCount(currentThread: true);
+        derived.Clone();
+
+        Assert.Equal(before, JitInfo.GetCompiledMethodCount(currentThread: true));
+    }
+
+    [Fact]
     public void All_code_of_a_failover_can_be_prepared() => Assert.Null(Xunit.Record.Exception(
         () => new Precompiler(typeof(Replica).Assembly).Compile(typeof(PrimaryBackupReplica), typeof(ReplicationCodec))));
 
     private readonly record struct Item(string Text);
+
+    private class Base : ICloneable
+    {
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public object Clone() => this;
+    }
+
+    private sealed class Derived : Base;
 
     private sealed class Cold
     {

@@ -31,6 +31,19 @@ public class RemotePeersTests : RealTimeTest
     }
 
     [Fact]
+    public void A_chain_link_follows_a_node_to_its_new_address_and_ends_when_the_node_refuses_this_process()
+    {
+        var link = new Replication.Chain.ChainLink(_here, Group, new MemberId(Other, default, default));
+        var moved = link.Ref.Path.Address.WithHost("localhost");
+
+        _here.Move(Other, moved);
+        Assert.Equal(moved, link.Ref.Path.Address);
+
+        ((Clustering.IMemberNetwork)_here).Restrict((_, _) => false);
+        Assert.True(link.Ref.IsNobody());
+    }
+
+    [Fact]
     public void A_released_client_node_and_an_actor_of_this_process_take_larger_messages_than_the_others()
     {
         var actor = _here.AddressOf(TestActor);

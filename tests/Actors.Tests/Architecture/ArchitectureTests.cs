@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Actors.Storage;
-using Actors.Tests.Manual;
 using Akka.Actor;
 
 namespace Actors.Tests.Architecture;
@@ -47,28 +46,19 @@ public sealed class ArchitectureTests
         Assert.Empty(wrong.Distinct());
     }
 
-    /// <summary>These folders share one namespace with released types, so the source says where a type is.</summary>
     [Fact]
-    public void A_folder_of_Clustering_uses_only_those_before_it()
+    public void A_folder_of_Clustering_uses_only_those_before_it() => ShouldUseOnlyEarlierFolders(
+        FoldersOfTypes("src/Actors/Clustering", "Actors.Clustering"),
+        ["Root", "Parts", "Greetings", "Catalog", "Moves", "Backups", "Health", "Admin", "Clustering", "Clients"]);
+
+    [Fact]
+    public void A_part_of_the_replica_uses_only_those_before_it_and_never_the_actor()
     {
-        List<string> order = ["Root", "Parts", "Greetings", "Catalog", "Moves", "Backups", "Health", "Admin", "Clustering", "Clients"];
-        const string Declaration = @"(?m)^(?:internal|public) [a-z ]+(\w+)";
-        var folders = (
-            from file in Directory.GetFiles(ManualPage.FileOf("src/Actors/Clustering"), "*.cs", SearchOption.AllDirectories)
-            from declared in Regex.Matches(File.ReadAllText(file), Declaration)
-            select (declared.Groups[1].Value, Directory.GetParent(file)!.Name)).Distinct().ToDictionary();
+        var folders = FoldersOfTypes("src/Actors/Replication/Replica", "Actors.Replication");
+        foreach (var type in OwnTypes().Where(type => Outermost(type).IsAssignableTo(typeof(Replication.Replica))))
+            folders[type] = "the actor";
 
-        var wrong = from type in OwnTypes().Where(IsOfClustering)
-                    from used in References.TypesOf(type).Where(IsOfClustering)
-                    where order.IndexOf(FolderOf(used)) > order.IndexOf(FolderOf(type))
-                    select $"{type} uses {used}: {FolderOf(type)} must not use {FolderOf(used)}";
-
-        Assert.Equal(order.Order(), folders.Values.Distinct().Order());
-        Assert.Equal("", string.Join('\n', wrong.Distinct()));
-
-        static bool IsOfClustering(Type type) => type.Namespace == "Actors.Clustering";
-
-        string FolderOf(Type type) => type.DeclaringType is { } outer ? FolderOf(outer) : folders[type.Name.Split('`')[0]];
+        ShouldUseOnlyEarlierFolders(folders, ["Replica", "Store", "Transfer", "Retention", "Requests", "Inspection", "the actor"]);
     }
 
     [Fact]
@@ -122,6 +112,31 @@ public sealed class ArchitectureTests
         Assert.Contains(typeof(Replication.LogEntry), References.TypesOf(typeof(Replication.ReplicatedLog)));
         Assert.Contains(typeof(Storage.WriteSet), References.TypesOf(typeof(Replication.StateSpace)));
     }
+
+    /// <summary>Such folders share one namespace, so the source says where a type is.</summary>
+    private static Dictionary<Type, string> FoldersOfTypes(string root, string space)
+    {
+        const string Declaration = @"(?m)^(?:internal|public) [a-z ]+(\w+)";
+        var types = OwnTypes().Where(type => type.Namespace == space).ToLookup(type => Outermost(type).Name.Split('`')[0]);
+        return (
+            from file in Directory.GetFiles(ManualPage.FileOf(root), "*.cs", SearchOption.AllDirectories)
+            from declared in Regex.Matches(File.ReadAllText(file), Declaration)
+            from type in types[declared.Groups[1].Value]
+            select (type, Directory.GetParent(file)!.Name)).Distinct().ToDictionary();
+    }
+
+    private static void ShouldUseOnlyEarlierFolders(Dictionary<Type, string> folders, List<string> order)
+    {
+        var wrong = from type in folders.Keys
+                    from used in References.TypesOf(type).Where(folders.ContainsKey)
+                    where order.IndexOf(folders[used]) > order.IndexOf(folders[type])
+                    select $"{type} uses {used}: {folders[type]} must not use {folders[used]}";
+
+        Assert.Equal(order.Order(), folders.Values.Distinct().Order());
+        Assert.Equal("", string.Join('\n', wrong.Distinct()));
+    }
+
+    private static Type Outermost(Type type) => type.DeclaringType is { } outer ? Outermost(outer) : type;
 
     private static bool IsBanned(MemberInfo member) => (member.DeclaringType?.FullName, member.Name) switch
     {

@@ -47,7 +47,18 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     public static Props Props(IStore store, IActorRef writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock, Action<FetchState> send)
         => Akka.Actor.Props.Create(() => new StateReceiver(store, writer, keys, offer, settings, clock, send));
 
-    protected override void PreStart() => Fetch();
+    protected override void PreStart()
+    {
+        // The writer may still have a deletion of these rows, or a chunk of an earlier receiver. They count only after that.
+        var hasRows = _store.Scan(Table.State, _keys.Of([]), _keys.End).Any();
+        if (hasRows)
+        {
+            _writing++;
+            _writer.Tell(new StoreWrite(new WriteSet(), false, Self, Written.Instance));
+        }
+
+        Fetch();
+    }
 
     protected override void OnReceive(object message)
     {

@@ -75,6 +75,22 @@ public sealed class SnapshotTransferTests : ReplicaPartTest
         Assert.Equal(arrived, RowsOf(_target, 1));
     }
 
+    [Fact]
+    public void A_catch_up_does_not_count_on_rows_that_a_purge_is_about_to_delete()
+    {
+        OfferCatchUp();
+        Exchange(2);
+        _target.Transfer.StopCatchUp();
+        var purge = new WriteSet();
+        _target.Transfer.ClearSpare(purge);
+        _target.Store.Write(purge);
+
+        OfferCatchUp();
+        Exchange(EnoughRounds);
+
+        Assert.Equal(RowsOf(_source, 0), RowsOf(_target, 1));
+    }
+
     private static void Fill(ReplicaParts replica, char letter)
     {
         for (var i = 0; i < 100; i++)

@@ -44,6 +44,21 @@ public sealed class ReplaceStateStoryTests : BackupStory
         Assert.All(_writes, write => Assert.Equal("", Cluster.Await(write).Error));
     }
 
+    [Fact, Gate]
+    public void A_copy_that_would_need_the_reserve_of_the_disk_is_refused_until_there_is_room()
+    {
+        BeginWith("stock");
+        Diverge("n1", "n2");
+        SimVolume.LeaveFree(Cluster.Simulation, Cluster["n3"].Machine, 1.03);
+
+        var refusal = Assert.Throws<OperationFailedException>(() => Cluster.Await(Replace("n3", "n2")));
+        Assert.StartsWith("n3 has no room for a second copy", refusal.Message, StringComparison.Ordinal);
+
+        SimVolume.LeaveFree(Cluster.Simulation, Cluster["n3"].Machine, 4);
+        Cluster.Await(Replace("n3", "n2"));
+        ShouldBeRepaired();
+    }
+
     [Theory, Gate]
     [MemberData(nameof(Groups))]
     public void A_later_member_does_not_build_the_wrong_state_from_the_log(string group)

@@ -62,6 +62,7 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
             throw Misuse($"{target} cannot take its own state: name two different nodes");
         await RequireReplicasAsync(target, source).ConfigureAwait(false);
         await RequireLevelAsync().ConfigureAwait(false);
+        await RequireRoomAsync(source).ConfigureAwait(false);
         var index = await AppendAsync(Operation.ReplaceState(new ReplacementOrder(target, source))).ConfigureAwait(false);
         await AwaitTargetAsync(index).ConfigureAwait(false);
 
@@ -109,6 +110,23 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
         if (facts.Restoring is { } restore)
             throw Refused(restore.Line);
         return facts.Level >= GroupLevel.RunningHashes ? facts : throw Refused($"group '{group}' needs all its nodes up with this version");
+    }
+
+    // The size is an estimate. So the target also watches its disk during the copy.
+    private async Task RequireRoomAsync(NodeId source)
+    {
+        if (self.SettingsOf(group) is { } settings && SpaceRule.IsExempt(settings))
+            return;
+        var replicas = await ServingAsync().ConfigureAwait(false);
+        if (replicas.Find(replica => replica.Node == target)?.Space is not { } space)
+            return;
+        var needed = replicas.Find(replica => replica.Node == source)?.StateBytes;
+        if (needed > space.Free - space.Reserve)
+        {
+            throw Refused(
+                $"{target} has no room for a second copy of group '{group}' (about {(needed >> 20) + 1} MiB): {space.Free >> 20} MiB are "
+                + $"free, and actors.disk-reserve is {space.Reserve >> 20} MiB; delete data, or enlarge the volume");
+        }
     }
 
     /// <summary>Returns the index of the entry, which may be below its revision.</summary>

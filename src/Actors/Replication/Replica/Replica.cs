@@ -167,6 +167,7 @@ internal abstract partial class Replica
             case GroupMemory m: _store.LimitBuffers(m); break;
             case ReceiverSilent m: _transfer.Senders.OnReceiverSilent(m, Sender); break;
             case SnapshotTransfer.SourceSilent: _transfer.OnSourceSilent(); break;
+            case SnapshotTransfer.SpareCleared: _transfer.OnSpareCleared(); break;
             case SpaceChanged m: _retention.OnSpaceChanged(m); break;
             case LogRetention.Message m: _retention.Receive(m); break;
 

@@ -76,6 +76,22 @@ public sealed class SnapshotTransferTests : ReplicaPartTest
     }
 
     [Fact]
+    public void A_replacement_stops_on_an_exhausted_disk_and_deletes_its_rows()
+    {
+        Fill(_target, 'x');
+        OrderReplacement();
+        Exchange(2);
+        Assert.NotEmpty(RowsOf(_target, 1));
+
+        _target.LeaveFree(0.4);
+        Exchange(EnoughRounds);
+
+        Assert.False(_target.Transfer.IsFetching);
+        Assert.Empty(RowsOf(_target, 1));
+        Assert.Equal(RowsOf(_source, 0), RowsOf(_target, 0));
+    }
+
+    [Fact]
     public void A_catch_up_does_not_count_on_rows_that_a_purge_is_about_to_delete()
     {
         OfferCatchUp();

@@ -73,8 +73,8 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
         var isOfReplacement = m.From.IsNone;
         if (_download is not { } download || download.IsReplacement != isOfReplacement)
             return;
-        if (!isOfReplacement && store.Space is SpaceLevel.Exhausted)
-            StopDownload();     // a later catch-up continues with the rows that have arrived
+        if (store.Space is SpaceLevel.Exhausted)
+            StopForSpace();
         else if (isOfReplacement)
             OnReplacementChunk(download, m);
         else if (m.To == store.Records.Id)
@@ -93,6 +93,8 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
     }
 
     public void OnSourceSilent() => AbandonReplacement("the other replica does not answer");
+
+    public void OnSpareCleared() => _environment.Reclaimer?.Reclaim(SpareKeys.Of([]), SpareKeys.End);
 
     /// <summary>A catch-up ends with its leader or view. A replacement continues in any role.</summary>
     public void StopCatchUp()
@@ -130,6 +132,21 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
         if (_download is not null)
             context.Actor.Stop(_download.Receiver);
         _download = null;
+    }
+
+    private void StopForSpace()
+    {
+        if (!IsReplacing)
+        {
+            StopDownload();     // a later catch-up continues with the rows that have arrived
+            return;
+        }
+
+        // The replica serves without this copy, so the node's groups get the space back.
+        AbandonReplacement("its disk has no room for a second copy: delete data, or enlarge the volume");
+        var writes = new WriteSet();
+        ClearSpare(writes);
+        store.WriteDurably(writes, new SpareCleared());
     }
 
     private void OnReplacementChunk(Download download, StateChunk m)
@@ -207,6 +224,8 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
     }
 
     public sealed record SourceSilent : INoSerializationVerificationNeeded;
+
+    public sealed record SpareCleared : INoSerializationVerificationNeeded;
 
     private sealed record Download(IActorRef Receiver, StateOffer Offer)
     {

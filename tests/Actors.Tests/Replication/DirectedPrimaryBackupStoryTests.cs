@@ -24,6 +24,18 @@ public sealed class DirectedPrimaryBackupStoryTests
     }
 
     [Fact]
+    public void Only_the_primary_tells_a_watch_that_it_is_ahead_of_the_group()
+    {
+        using var story = Star(3).Begin();
+        story.Ended(story.Put(N(1), "k", "1"));
+        story.Simulation.RunFor(TimeSpan.FromSeconds(1));
+        var watch = story.Outside();
+
+        Assert.True(watch.Poll(N(2), after: 1_000).IsElsewhere);
+        Assert.False(watch.Poll(N(1), after: 1_000).IsElsewhere);
+    }
+
+    [Fact]
     public void A_group_survives_down_to_the_last_replica_and_the_others_come_back_after_it()
     {
         using var story = Star(5, s => s with { MinInView = 1 }).Begin();

@@ -289,6 +289,15 @@ internal sealed class RawClient(Simulation simulation, GroupId group, IPeers pee
     /// <summary>Sends a copy of the last message to <paramref name="to"/>.</summary>
     public void Repeat(NodeId to) => peers.Replica(to, group).Tell(_last!, ActorRefs.NoSender);
 
+    /// <summary>Asks for the changes after a revision, and waits for the answer.</summary>
+    public Changes Poll(NodeId at, long after)
+    {
+        received.RemoveAll(m => m is Changes);
+        peers.Replica(at, group).Tell(new AskChanges(group, address, 1, default, new EventCursor(after, 0)), ActorRefs.NoSender);
+        simulation.RunUntil(() => received.Exists(m => m is Changes), TimeSpan.FromSeconds(10));
+        return received.OfType<Changes>().First();
+    }
+
     private long RunOf(NodeId node) => received.Select(m => m switch
     {
         Replies r when r.From == node => r.Run,

@@ -25,16 +25,16 @@ internal sealed partial class PrimaryBackupReplica
             || (_leaveDecidedIn != Epoch && WouldDelayWrites));
 
     // Such a member may have to stay in the view. The primary must still hear of its stop, also the successor of this replica.
-    private bool WouldDelayWrites => !IsLeading && !_idleness.IsIdle && _settings.Commit is CommitRule.All && MayShrink();
+    private bool WouldDelayWrites => !IsLeader && !_idleness.IsIdle && _settings.Commit is CommitRule.All && MayShrink();
 
     protected override bool PursueStop()
     {
-        if (!IsLeading && !WantsToLeave)
+        if (!IsLeader && !WantsToLeave)
             return true;
         Wake(PrepareToStop.Instance);
         if (WantsToLeave)
             AskToLeave();
-        if (!IsLeading)
+        if (!IsLeader)
             return SilenceSince(_primary.AliveAt) >= _settings.ElectionTimeout && StoppingFor >= _settings.ElectionTimeout;
         var isDeciding = (WantsToLeave || _leaves.Count > 0) && StoppingFor < ReplicationNode.StopLimit / 2;
         if (isDeciding || !_successor.IsNone)
@@ -43,7 +43,7 @@ internal sealed partial class PrimaryBackupReplica
             return true;
         CountAsGone(next.Id.Node);      // if it does not take over, another member is asked
         HandOver(next.Id.Node);
-        return !IsLeading && !WantsToLeave;
+        return !IsLeader && !WantsToLeave;
     }
 
     private void AskToLeave()

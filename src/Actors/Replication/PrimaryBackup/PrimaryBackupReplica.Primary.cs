@@ -56,8 +56,6 @@ internal sealed partial class PrimaryBackupReplica
 
     protected override long AnsweredByQuorum => _views.ReachedByQuorum(m => IsOwn(m) ? long.MaxValue : FollowerOf(m)?.Answered ?? 0);
 
-    protected override bool IsLeading => _role is ReplicaRole.Primary;
-
     protected override bool IsSettled => !_views.IsPending && _views.Newest.IsMember(Id) && _views.Newest.Members.All(m => m == Id || HeardWithin(m, _settings.ElectionTimeout));
 
     protected override bool AllHoldTheLog => base.AllHoldTheLog && _views.Newest.Members.All(m => DurableAt(m) == _log.Last.Index);

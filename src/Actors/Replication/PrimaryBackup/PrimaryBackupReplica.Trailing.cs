@@ -14,7 +14,7 @@ internal sealed partial class PrimaryBackupReplica
     protected override IEnumerable<MemberId> Trailing => _views.Trailing;
 
     // The quickest quorum sets the pace, so one slow disk lengthens no time-out.
-    protected override TimeSpan GroupSync => IsLeading
+    protected override TimeSpan GroupSync => IsLeader
         ? new TimeSpan(-_views.ReachedByQuorum(member => -(DiskOf(member) ?? OwnDisk).Sync.Ticks))
         : base.GroupSync;
 

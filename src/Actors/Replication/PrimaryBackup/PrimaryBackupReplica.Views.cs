@@ -63,7 +63,7 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>Names the silent member that <c>min-in-view</c> keeps in the view. Null when writes wait for no such member.</summary>
     private string? WhyWritesWait()
     {
-        if (IsLeading && Vacancy is { IsNone: false } lost)
+        if (IsLeader && Vacancy is { IsNone: false } lost)
             return $"writes wait until a learner has caught up, because {lost.Node} has lost its disk";
         if (_role is not ReplicaRole.Primary || _settings.Commit is not CommitRule.All || _commit == _log.Last.Index || _views.Newest.Members.Count > _settings.MinInView)
             return null;

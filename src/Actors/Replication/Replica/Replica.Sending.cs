@@ -42,8 +42,9 @@ internal abstract partial class Replica
         if (_followers.Find(m.From) is not { } follower)
             return;
         Note(follower, m);
+        var wasLeader = IsLeader;
         AdvanceCommit();
-        if (!IsLeading)
+        if (wasLeader && !IsLeader)
             return;     // the commit has ended this replica's leadership
         AdvanceReads();
         PromoteIfCaughtUp(follower);
@@ -56,8 +57,6 @@ internal abstract partial class Replica
         if (MaySend && _followers.Find(m.From) is { } follower)
             GoBack(follower, m);
     }
-
-    protected virtual bool IsLeading => true;
 
     /// <summary>Commits the entries that the group's commit rule allows, and answers the clients that wait for them.</summary>
     protected abstract void AdvanceCommit();
@@ -73,7 +72,7 @@ internal abstract partial class Replica
     /// <summary>True when the state here contains everything that earlier primaries have committed.</summary>
     protected virtual bool MayAnswerReads => false;
 
-    public virtual bool HasLatest => IsLeading && MayAnswerReads;
+    public virtual bool HasLatest => IsLeader && MayAnswerReads;
 
     /// <summary>Adds a linearizable read to the waiting ones, or refuses it.</summary>
     protected virtual Reply? QueueRead(Requests m, in Request request)

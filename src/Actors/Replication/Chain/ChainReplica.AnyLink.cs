@@ -89,7 +89,7 @@ internal sealed partial class ChainReplica
         _answered = m.Number;
         if (m.Commit > _commit && !_predecessor.IsNone)
             AcknowledgeSoon();
-        CommitUpTo(m.Commit, (entry, _) => Forget(entry));
+        CommitUpTo(m.Commit, (entry, _) => DropCaller(entry));
         foreach (var (client, replies) in _dirtyReads.Answer(_answered, _clients.ReadNow))
             AnswerAtLink(client, 0, replies);
         if (_answered == _asked)

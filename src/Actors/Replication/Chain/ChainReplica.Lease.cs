@@ -38,7 +38,7 @@ internal sealed partial class ChainReplica
         if (m.Epoch == _record!.Epoch)
             _leaseUntil = m.AskedAt + LeaseTime;
         else if (m.Epoch > _record.Epoch)
-            Ask(new ReadRecord(_settings.Id));      // no other member has sent the later view yet
+            SendToDirectory(new ReadRecord(_settings.Id));      // no other member has sent the later view yet
     }
 
     private void OnRequestsAtTail(Requests m)

@@ -15,15 +15,15 @@ internal sealed partial class ChainReplica
 
     protected override long Sendable => _log.Durable;
 
-    public override long HeldByFollowers => _down?.Match ?? long.MaxValue;
+    public override long HeldByFollowers => _successorProgress?.Match ?? long.MaxValue;
 
     // Every member has the committed entries.
     public override long HeldByAllNodes =>
         _serving && View is { } view && view.Nodes.All(node => view.Members.Any(member => member.Node == node)) ? _commit : 0;
 
-    public override Progress? NextLink => _down;
+    public override Progress? NextLink => _successorProgress;
 
-    protected override Progress? ProgressOf(MemberId id) => _down?.Id == id ? _down : null;
+    protected override Progress? ProgressOf(MemberId id) => _successorProgress?.Id == id ? _successorProgress : null;
 
     protected override void OnPump()
     {
@@ -35,7 +35,7 @@ internal sealed partial class ChainReplica
     }
 
     // Each member knows the waiting clients, because it may become the tail, which answers them. After a failure some addresses are lost, and those clients ask again.
-    protected override void Remember(Append m)
+    protected override void OnEntriesTaken(Append m)
     {
         _promisedBefore = Heard(m.Promise);
         for (var i = 0; i < m.Callers.Count; i++)
@@ -58,7 +58,7 @@ internal sealed partial class ChainReplica
         AdvanceCommit();
         if (!_predecessor.IsNone)
             AcknowledgeSoon();
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     /// <summary>
@@ -67,9 +67,9 @@ internal sealed partial class ChainReplica
     /// </summary>
     private void Forward(bool greet)
     {
-        if (_down is null || !MaySend)
+        if (_successorProgress is null || !MaySend)
             return;
-        Ship(_down, greet || !_greeted);
+        Ship(_successorProgress, greet || !_greeted);
         _greeted = true;
     }
 
@@ -77,32 +77,32 @@ internal sealed partial class ChainReplica
 
     protected override void OnAppended(Appended m)
     {
-        if (_down is null || m.From != _down.Id)
+        if (_successorProgress is null || m.From != _successorProgress.Id)
             return;
-        Note(_down, m);
+        Note(_successorProgress, m);
         _promisedAfter = Heard(m.Promise);
         if (_serving && IsHead)
             _freshAt = Now;     // while the successor serves in this view, no other head orders entries; before that, one may
         if (!IsTail && m.Commit > _commit)
         {
-            CommitUpTo(Math.Min(m.Commit, _log.Durable), (entry, _) => Forget(entry));
+            CommitUpTo(Math.Min(m.Commit, _log.Durable), (entry, _) => DropCaller(entry));
             if (!_predecessor.IsNone)
                 AcknowledgeSoon();
         }
 
         if (MaySend)
-            Ship(_down, greet: false);
+            Ship(_successorProgress, greet: false);
         if (IsTail && !MustBeSilent)
-            PromoteIfCaughtUp(_down);
+            PromoteIfCaughtUp(_successorProgress);
     }
 
-    private void Forget(LogEntry entry) => _clients.TakePending(entry.Index, out _);
+    private void DropCaller(LogEntry entry) => _clients.TakePending(entry.Index, out _);
 
     // A restarted member may keep its epoch, but numbers its messages from the start. A number that this run has not used belongs to an earlier run.
     protected override void OnMismatch(Mismatch m)
     {
-        if (MaySend && _down is not null && m.From == _down.Id && m.Number <= _number)
-            GoBack(_down, m);
+        if (MaySend && _successorProgress is not null && m.From == _successorProgress.Id && m.Number <= _number)
+            GoBack(_successorProgress, m);
     }
 
     /// <summary>At the tail: commits the entries that are durable here, because all members before it hold them as well. Then it answers the clients and tells its predecessor.</summary>

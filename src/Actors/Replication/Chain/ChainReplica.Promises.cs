@@ -30,9 +30,9 @@ internal sealed partial class ChainReplica
         : _settings.LeaseDuration;
 
     // Only with reads = any does a tail wait for the links before it.
-    protected override TimeSpan PromiseToSource => ReadsAnywhere ? Shorter(OwnPromise, PromisedAfter) : NoPromise;
+    protected override TimeSpan LeasePromiseToSource => ReadsAnywhere ? Shorter(OwnPromise, PromisedAfter) : NoPromise;
 
-    protected override TimeSpan PromiseAskedBy(long number) => UsesLeases ? Shorter(OwnPromise, PromisedBefore) : NoPromise;
+    protected override TimeSpan LeasePromiseAskedBy(long number) => UsesLeases ? Shorter(OwnPromise, PromisedBefore) : NoPromise;
 
     private void BeginPromises()
     {

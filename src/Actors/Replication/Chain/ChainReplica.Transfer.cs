@@ -10,8 +10,8 @@ internal sealed partial class ChainReplica
     private MemberId Lender => IsTail && _record!.View.Members.Count > 2 ? _predecessor : default;
 
     // While another member sends the state, this log must keep the entries that follow that state.
-    public override long KeptFrom => _down is { LacksState: true } && !Lender.IsNone ? _log.Base.Position.Index
-        : _down?.KeptFrom(_log.Last.Index, _log.Bytes) ?? long.MaxValue;
+    public override long KeptFrom => _successorProgress is { LacksState: true } && !Lender.IsNone ? _log.Base.Position.Index
+        : _successorProgress?.KeptFrom(_log.Last.Index, _log.Bytes) ?? long.MaxValue;
 
     protected override bool MayOffer(MemberId from) => _record!.View.IsMember(from);
 

@@ -16,7 +16,7 @@ internal sealed partial class ChainReplica : DirectedReplica
 {
     private ChainLink? _toPredecessor;  // null at the head
     private ChainLink? _toSuccessor;    // null at the tail of a chain without a learner
-    private Progress? _down;            // the progress of the successor; null while there is none
+    private Progress? _successorProgress;
     private bool _greeted;              // true when this replica has sent a message to the successor in this view
 
     public ChainReplica(ReplicationEnvironment environment, GroupSettings settings, IActorRef writer) : base(environment, settings, writer)
@@ -71,7 +71,7 @@ internal sealed partial class ChainReplica : DirectedReplica
             Context.Parent.Tell(new ReadsByLease(_settings.Id, false));
         _toPredecessor = null;
         _toSuccessor = null;
-        _down = null;
+        _successorProgress = null;
         _greeted = false;
         _leaseUntil = TimeSpan.Zero;
         base.Unlink();
@@ -80,7 +80,7 @@ internal sealed partial class ChainReplica : DirectedReplica
     }
 
     /// <summary>Rewires the links to the neighbours in a new view. A learner comes after the tail.</summary>
-    protected override void Link(GroupRecord record, bool isOld)
+    protected override void Link(GroupRecord record, bool mayHaveServed)
     {
         BeginPromises();
         if (ReadsAnywhere)
@@ -90,8 +90,10 @@ internal sealed partial class ChainReplica : DirectedReplica
         _toPredecessor = place > 0 ? LinkTo(line[place - 1]) : null;
         _toSuccessor = place + 1 < line.Count ? LinkTo(line[place + 1]) : null;
         _predecessor = _toPredecessor?.Member ?? default;
-        _down = Successor.IsNone ? null : new Progress(Successor, _log.Durable + 1, new Lag(_settings, Now), Now);
-        if (IsTail && (isOld || !record.View.IsMember(record.Reader)))
+
+        // The first Append finds out what the successor lacks. Its Mismatch lets GoBack send that again: the paper's list "Sent".
+        _successorProgress = Successor.IsNone ? null : new Progress(Successor, _log.Durable + 1, new Lag(_settings, Now), Now);
+        if (IsTail && (mayHaveServed || !record.View.IsMember(record.Reader)))
             BeSilentForALease();        // an earlier run may not have waited long enough
     }
 
@@ -112,14 +114,14 @@ internal sealed partial class ChainReplica : DirectedReplica
         GiveUpLostBatch();
         ShortenPromise();
         AskTail();
-        KeepTerms();
+        UpdateGroupTerms();
         Forward(greet: true);
         AdvanceCommit();        // commits entries that waited while the tail had to be silent
         if (UsesLeases)
             _meter.Lease(ReadsHere);
     }
 
-    protected override KnownLevels LevelKnown => KnownLevels.Common(base.LevelKnown, _down?.LevelKnown ?? base.LevelKnown);
+    protected override KnownLevels LevelKnown => KnownLevels.Common(base.LevelKnown, _successorProgress?.LevelKnown ?? base.LevelKnown);
 
-    protected override MemberId SilentFollower => _down is not null && IsSilent(_down) ? Successor : default;
+    protected override MemberId SilentFollower => _successorProgress is not null && IsSilent(_successorProgress) ? Successor : default;
 }

@@ -55,19 +55,7 @@ internal abstract partial class DirectedReplica
     private void TellDirectory()
     {
         if (_record is not null)
-            Ask(new TellRecord(_settings.Id, _environment.Node, _environment.Incarnation, _record));
-    }
-
-    private void GoOnWithout(MemberId silent)
-    {
-        if (_talk.Awaited.Count == 0 || !_record!.View.IsMember(silent))
-        {
-            Propose(_record!.View.Without(silent));
-            return;
-        }
-
-        _logger.Warning("[{0}] {1} is silent; the directory has lost a part of its records, and changes no view until {2} have reported what they know, or an operator decides", _settings.Id, silent, string.Join(", ", _talk.Awaited));
-        Wedge(_record.Epoch.Next());
+            SendToDirectory(new TellRecord(_settings.Id, _environment.Node, _environment.Incarnation, _record));
     }
 
     private void OnLossAnswered(LossAnswered m)
@@ -76,7 +64,7 @@ internal abstract partial class DirectedReplica
         if (m.Reply.Record is { } record)
             Learn(record);
         m.Request.Complete(m.Reply.Error);
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     private sealed record LossAnswered(AcceptLoss Request, AuthorityReply Reply) : INoSerializationVerificationNeeded;

@@ -14,7 +14,7 @@ internal abstract partial class DirectedReplica
 
     // ---- Asking ----
 
-    protected void Ask(AuthorityRequest request)
+    protected void SendToDirectory(AuthorityRequest request)
     {
         if (_talk.IsAsking || (_isStopping && request is TakeIn))
             return;
@@ -40,7 +40,7 @@ internal abstract partial class DirectedReplica
             return;
         }
 
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     private void Learn(GroupRecord record)
@@ -58,7 +58,7 @@ internal abstract partial class DirectedReplica
 
         ReportToRoot();
         if (isNews || !record.IsActive || IsLonely)
-            Tell(record, former);       // the members that others wait for may not know the view yet
+            AnnounceView(record, former);       // the members that others wait for may not know the view yet
     }
 
     // The message may be older than the record here. Only the authority knows which nodes belong to the group now.
@@ -66,7 +66,7 @@ internal abstract partial class DirectedReplica
     {
         Enter(m.Record);
         if (DiffersInNodes(m.Record))
-            Ask(new ReadRecord(_settings.Id));
+            SendToDirectory(new ReadRecord(_settings.Id));
     }
 
     // An operator may add or remove a node that is not in the view. The epoch then stays the same.
@@ -74,7 +74,7 @@ internal abstract partial class DirectedReplica
         && !record.View.Nodes.ToHashSet().SetEquals(_record.View.Nodes);
 
     // A replica that learns of a view from the authority tells all its members. A member that misses the message asks the authority itself.
-    private void Tell(GroupRecord record, View? former)
+    private void AnnounceView(GroupRecord record, View? former)
     {
         var concerned = record.View.Members.Concat(record.View.Learners).Concat(former?.Members ?? []).Select(id => id.Node).Distinct();
         foreach (var node in concerned.Where(node => node != _environment.Node))
@@ -82,7 +82,7 @@ internal abstract partial class DirectedReplica
     }
 
     /// <summary>Sends the request that is due now. The same request is not repeated before its answer can have changed, but a new one is sent at once.</summary>
-    protected void Pursue()
+    protected void AskDirectoryIfDue()
     {
         if (_talk.IsAsking)
             return;
@@ -95,16 +95,16 @@ internal abstract partial class DirectedReplica
         else if (IsWedged)
         {
             if (isDue || _talk.AskedAt < _enteredAt)
-                Ask(WayOn());
+                SendToDirectory(WayOn());
         }
         else if (_role is ReplicaRole.Sealed && !_record!.Joined.Contains(Id) && HoldsAll && (isDue || !_talk.HasJoined(_record.Epoch)))
         {
             _talk.Join(_record.Epoch);
-            Ask(new HasJoined(_settings.Id, _record.Epoch, Id));
+            SendToDirectory(new HasJoined(_settings.Id, _record.Epoch, Id));
         }
         else if (isDue && (_role is ReplicaRole.Sealed || IsLonely))
         {
-            Ask(new ReadRecord(_settings.Id));
+            SendToDirectory(new ReadRecord(_settings.Id));
         }
     }
 
@@ -119,7 +119,7 @@ internal abstract partial class DirectedReplica
         }
         else
         {
-            Ask(wish);
+            SendToDirectory(wish);
         }
     }
 
@@ -135,7 +135,7 @@ internal abstract partial class DirectedReplica
             return;
         _probes.Answered();
         if (IsJoining && !_talk.IsAsking)
-            Ask(Wish());
+            SendToDirectory(Wish());
     }
 
     /// <summary>The request for a later epoch, when one exists or is needed.</summary>
@@ -231,8 +231,8 @@ internal abstract partial class DirectedReplica
         if (m.Reply.Record is { } record)
             Learn(record);
         else if (!unfounded)
-            Ask(new ReadRecord(_settings.Id));      // the change may have happened before, and this replica has missed the news
-        Pursue();
+            SendToDirectory(new ReadRecord(_settings.Id));      // the change may have happened before, and this replica has missed the news
+        AskDirectoryIfDue();
     }
 
     private void Answer(MembersRequest m, string refusal) => Reply(m.ReplyTo, new OperatorReply(_settings.Id, m.Number, refusal));
@@ -259,7 +259,7 @@ internal abstract partial class DirectedReplica
         }
         else if (_role is ReplicaRole.Sealed && !IsWedged)
             GoOnWithoutAbsent();
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     // The authority kicks a member by changing the view. This clock only causes the proposal.
@@ -269,6 +269,21 @@ internal abstract partial class DirectedReplica
             GoOnWithout(silent);
         else
             _talk.ForgetRefusal();
+    }
+
+    private void GoOnWithout(MemberId silent)
+    {
+        if (_talk.Awaited.Count == 0 || !_record!.View.IsMember(silent))
+        {
+            Propose(_record!.View.Without(silent));
+            return;
+        }
+
+        _logger.Warning(
+            "[{0}] {1} is silent; the directory has lost a part of its records, and changes no view until {2} have reported "
+            + "what they know, or an operator decides",
+            _settings.Id, silent, string.Join(", ", _talk.Awaited));
+        Wedge(_record.Epoch.Next());
     }
 
     /// <summary>False until this replica's own promise is durable, and while its disk stalls. Its silence then lets the others go on without it.</summary>
@@ -322,7 +337,7 @@ internal abstract partial class DirectedReplica
             return;
         _talk.Propose(next);
         _logger.Info("[{0}] proposing {1} after view {2}", _settings.Id, next, _record!.Epoch);
-        Ask(new ChangeView(_settings.Id, _record.Epoch, next));
+        SendToDirectory(new ChangeView(_settings.Id, _record.Epoch, next));
     }
 
     protected override void Note(Progress progress, Appended m)

@@ -30,7 +30,7 @@ internal abstract partial class DirectedReplica : Replica
     protected TimeSpan _freshAt;        // when the log was last known to be up to date with the neighbour that is ahead
     protected long _entered;            // the end of the log when this replica entered the view; entries that earlier views have committed are not after it
     protected long _floor = -1;         // the same index of the predecessor; -1 until the predecessor has sent it
-    private Epoch _found;               // the epoch that was promised when this run began; an earlier run may have been active in epochs up to it
+    private Epoch _epochAtStart;        // an earlier run may have been active in the epochs up to this one
     private TimeSpan _enteredAt;
     private TimeSpan _stalledAt;        // when the disk was last found to stall; soon after that, silence of the others may be this replica's own fault
 
@@ -64,14 +64,14 @@ internal abstract partial class DirectedReplica : Replica
     protected override long Floor => _entered;
 
     /// <summary>How long this replica has been in its view. Zero if an earlier run may have been active in that view.</summary>
-    protected TimeSpan TimeInNewView => Epoch > _found ? Now - _enteredAt : TimeSpan.Zero;
+    protected TimeSpan TimeInNewView => Epoch > _epochAtStart ? Now - _enteredAt : TimeSpan.Zero;
 
     protected override bool IsSettled => _serving && SilentNeighbour.IsNone;
 
     protected override void PreStart()
     {
         Recover();
-        _found = _environment.IsFirstRunOfMode ? Epoch.Zero : Epoch;
+        _epochAtStart = _environment.IsFirstRunOfMode ? Epoch.Zero : Epoch;
         _probes.Begin(NewRound());
         Timers.StartPeriodicTimer(HeartbeatTick.Instance, HeartbeatTick.Instance, _settings.HeartbeatInterval);
         var stored = _environment.Store.Get(Table.Meta, _store.Keys.Record) is { } bytes ? GroupRecord.Decode(bytes) : null;
@@ -92,10 +92,10 @@ internal abstract partial class DirectedReplica : Replica
     }
 
     // A chain has no followers here: its head learns their levels from its successor.
-    protected override void KeepTerms()
+    protected override void UpdateGroupTerms()
     {
         if (_serving && IsHead)
-            KeepTerms(_record!.View, _followers.All);
+            UpdateGroupTerms(_record!.View, _followers.All);
     }
 
     // ---- Parts of the derived classes ----
@@ -105,8 +105,8 @@ internal abstract partial class DirectedReplica : Replica
 
     /// <summary>Sets the neighbours: the member that this replica takes entries from, and the members that it sends to.</summary>
     /// <param name="record">The view.</param>
-    /// <param name="isOld">True when an earlier run may have been active in the view, or in the last one that this replica knew.</param>
-    protected abstract void Link(GroupRecord record, bool isOld);
+    /// <param name="mayHaveServed">True when an earlier run may have served in this view, or in the last known one.</param>
+    protected abstract void Link(GroupRecord record, bool mayHaveServed);
 
     /// <summary>Begins to serve in the view, because all members have joined it.</summary>
     protected abstract void Serve(GroupRecord record);
@@ -216,10 +216,11 @@ internal abstract partial class DirectedReplica : Replica
     {
         if (record.Epoch < _record?.Epoch || (record.Epoch < Epoch && !Id.IsNone))
             return;
-        var (isOld, isLater) = (record.Epoch <= _found, record.Epoch > (_record?.Epoch ?? Epoch.Zero));
-        if (!isLater && record.Joined.Count <= _record!.Joined.Count)
+        var mayHaveServed = record.Epoch <= _epochAtStart;
+        var isNewEpoch = record.Epoch > (_record?.Epoch ?? Epoch.Zero);
+        if (!isNewEpoch && record.Joined.Count <= _record!.Joined.Count)
             return;
-        var (wasWedged, beganWedged) = (_record?.Epoch < Epoch, _record?.Epoch < _found);
+        var (wasWedged, beganWedged) = (_record?.Epoch < Epoch, _record?.Epoch < _epochAtStart);
         _record = record;
         _records.TakeView(record);
         _losses = record.Losses;
@@ -238,19 +239,19 @@ internal abstract partial class DirectedReplica : Replica
         else if (wasWedged && record.Epoch == Epoch && _records.Promise.VotedFor.IsNone)
             _records.Vote(Epoch, default);      // saved again with the record, so that the member joins only when it knows the view durably
         if (me != Id)
-            Become(me, record);
-        if (isOld && !MayGoOn(record))
+            TakeMemberId(me, record);
+        if (mayHaveServed && !MayGoOn(record))
         {
             Wedge(record.Epoch.Next());
             return;
         }
 
-        if (isLater)
+        if (isNewEpoch)
         {
             Unlink();
             _talk.Await([]);
             _heardAt = Now;
-            Link(record, isOld || beganWedged);
+            Link(record, mayHaveServed || beganWedged);
         }
 
         if (!record.View.IsMember(me))
@@ -260,7 +261,7 @@ internal abstract partial class DirectedReplica : Replica
         else if (!_serving)
             BeginToServe(record);
         _store.Save();
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     private void BeginToServe(GroupRecord record)
@@ -284,7 +285,7 @@ internal abstract partial class DirectedReplica : Replica
     }
 
     /// <summary>Takes a new member id. Entries of an earlier membership stay in the log until they are known to be useless, because some of them may have been answered.</summary>
-    private void Become(MemberId me, GroupRecord record)
+    private void TakeMemberId(MemberId me, GroupRecord record)
     {
         _logger.Info("[{0}] taken in as {1}", _settings.Id, me);
         _records.TakeId(me);
@@ -313,7 +314,7 @@ internal abstract partial class DirectedReplica : Replica
         if (_role is not ReplicaRole.Sealed)
             TakeRole(ReplicaRole.Sealed);
         _store.Save();
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     // Called when the view leaves out this member. The member id never comes back, but the machine may.
@@ -340,7 +341,7 @@ internal abstract partial class DirectedReplica : Replica
         _enteredAt = Now;
         TakeRole(ReplicaRole.Joining);
         _store.Save();
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     // ---- Entries ----
@@ -358,7 +359,7 @@ internal abstract partial class DirectedReplica : Replica
         _floor = Math.Max(_floor, m.Floor);
         if (_upstream.Matched >= _floor && !DropRemnant())
             return;
-        Remember(m);
+        OnEntriesTaken(m);
         SaveAndAcknowledge(m);
         AdvanceCommit();
     }
@@ -366,7 +367,7 @@ internal abstract partial class DirectedReplica : Replica
     protected override void OnSourceBusy() => _heardAt = Now;
 
     /// <summary>Notes further content of a message whose entries were taken.</summary>
-    protected virtual void Remember(Append m)
+    protected virtual void OnEntriesTaken(Append m)
     {
     }
 

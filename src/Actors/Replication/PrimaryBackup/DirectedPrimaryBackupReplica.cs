@@ -39,7 +39,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
             _clients.Redirect(client, 0);
     }
 
-    protected override void Link(GroupRecord record, bool isOld)
+    protected override void Link(GroupRecord record, bool mayHaveServed)
     {
         if (!IsHead)
         {
@@ -63,7 +63,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
     {
         ShipToAll(greet: true);
         AdvanceReads();
-        KeepTerms();
+        UpdateGroupTerms();
         MeasureLag();
     }
 
@@ -76,7 +76,7 @@ internal sealed class DirectedPrimaryBackupReplica : DirectedReplica
         AdvanceCommit();
         if (!_predecessor.IsNone)
             AcknowledgeSoon();
-        Pursue();
+        AskDirectoryIfDue();
     }
 
     protected override void AdvanceCommit()

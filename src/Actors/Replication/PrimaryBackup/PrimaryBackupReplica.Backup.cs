@@ -1,5 +1,4 @@
 using Actors.Membership;
-using Actors.Replication.StateTransfer;
 using Akka.Event;
 
 namespace Actors.Replication.PrimaryBackup;

@@ -48,7 +48,7 @@ internal sealed partial class PrimaryBackupReplica
             _meter.Lease(!_idleness.IsIdle && LeaseHolds);
     }
 
-    protected override TimeSpan PromiseAskedBy(long number)
+    protected override TimeSpan LeasePromiseAskedBy(long number)
     {
         if (!UsesLeases)
             return TimeSpan.Zero;

@@ -28,9 +28,17 @@ internal sealed partial class PrimaryBackupReplica
         // Until the first entry of the epoch is committed, this primary counts no entry of an older epoch as committed.
         _firstIndex = _log.Last.Index + 1;
         NoteLoss();
-        ChangeView(!deposed.IsNone && MayShrink() ? _views.Newest.Without(deposed) : IsVoter ? _views.Newest : _views.Newest.WithPromoted(Id));
+        ChangeView(FirstViewOfEpoch(deposed));
         StartHeartbeat();
         LookForOthers();
+    }
+
+    private View FirstViewOfEpoch(MemberId deposed)
+    {
+        // With commit = all, writes would wait for the dead primary.
+        if (!deposed.IsNone && MayShrink())
+            return _views.Newest.Without(deposed);
+        return IsVoter ? _views.Newest : _views.Newest.WithPromoted(Id);
     }
 
     private void LeavePrimary()
@@ -122,7 +130,7 @@ internal sealed partial class PrimaryBackupReplica
             return;
         }
 
-        KeepTerms();
+        UpdateGroupTerms();
         if (GoIdleIfQuiet())
             return;
         SendHeartbeats();
@@ -151,10 +159,10 @@ internal sealed partial class PrimaryBackupReplica
         ReviewDisks();
     }
 
-    protected override void KeepTerms()
+    protected override void UpdateGroupTerms()
     {
         if (_views.MembersSettled)
-            KeepTerms(_views.Newest, _followers.All);
+            UpdateGroupTerms(_views.Newest, _followers.All);
     }
 
     private bool HeardWithin(MemberId member, TimeSpan time) => FollowerOf(member) is { } follower && SilenceSince(follower.HeardAt) < time;

@@ -83,7 +83,7 @@ internal abstract partial class Replica
             {
                 Commit = _commit,
                 LevelKnown = LevelKnown,
-                Promise = PromiseToSource,
+                Promise = LeasePromiseToSource,
                 Applied = _applier.AppliedHash,
                 Disk = OwnDisk,
                 Space = _space.Report,
@@ -91,7 +91,7 @@ internal abstract partial class Replica
     }
 
     /// <summary>See <see cref="Appended.Promise"/>.</summary>
-    protected virtual TimeSpan PromiseToSource => TimeSpan.Zero;
+    protected virtual TimeSpan LeasePromiseToSource => TimeSpan.Zero;
 
     protected void OnEntry(LogEntry entry)
     {

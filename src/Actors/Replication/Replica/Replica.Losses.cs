@@ -1,6 +1,4 @@
 using Actors.Membership;
-using Actors.Storage;
-using Akka.Actor;
 using Akka.Event;
 
 namespace Actors.Replication;

@@ -1,7 +1,5 @@
 using Actors.Membership;
-using Actors.Replication.Backlog;
 using Actors.Replication.Operations;
-using Actors.Replication.StateTransfer;
 using Actors.Storage;
 using Akka.Actor;
 using Akka.Event;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Actors.Membership;
-using Akka.Actor;
 
 namespace Actors.Replication;
 
@@ -41,7 +40,7 @@ internal abstract partial class Replica
         }
 
         if (_applier.Level == GroupLevel.First || UntoldLoss is not null)
-            KeepTerms();        // before the first commands of a new group, and before the first commands after a loss
+            UpdateGroupTerms();        // before the first commands of a new group, and before the first commands after a loss
         var (answers, reads) = (new List<Reply>(), new List<Request>());
         for (var i = 0; i < m.Items.Count; i++)
         {

@@ -8,7 +8,7 @@ namespace Actors.Replication;
 /// <remarks>Every primary works like this, whether its views come from elections or from the directory. A link of a chain has one follower, and overrides what differs.</remarks>
 internal abstract partial class Replica
 {
-    protected readonly Followers _followers = new();
+    protected readonly Followers _followers = new();        // of a primary; empty in a chain
     protected readonly ReadRounds _reads = new();
     private readonly DataGrowth _growth;
     protected long _number;         // the number of the last message to a follower: entries, heartbeats and read rounds share one count
@@ -180,7 +180,7 @@ internal abstract partial class Replica
     private Append NewAppend(Progress progress, IReadOnlyList<LogEntry> entries)
     {
         var (previous, hash) = _log.At(Math.Max(progress.Next - 1, _log.Base.Position.Index));
-        return new Append(_settings.Id, Epoch, Id, progress.Id, ++_number, previous, hash, _commit, PromiseAskedBy(_number), entries)
+        return new Append(_settings.Id, Epoch, Id, progress.Id, ++_number, previous, hash, _commit, LeasePromiseAskedBy(_number), entries)
         {
             Traces = _traces.Of(entries),
             IdleRun = IdleRunToldBy(_number),
@@ -204,7 +204,7 @@ internal abstract partial class Replica
     }
 
     /// <summary>The promise that message <paramref name="number"/> asks for. See <see cref="Append.Promise"/>.</summary>
-    protected virtual TimeSpan PromiseAskedBy(long number) => TimeSpan.Zero;
+    protected virtual TimeSpan LeasePromiseAskedBy(long number) => TimeSpan.Zero;
 
     /// <summary>See <see cref="Append.IdleRun"/>.</summary>
     protected virtual long IdleRunToldBy(long number) => 0;

@@ -33,9 +33,9 @@ internal abstract partial class Replica
             : null;
 
     /// <summary>Appends new terms if this replica leads and they are due. Called at each heartbeat and before the first commands.</summary>
-    protected abstract void KeepTerms();
+    protected abstract void UpdateGroupTerms();
 
-    protected void KeepTerms(View view, IEnumerable<Progress> followers)
+    protected void UpdateGroupTerms(View view, IEnumerable<Progress> followers)
     {
         var wanted = _wanted with { LostAt = UntoldLoss ?? _applier.Terms?.LostAt ?? 0, OnceFrom = _applier.OnceFrom };
         var awaitsSwitch = Execution is Execution.AwaitsSwitch;

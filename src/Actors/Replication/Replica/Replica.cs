@@ -14,7 +14,8 @@ namespace Actors.Replication;
 /// A write is ordered in <c>Replica.Requests.cs</c>, sent in <c>Replica.Sending.cs</c>, and acknowledged in <c>Replica.Following.cs</c>.
 /// This file has the message table, and applies the write. A derived class decides who leads, and when an entry is committed.
 /// The parts in the subfolders do all other work. They read the public members of this class through the interfaces.
-/// <para>In Raft's words, an epoch is a term, a view is a configuration, and <see cref="Append"/> is AppendEntries.</para>
+/// <para>In Raft's words, an epoch is a term, a view is a configuration, and <see cref="Append"/> is AppendEntries.
+/// The promise is the current term with the vote. <see cref="GroupTerms"/> are something else: the settings in the log.</para>
 /// </remarks>
 internal abstract partial class Replica
     : UntypedActor, IWithTimers, ICommitState, IFollowerProgress, IClientRouting, IMemberReports, IOrderingState, IProtocolStatus
@@ -151,7 +152,7 @@ internal abstract partial class Replica
             // A part of a large entry comes back as a plain Append.
             case Append { Part: { } part } m: OnPart(m, part); break;
 
-            // The fence: no row below it sees a message of an earlier epoch.
+            // The fence drops the messages of earlier epochs. CheckEpoch names the few exceptions.
             case var _ when !PassFence(message): break;
 
             // The way of a write.

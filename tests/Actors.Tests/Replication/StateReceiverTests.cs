@@ -50,7 +50,9 @@ public sealed class StateReceiverTests(ITestOutputHelper output) : RealTimeTest(
         _store.Write(left, sync: true);
         var clock = SystemClock.Instance;
         var (replica, writer, fetches) = (CreateTestProbe(), Sys.ActorOf(StoreWriter.Props(_store, clock)), new ConcurrentQueue<FetchState>());
-        var receiver = replica.ChildActorOf(StateReceiver.Props(_store, writer, Keys.State(1), Offer, new GroupSettings { Id = Group, InitialMembers = [new("n1"), new("n2")], StateMachine = () => new KeyValueMachine() }, clock, fetches.Enqueue));
+        var settings = new GroupSettings { Id = Group, InitialMembers = [new("n1")], StateMachine = () => new KeyValueMachine() };
+        var receiver = replica.ChildActorOf(
+            StateReceiver.Props(_store, new ClosableWriter(writer), Keys.State(1), Offer, settings, clock, fetches.Enqueue));
         AwaitCondition(() => !fetches.IsEmpty);
         return (receiver, replica, fetches);
     }

@@ -33,6 +33,7 @@ internal abstract partial class Replica
 
         _upstream.Took(m.Number, m.Previous.Index + m.Entries.Count);
         _retention.NoteHeldByAll(m.HeldByAll);
+        _transfer.OnEntriesTaken();
         _traces.Taken(m.Traces, _log.Durable);
 
         // The disk works while this replica applies. Applying may also flush the state, and the stored state must never be ahead of the stored log.

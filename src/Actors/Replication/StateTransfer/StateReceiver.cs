@@ -18,7 +18,7 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     private static readonly TimeSpan Arrears = TimeSpan.FromMilliseconds(100);      // the longest delay by late timers that the receiver may make up for
 
     private readonly IStore _store;
-    private readonly IActorRef _writer;
+    private readonly ClosableWriter _writer;
     private readonly StateKeys _keys;
     private readonly StateOffer _offer;
     private readonly int _chunkBytes;
@@ -36,7 +36,9 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
     private bool _whole;
     private TimeSpan _due;                          // the time at which the received data would have arrived at the permitted rate
 
-    public StateReceiver(IStore store, IActorRef writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock, Action<FetchState> send)
+    public StateReceiver(
+        IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock,
+        Action<FetchState> send)
     {
         (_store, _writer, _keys, _offer, _clock, _send) = (store, writer, keys, offer, clock, send);
         (_chunkBytes, _bytesPerSecond, _retryAfter) = (settings.TransferChunkBytes, settings.TransferBytesPerSecond, settings.ElectionTimeout);
@@ -44,7 +46,9 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(IStore store, IActorRef writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock, Action<FetchState> send)
+    public static Props Props(
+        IStore store, ClosableWriter writer, StateKeys keys, StateOffer offer, GroupSettings settings, IClock clock,
+        Action<FetchState> send)
         => Akka.Actor.Props.Create(() => new StateReceiver(store, writer, keys, offer, settings, clock, send));
 
     protected override void PreStart()

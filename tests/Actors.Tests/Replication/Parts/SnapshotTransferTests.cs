@@ -58,6 +58,34 @@ public sealed class SnapshotTransferTests : ReplicaPartTest
 
         Assert.False(_target.Transfer.IsFetching);
         Assert.Equal(0, Restart(_target).Store.Log.Base.Generation);
+        Assert.Empty(RowsOf(_target, 1));
+    }
+
+    [Fact]
+    public void A_catch_up_never_drops_entries_that_have_arrived_after_its_position()
+    {
+        OfferCatchUp();
+        var later = _source.Put("later", "1");
+        DeliverLog();
+
+        Exchange(EnoughRounds);
+
+        Assert.Equal(later.Position, Restart(_target).Store.Log.Last);
+    }
+
+    [Fact]
+    public void A_catch_up_ends_without_its_sender_when_the_log_reaches_its_position()
+    {
+        OfferCatchUp();
+        Exchange(2);
+        DeliverLog();
+
+        _target.Transfer.OnEntriesTaken();
+        OfferCatchUp();
+        _target.Sync();
+
+        Assert.False(_target.Transfer.IsFetching);
+        Assert.Empty(RowsOf(_target, 1));
     }
 
     [Fact]
@@ -122,6 +150,15 @@ public sealed class SnapshotTransferTests : ReplicaPartTest
     }
 
     private void OfferCatchUp() => _target.Transfer.OnOffer(_source.Transfer.Senders.Offer(_target.Store.Records.Id));
+
+    // The target does not hear that these entries are committed.
+    private void DeliverLog()
+    {
+        var log = _target.Store.Log;
+        var entries = _source.Store.Log.Slice(log.Last.Index + 1, _source.Store.Log.Last.Index, int.MaxValue);
+        log.Offer(log.Last, log.LastHash, entries, _target.Store.CommitIndex, _ => { }, _ => { });
+        _target.StoreAll();
+    }
 
     private void OrderReplacement()
     {

@@ -40,7 +40,7 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
     public void OnOffer(StateOffer m)
     {
         var isRepeated = _download?.Offer is { } present && present.Position == m.Position && present.From == m.From;
-        if (isRepeated || m.Position.Index <= store.CommitIndex)
+        if (isRepeated || LogHolds(m.Position))
             return;
         store.NoteLevel(m.Level);
         AbandonReplacement("it has fallen behind the log, and takes the state that the group offers");
@@ -88,8 +88,17 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
             return;
         if (IsReplacing)
             InstallAndKeepLog(m.Offer);
+        else if (LogHolds(m.Offer.Position))
+            DiscardDownload();
         else
             InstallAndDropLog(m.Offer);
+    }
+
+    /// <summary>Entries that were on their way may make a catch-up needless. Its sender then no longer answers.</summary>
+    public void OnEntriesTaken()
+    {
+        if (_download is { IsReplacement: false } && LogHolds(_download.Offer.Position))
+            DiscardDownload();
     }
 
     public void OnSourceSilent() => AbandonReplacement("the other replica does not answer");
@@ -110,6 +119,7 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
     public void RestartEmpty()
     {
         AbandonReplacement("its log is put aside");
+        StopCatchUp();
         var writes = new WriteSet();
         DropLog(writes);
         ClearSpare(writes);
@@ -119,34 +129,46 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
         store.EndRun(writes);
     }
 
+    // Such a log may have acknowledged entries after the state, so it must stay (Raft, figure 13, step 6).
+    private bool LogHolds(LogPosition position)
+    {
+        if (position.Index <= store.CommitIndex)
+            return true;
+        return position.Index <= store.Log.Last.Index && store.Log.At(position.Index).Position == position;
+    }
+
     private void StartDownload(StateOffer offer, NodeId source)
     {
         StopDownload();
+        var ownWriter = new ClosableWriter(writer);
         var props = StateReceiver.Props(
-            _environment.Store, writer, SpareKeys, offer, _settings, _environment.Clock, context.SenderTo(source));
-        _download = new Download(context.Actor.ActorOf(props), offer);
+            _environment.Store, ownWriter, SpareKeys, offer, _settings, _environment.Clock, context.SenderTo(source));
+        _download = new Download(context.Actor.ActorOf(props), ownWriter, offer);
     }
 
+    /// <summary>A later download continues with the rows that have arrived.</summary>
     private void StopDownload()
     {
-        if (_download is not null)
-            context.Actor.Stop(_download.Receiver);
+        if (_download is null)
+            return;
+        _download.Writer.Close();
+        context.Actor.Stop(_download.Receiver);
         _download = null;
+    }
+
+    /// <summary>The replica serves without this copy, so the node's groups get the space back.</summary>
+    private void DiscardDownload()
+    {
+        StopDownload();
+        var writes = new WriteSet();
+        ClearSpare(writes);
+        store.WriteDurably(writes, new SpareCleared());
     }
 
     private void StopForSpace()
     {
-        if (!IsReplacing)
-        {
-            StopDownload();     // a later catch-up continues with the rows that have arrived
-            return;
-        }
-
-        // The replica serves without this copy, so the node's groups get the space back.
         AbandonReplacement("its disk has no room for a second copy: delete data, or enlarge the volume");
-        var writes = new WriteSet();
-        ClearSpare(writes);
-        store.WriteDurably(writes, new SpareCleared());
+        StopCatchUp();
     }
 
     private void OnReplacementChunk(Download download, StateChunk m)
@@ -167,16 +189,13 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
         if (!IsReplacing)
             return;
         context.Logger.Warning("[{0}] the state of {1} is not replaced: {2}", _settings.Id, _environment.Node, reason);
-        StopDownload();
+        DiscardDownload();
     }
 
     private void InstallAndDropLog(StateOffer offer)
     {
         StopDownload();
         var received = ReadPositionOfSpare(offer);
-        if (received.Position.Index <= store.CommitIndex)
-            return;     // the log has reached that position meanwhile
-
         store.Save();
         var writes = new WriteSet();
         DropLog(writes);
@@ -227,7 +246,7 @@ internal sealed class SnapshotTransfer(ReplicaContext context, ReplicaStore stor
 
     public sealed record SpareCleared : INoSerializationVerificationNeeded;
 
-    private sealed record Download(IActorRef Receiver, StateOffer Offer)
+    private sealed record Download(IActorRef Receiver, ClosableWriter Writer, StateOffer Offer)
     {
         public bool IsReplacement => Offer.From.IsNone;
 

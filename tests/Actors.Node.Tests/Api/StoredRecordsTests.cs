@@ -307,7 +307,8 @@ public sealed class StoredRecordsTests
         space.Put("key"u8.ToArray(), "value"u8.ToArray());
         using var state = space.Freeze();
         var file = new MemoryStream();
-        await BackupFile.WriteAsync(new BackupInfo("demo", Entries.Group, "Machine", 17, DateTimeOffset.FromUnixTimeMilliseconds(Time), 0, 0, 0), state, file, default);
+        var header = new BackupInfo("demo", Entries.Group, "Machine", 17, DateTimeOffset.FromUnixTimeMilliseconds(Time), 0, 0, 0);
+        await BackupFile.WriteAsync(header, state, file, default);
         return [Line("backup", file.ToArray())];
     }
 

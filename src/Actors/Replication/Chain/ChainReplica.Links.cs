@@ -44,7 +44,8 @@ internal sealed partial class ChainReplica
             if (caller.IsNone || entry.Index <= Math.Max(_commit, _pending.Last))
                 continue;
             var kind = entry.Kind is EntryKind.Register ? RequestKind.Register : RequestKind.Command;
-            _clients.Await(new PendingWrite(entry.Index, entry.Bytes, kind, caller.ReplyTo, entry.Session, caller.Sequence, Now), isOrderedHere: false);
+            var write = new PendingWrite(entry.Index, entry.Bytes, kind, caller.ReplyTo, entry.Session, caller.Sequence, Now);
+            _clients.Await(write, isOrderedHere: false);
         }
     }
 

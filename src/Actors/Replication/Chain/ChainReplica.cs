@@ -7,7 +7,8 @@ namespace Actors.Replication.Chain;
 
 /// <summary>One member of a chain. The head orders entries, each member saves and forwards them, and the tail commits them and answers the clients.</summary>
 /// <remarks>
-/// After van Renesse and Schneider, OSDI 2004. Views work as in every <see cref="DirectedReplica"/>. This file has the message table and the neighbours.
+/// After van Renesse and Schneider, OSDI 2004. Views work as in every <see cref="DirectedReplica"/>.
+/// This file has the message table and the neighbours.
 /// <c>ChainReplica.Links.cs</c> has the messages along the chain, <c>ChainReplica.Lease.cs</c> the tail's reads by lease, <c>ChainReplica.Promises.cs</c> the length of leases,
 /// <c>ChainReplica.AnyLink.cs</c> the reads at other links,
 /// and <c>ChainReplica.Transfer.cs</c> the state for a new tail.

@@ -11,7 +11,10 @@ internal abstract partial class DirectedReplica
     private TimeSpan _toldAt;       // when the nodes outside the view were last told about it
 
     // The directory keeps the losses, not the log. A loss begins an epoch, and only the group that went on writes entries of that epoch or a later one.
-    public override IReadOnlyList<Loss> LossesInLog => _losses is [.., var latest] && latest.At.Epoch > _log.Last.Epoch ? [.. _losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)] : _losses;
+    public override IReadOnlyList<Loss> LossesInLog =>
+        _losses is [.., var latest] && latest.At.Epoch > _log.Last.Epoch
+            ? [.. _losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)]
+            : _losses;
 
     private void OnAcceptLoss(AcceptLoss m)
     {

@@ -8,7 +8,8 @@ internal abstract partial class DirectedReplica
     /// <summary>It still tries now and then, because the entries that it lacks may be deletions.</summary>
     private static readonly TimeSpan ExhaustedPause = TimeSpan.FromMinutes(1);
 
-    private bool WaitsForSpace => _store.Space is SpaceLevel.Exhausted && _record is { IsBelowMin: false } && Now - _enteredAt < ExhaustedPause;
+    private bool WaitsForSpace =>
+        _store.Space is SpaceLevel.Exhausted && _record is { IsBelowMin: false } && Now - _enteredAt < ExhaustedPause;
 
     protected override bool CanDoWithout(Progress follower) => !_record!.View.IsMember(follower.Id) && !_record.IsBelowMin;
 

@@ -142,7 +142,8 @@ internal abstract partial class DirectedReplica
     protected virtual AuthorityRequest WayOn() => new ReadRecord(_settings.Id);
 
     // A new member joins only when it has all entries that its predecessor had at that moment, and no others. So it has every entry that earlier views have committed.
-    private bool HoldsAll => PromiseIsDurable && (!IsNewcomer || (_floor >= 0 && Math.Min(_upstream.Matched, _log.Durable) >= _floor && _store.AllIsSaved));
+    private bool HoldsAll =>
+        PromiseIsDurable && (!IsNewcomer || (_floor >= 0 && Math.Min(_upstream.Matched, _log.Durable) >= _floor && _store.AllIsSaved));
 
     /// <summary>True for a member of a view that is not active yet, if the member did not serve in the last active view.</summary>
     private bool IsNewcomer => _role is ReplicaRole.Sealed && !IsWedged && !_record!.Serving.Contains(Id);
@@ -363,7 +364,8 @@ internal abstract partial class DirectedReplica
     }
 
     /// <summary>True when neither the authority nor a neighbour answers, so no replica on this side of a partition can serve.</summary>
-    public override bool IsCutOff => (_talk.IsRefused || _talk.Awaited.Count > 0) && (_serving ? !SilentNeighbour.IsNone : Now - _enteredAt > _settings.KickAfter);
+    public override bool IsCutOff =>
+        (_talk.IsRefused || _talk.Awaited.Count > 0) && (_serving ? !SilentNeighbour.IsNone : Now - _enteredAt > _settings.KickAfter);
 
     private sealed record AuthorityAnswered(AuthorityReply Reply) : INoSerializationVerificationNeeded;
 }

@@ -59,7 +59,8 @@ internal abstract partial class DirectedReplica : Replica
 
     protected override bool MayAnswerWrites => MayOrder;
 
-    public override string WhyNotOrdered => $"the view has {_record!.View.Members.Count} of at least {_record.MinInView} members (min-in-view)";
+    public override string WhyNotOrdered =>
+        $"the view has {_record!.View.Members.Count} of at least {_record.MinInView} members (min-in-view)";
 
     protected override long Floor => _entered;
 

@@ -66,7 +66,8 @@ internal sealed partial class PrimaryBackupReplica : Replica
 
     // A log that was written under the directory has only the founding view. An election in that view could lose committed entries.
     private void RequireOwnViews() => InvariantViolation.Require(
-        Changed is not null || _environment.Store.Get(Storage.Table.Meta, _store.Keys.Record) is not { } record || GroupRecord.Decode(record).Epoch < _log.Last.Epoch,
+        Changed is not null || _environment.Store.Get(Storage.Table.Meta, _store.Keys.Record) is not { } record
+            || GroupRecord.Decode(record).Epoch < _log.Last.Epoch,
         $"group '{_settings.Id}' was founded with authority = directory, this node is configured with authority = self; use the founding protocol and authority");
 
     // The first epoch of a mode needs no election: the change names its primary, and all logs are equal.

@@ -9,7 +9,8 @@ internal abstract partial class Replica
     protected readonly LossHistory _history;
     protected IReadOnlyList<Loss> _losses = [];     // those of the newest view entry
 
-    public virtual IReadOnlyList<Loss> LossesInLog => _log.Last < Changed?.At ? [.. Changed!.First.Losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)] : _losses;
+    public virtual IReadOnlyList<Loss> LossesInLog =>
+        _log.Last < Changed?.At ? [.. Changed!.First.Losses.Where(loss => loss.At.Epoch <= _log.Last.Epoch)] : _losses;
 
     /// <summary>Adds <see cref="ReplicaMessage.Losses"/> to a message, if the protocol sends them.</summary>
     protected virtual ReplicationMessage WithLosses(ReplicationMessage message) => message;

@@ -108,7 +108,8 @@ internal abstract partial class Replica
         var storesTrace = wallTime > 0 && _applier.Level >= GroupLevel.StoredTraces && _applier.Backlog!.Rows.MayHaveEffects;
         draft = draft with { WallTime = wallTime, Trace = storesTrace ? new StoredTrace(trace) : default };
         var entry = _lookAhead?.Append(Epoch, _logTime.Now, draft) ?? _log.Append(Epoch, _logTime.Now, draft);
-        _clients.Await(new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now), isOrderedHere: true);
+        var write = new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now);
+        _clients.Await(write, isOrderedHere: true);
         _traces.Ordered(entry.Index, trace);
         PumpSoon();
         _admission.OnOrdered(request);

@@ -49,6 +49,7 @@ public sealed class ReplaceStateStoryTests : BackupStory
     {
         BeginWith("stock");
         Diverge("n1", "n2");
+        Cluster["n2"].Machine.Disk.ReportsSizes = true;
         SimVolume.LeaveFree(Cluster.Simulation, Cluster["n3"].Machine, 1.03);
 
         var refusal = Assert.Throws<OperationFailedException>(() => Cluster.Await(Replace("n3", "n2")));

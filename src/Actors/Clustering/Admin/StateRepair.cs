@@ -120,7 +120,12 @@ internal sealed class StateRepair(ILocalGroups self, IClusterAdmin admin, GroupI
         var replicas = await ServingAsync().ConfigureAwait(false);
         if (replicas.Find(replica => replica.Node == target)?.Space is not { } space)
             return;
-        var needed = replicas.Find(replica => replica.Node == source)?.StateBytes;
+        if (replicas.Find(replica => replica.Node == source) is not { } original)
+            return;
+
+        // The size of a state is that before compression, so it may be more than its whole volume holds.
+        var usedAtSource = original.Space?.Total - original.Space?.Free;
+        var needed = Math.Min(original.StateBytes, usedAtSource ?? long.MaxValue);
         if (needed > space.Free - space.Reserve)
         {
             throw Refused(

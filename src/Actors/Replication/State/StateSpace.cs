@@ -27,6 +27,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private readonly IStore _store = store.InsertedState(keys.Of([]));     // the last batch hides what it may still lack
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
     private readonly HashSet<byte[]> _unstored = new(BytesComparer.Instance);      // changed keys that the store is known to lack
+    private readonly EmptyRanges _empty = new();
     private ChangedRows _changes = new();
     private ChangedRows? _lastBatch;      // saves the busy keys a read of the store after each flush
     private (byte[] Key, int Bytes) _lastRead;
@@ -122,6 +123,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Sets a value by its full key. Null removes it.</summary>
     public void Set(byte[] key, byte[]? value)
     {
+        if (value is null)
+            _empty.OnDeleted(key);
+        else
+            _empty.OnInserted(key);
         if (value is null && _unstored.Remove(key) && _changes.Forget(key, out var added))
         {
             if (_inCommand)
@@ -139,10 +144,17 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     }
 
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key, including unwritten changes.</summary>
+    /// <remarks>Later changes do not show. Read the pairs before the next flush.</remarks>
     public IEnumerable<KeyValuePair<byte[], byte[]>> ScanFull(byte[] from, byte[] to)
     {
-        var changes = _changes.Between(from, to);
-        return Merged(ScanUnder(from, to), keys, IsFlushing ? ChangedRows.Merged(_lastBatch!.Between(from, to), changes) : changes);
+        var range = new KeyRange(_empty.Skip(from), to);
+        if (range.IsEmpty)
+            return [];
+        var changes = _changes.Between(range.From, to);
+        if (IsFlushing)
+            changes = ChangedRows.Merged(_lastBatch!.Between(range.From, to), changes);
+        var rows = Merged(range.ScanAround(_empty.Within(range), ScanUnder), keys, changes);
+        return IsOverlay ? rows : NotingEmptyStart(rows, range, _empty.Version);
     }
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
@@ -155,9 +167,20 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() =>
         IsFlushing ? _changes.All.Concat(_lastBatch!.All.Where(change => !_changes.All.ContainsKey(change.Key))) : _changes.All;
 
-    private IEnumerable<KeyValuePair<byte[], byte[]>> ScanUnder(byte[] from, byte[] to) => _under is null
-        ? _store.Scan(Table.State, keys.Of(from), keys.Of(to))
-        : _under.ScanFull(from, to).Select(pair => KeyValuePair.Create(keys.Of(pair.Key), pair.Value));
+    private IEnumerable<KeyValuePair<byte[], byte[]>> ScanUnder(KeyRange range) => _under is null
+        ? _store.Scan(Table.State, keys.Of(range.From), keys.Of(range.To))
+        : _under.ScanFull(range.From, range.To).Select(pair => KeyValuePair.Create(keys.Of(pair.Key), pair.Value));
+
+    private IEnumerable<KeyValuePair<byte[], byte[]>> NotingEmptyStart(
+        IEnumerable<KeyValuePair<byte[], byte[]>> scan, KeyRange range, long version)
+    {
+        using var rows = scan.GetEnumerator();
+        var hasRow = rows.MoveNext();
+        if (version == _empty.Version)
+            _empty.Add(hasRow ? range with { To = rows.Current.Key } : range);
+        for (; hasRow; hasRow = rows.MoveNext())
+            yield return rows.Current;
+    }
 
     /// <summary>Merges the pairs of the store with the ordered changes in <paramref name="changed"/>, in the order of full keys.</summary>
     public static IEnumerable<KeyValuePair<byte[], byte[]>> Merged(
@@ -216,6 +239,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         for (var i = _undo.Count - 1; i >= 0; i--)
         {
             var (key, was, old) = _undo[i];
+            _empty.OnInserted(key);     // a stored row may show again
             if (was)
                 Set(key, old);
             else

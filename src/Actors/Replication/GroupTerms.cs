@@ -24,7 +24,8 @@ namespace Actors.Replication;
 /// Projections have generations and try failed events again. A rebuild removes timers.
 /// </item>
 /// <item>
-/// 6: a typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
+/// 6: the running hash takes a large deleted range as one write. A shard key's many timers and tokens are deleted in steps.
+/// A typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
 /// another call has set. A thread can use the state only during the call that has started it.
 /// </item>
 /// </list>
@@ -56,6 +57,8 @@ internal static class GroupLevel
     public const int ClosingChannels = 5;
     public const int ShardKeyDeletions = 5;
     public const int StoredTraces = 5;
+    public const int RangeDeletions = 6;
+
     public const int ComparedObjects = 6;
     public const int IsolatedFields = 6;
 

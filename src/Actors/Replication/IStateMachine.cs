@@ -123,7 +123,7 @@ public interface IStateSpace : IStateReader
     /// <summary>Replaces <see cref="IStateReader.Annex"/>.</summary>
     internal void SetAnnex(byte[] value) => throw new NotSupportedException();
 
-    /// <summary>Removes the keys that <see cref="IStateReader.Scan"/> finds.</summary>
+    /// <summary>Removes the keys that <see cref="IStateReader.Scan"/> finds. None of them may be a row of the backlog.</summary>
     internal void DeleteRange(byte[] from, byte[] to) => Scan(from, to).Select(pair => pair.Key).ToList().ForEach(Delete);
 }
 

@@ -1,3 +1,4 @@
+using Actors.Replication;
 using Actors.Storage;
 
 namespace Actors.Sharding;
@@ -12,6 +13,8 @@ internal sealed class ChangeNotes(PlaceRange range, long completeAfter, long mos
     public const long MostBytes = 128 << 20;
 
     private const int BytesPerNote = 160;       // without the key
+    private const int MaxRangeRows = 20_000;
+    private const int MaxRangeBytes = 32 << 20;
 
     private readonly SortedSet<Note> _notes = new(Comparer<Note>.Create((a, b) => BytesComparer.Instance.Compare(a.Key, b.Key)));
     private readonly LinkedList<Note> _byAge = [];      // the oldest change first
@@ -42,6 +45,17 @@ internal sealed class ChangeNotes(PlaceRange range, long completeAfter, long mos
             Forget(_byAge.First!.Value);
     }
 
+    /// <summary>Notes rows of one shard key before their deletion. If they are too many to read now, the copy must begin again.</summary>
+    public void AddRange(byte[] from, byte[] to, IStateReader state, long revision)
+    {
+        if (!range.Contains(from))
+            return;
+        if (KeyRange.KeysOfFew(state.Scan(from, to), MaxRangeRows, MaxRangeBytes) is { } keys)
+            keys.ForEach(key => Add(key, revision));
+        else
+            CompleteAfter = revision;
+    }
+
     /// <summary>The keys that have changed after <paramref name="revision"/>, in order, beginning with <paramref name="from"/>.</summary>
     public IEnumerable<byte[]> After(long revision, byte[] from)
     {
@@ -56,7 +70,7 @@ internal sealed class ChangeNotes(PlaceRange range, long completeAfter, long mos
         _notes.Remove(note);
         _byAge.Remove(note.Age);
         _bytes -= note.Key.Length + BytesPerNote;
-        CompleteAfter = note.Revision;
+        CompleteAfter = Math.Max(CompleteAfter, note.Revision);
     }
 
     private sealed class Note(byte[] key)

@@ -197,6 +197,12 @@ internal sealed partial class ShardMachine(
 
         public void Add(byte[] key, byte[] value) => outer.State.Add(Noted(key), value);
 
+        public void DeleteRange(byte[] from, byte[] to)
+        {
+            notes?.AddRange(Full(from), Full(to), outer.State, outer.Index);
+            outer.State.DeleteRange(Full(from), Full(to));
+        }
+
         private byte[] Noted(byte[] key)
         {
             var full = Full(key);

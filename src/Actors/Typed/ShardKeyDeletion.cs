@@ -11,32 +11,39 @@ namespace Actors.Typed;
 /// <param name="Channels">Its senders and targets that have not closed their channel. That takes a second after the last message.</param>
 public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels)
 {
+    /// <summary>Timers and tokens have indexes, so they go row by row. One entry deletes so many of each.</summary>
+    private const int RowsPerStep = 2_000;
+
     /// <summary>True when nothing is left. A purge then removes the shard key from the files.</summary>
     public bool IsComplete => Messages + Effects + Channels == 0;
 
     /// <exception cref="OperationFailedException">There is no reply.</exception>
     internal static async Task<ShardKeyDeletion> RequestAsync(IReplicatedGroup shardKey, bool forgetsSenders)
     {
-        byte[] request = [(byte)TypedRequest.DeleteShardKey, forgetsSenders ? (byte)1 : (byte)0];
-        var reply = await shardKey.SubmitAsync(request).ConfigureAwait(false);
-        if (reply.Outcome is not Outcome.Ok)
+        for (var cursor = ReadOnlyMemory<byte>.Empty; ;)
         {
-            var verdict = reply.NotApplied ? "was not deleted" : "may have been deleted";
-            var why = MachineCall.UnknownCommand.Matches(reply.Error) ? "all nodes must have been up with this version" : reply.Error;
-            throw new OperationFailedException(reply.Outcome, $"keyspace '{shardKey.Id}': the shard key {verdict}: {why}");
-        }
+            byte[] request = [(byte)TypedRequest.DeleteShardKey, forgetsSenders ? (byte)1 : (byte)0, .. cursor.Span];
+            var reply = await shardKey.SubmitAsync(request).ConfigureAwait(false);
+            if (reply.Outcome is not Outcome.Ok)
+                throw FailureOf(shardKey, reply, isFirstStep: cursor.IsEmpty);
 
-        var r = new ByteReader(reply.Payload);
-        return new(r.Int64(), r.Int64(), r.Int64());
+            var r = new ByteReader(reply.Payload);
+            var left = new ShardKeyDeletion(r.Int64(), r.Int64(), r.Int64());
+            if (r.Remaining == 0)
+                return left;
+            cursor = r.Block();
+        }
     }
 
-    /// <summary>Deletes the shard key of the command, and returns the encoded result.</summary>
-    internal static byte[] Apply(MachineCall call, bool forgetsSenders)
+    /// <summary>Deletes the shard key of the command, and returns the encoded result. It has a cursor if a step must follow.</summary>
+    /// <param name="cursor">The first idempotency token that no earlier step has seen.</param>
+    internal static byte[] Apply(MachineCall call, bool forgetsSenders, byte[] cursor)
     {
         var (context, state) = (call.Context, call.Context.State);
+        var limit = state.LibraryLevel >= GroupLevel.RangeDeletions ? RowsPerStep : int.MaxValue;
         state.DeleteRange([(byte)CellKind.Dictionary], [(byte)CellKind.Effects]);
-        var timers = RowKeys.All(RowKind.Timer);
-        state.DeleteRange(timers.From, timers.To);
+        var timers = RowKeys.Scan(state, RowKind.Timer).Take(limit).Select(row => row.Key).ToList();
+        timers.ForEach(state.Delete);
         Outbox.Erase(context);
         if (forgetsSenders)
             Received.ForgetAll(context);
@@ -46,10 +53,23 @@ public sealed record ShardKeyDeletion(long Messages, long Effects, long Channels
         var left = new ByteWriter(24);
         left.Int64(CountOf(RowKind.Message));
         left.Int64(effects.Count);
-        left.Int64(CountOf(RowKind.Channel) + CountOf(RowKind.Received));
-        context.ForgetTokens([], null, int.MaxValue);
+        var channels = CountOf(RowKind.Channel) + CountOf(RowKind.Received);
+        var nextToken = context.ForgetTokens(cursor, null, limit);
+        var isLastStep = nextToken is null && timers.Count < limit;
+        left.Int64(isLastStep ? channels : channels + 1);       // a client of 0.2.0 ignores the cursor, and must repeat its call
+        if (!isLastStep)
+            left.Block(nextToken ?? [0]);       // no token is empty, so the next step sees all
         return left.ToArray();
 
         long CountOf(RowKind kind) => RowKeys.Scan(state, kind).LongCount();
+    }
+
+    private static OperationFailedException FailureOf(IReplicatedGroup shardKey, GroupReply reply, bool isFirstStep)
+    {
+        var why = MachineCall.UnknownCommand.Matches(reply.Error) ? "all nodes must have been up with this version" : reply.Error;
+        if (!isFirstStep)
+            return new(Outcome.Unknown, $"keyspace '{shardKey.Id}': the shard key is deleted in part, so repeat the call: {why}");
+        var verdict = reply.NotApplied ? "was not deleted" : "may have been deleted";
+        return new(reply.Outcome, $"keyspace '{shardKey.Id}': the shard key {verdict}: {why}");
     }
 }

@@ -141,9 +141,10 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
         [(byte)TypedRequest.ClaimEffect, .. var bytes] => new EffectOutbox(Call).Claim(bytes.ToArray()),
         [(byte)TypedRequest.Project, .. var bytes] when Call.State.LibraryLevel >= GroupLevel.Projections
             => ProjectedState.Answer(Call, bytes.ToArray(), ApplyProjected),
-        [(byte)TypedRequest.DeleteShardKey, var senders]
+        [(byte)TypedRequest.DeleteShardKey, var senders, .. var cursor]
             when Call.State is { LibraryLevel: >= GroupLevel.ShardKeyDeletions, IsOfShardKey: true }
-            => ShardKeyDeletion.Apply(Call, forgetsSenders: senders != 0),
+                && (cursor.IsEmpty || Call.State.LibraryLevel >= GroupLevel.RangeDeletions)
+            => ShardKeyDeletion.Apply(Call, forgetsSenders: senders != 0, cursor.ToArray()),
         _ => throw Unknown(),
     };
 

@@ -89,6 +89,19 @@ public sealed class ShardKeyDeletionTests : EffectStory
     }
 
     [Fact, Gate]
+    public void One_call_deletes_a_key_with_more_tokens_than_one_entry_takes()
+    {
+        Begin(Diaries());
+        foreach (var batch in Enumerable.Range(0, 4_200).Select(i => Keyspace.Of(Erika).SubmitAsync("count", $"t{i}")).Chunk(200))
+            Cluster.Await(Task.WhenAll(batch));
+
+        Assert.True(Delete().IsComplete);
+        Cluster.Wait(10);
+
+        Assert.False(IsStored(Erika));
+    }
+
+    [Fact, Gate]
     public void A_parked_return_goes_with_its_key()
     {
         BeginWithHandlers();

@@ -24,6 +24,9 @@ internal sealed class ChangedRows(int capacity = 0)
 
     public IReadOnlyDictionary<byte[], byte[]?> All => _rows;
 
+    /// <summary>The ranges that are deleted before the rows of this batch are written. A change replaces the array.</summary>
+    public KeyRange[] Cleared { get; set; } = [];
+
     public long Bytes { get; private set; }
 
     /// <summary>The bytes of the values that this batch is known to have replaced, its own included.</summary>
@@ -57,7 +60,11 @@ internal sealed class ChangedRows(int capacity = 0)
             yield return old.Current;
     }
 
-    public bool TryGet(byte[] key, out byte[]? value) => _rows.TryGetValue(key, out value);
+    public bool TryGet(byte[] key, out byte[]? value) => _rows.TryGetValue(key, out value) || IsCleared(Cleared, key);
+
+    /// <summary>The rows of an older batch, without those that this one has cleared so far.</summary>
+    public IEnumerable<Row> WithoutCleared(IEnumerable<Row> older) =>
+        Cleared is { Length: > 0 } cleared ? older.Where(row => !IsCleared(cleared, row.Key)) : older;
 
     /// <summary>True when the key was changed before, to <paramref name="old"/>.</summary>
     public bool Set(byte[] key, byte[]? value, out byte[]? old)
@@ -99,6 +106,17 @@ internal sealed class ChangedRows(int capacity = 0)
     }
 
     private static int Compare(byte[] a, byte[] b) => a.AsSpan().SequenceCompareTo(b);
+
+    private static bool IsCleared(KeyRange[] ranges, byte[] key)
+    {
+        foreach (var range in ranges)
+        {
+            if (range.Contains(key))
+                return true;
+        }
+
+        return false;
+    }
 
     private static bool IsBetween(byte[] key, byte[] from, byte[] to) => Compare(key, from) >= 0 && Compare(key, to) < 0;
 

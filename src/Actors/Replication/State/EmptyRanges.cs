@@ -89,6 +89,12 @@ internal sealed class EmptyRanges
             Add(new(key, [.. key, 0]), tombstones: 1);
     }
 
+    public void Clear()
+    {
+        Version++;
+        _gaps.Clear();
+    }
+
     private Gap? Find(byte[] key, out int place)
     {
         place = FirstEndingFrom(key);

@@ -9,6 +9,22 @@ internal readonly record struct KeyRange(byte[] From, byte[] To)
 
     public static int Compare(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceCompareTo(b);
 
+    /// <summary>The keys of a scan; null as soon as its rows are over a limit.</summary>
+    public static List<byte[]>? KeysOfFew(IEnumerable<Row> scan, int maxRows, long maxBytes)
+    {
+        var keys = new List<byte[]>();
+        var bytes = 0L;
+        foreach (var (key, value) in scan)
+        {
+            keys.Add(key);
+            bytes += key.Length + value.Length;
+            if (keys.Count > maxRows || bytes > maxBytes)
+                return null;
+        }
+
+        return keys;
+    }
+
     public bool Contains(ReadOnlySpan<byte> key) => Compare(key, From) >= 0 && Compare(key, To) < 0;
 
     /// <summary>Scans the parts of this range outside the holes. Each part is opened when the enumeration reaches it.</summary>

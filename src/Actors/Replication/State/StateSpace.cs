@@ -22,10 +22,15 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>The replica adds a few rows to a batch, which must not double its list.</summary>
     private const int RowsBesideState = 32;
 
+    // Range tombstones slow the store's reads, so a smaller range is deleted row by row. The running hash depends on these limits.
+    private const int LargeRangeRows = 1_000;
+    private const int LargeRangeBytes = 4 << 20;
+
     private static readonly byte[] AnnexKey = [CoreSpace, 13];
 
     private readonly IStore _store = store.InsertedState(keys.Of([]));     // the last batch hides what it may still lack
     private readonly List<(byte[] Key, bool Was, byte[]? Value)> _undo = [];
+    private readonly List<RangeDeletion> _rangeDeletions = [];      // of the running command
     private readonly HashSet<byte[]> _unstored = new(BytesComparer.Instance);      // changed keys that the store is known to lack
     private readonly EmptyRanges _empty = new();
     private ChangedRows _changes = new();
@@ -82,6 +87,14 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public void Put(byte[] key, byte[] value) => SetRow(key, value);
 
     public void Delete(byte[] key) => SetRow(key, null);
+
+    public void DeleteRange(byte[] from, byte[] to)
+    {
+        if (KeyRange.KeysOfFew(Scan(from, to), LargeRangeRows, LargeRangeBytes) is { } few)
+            few.ForEach(Delete);
+        else
+            DeleteLarge(new KeyRange([MachineSpace, .. from], [MachineSpace, .. to]));
+    }
 
     public byte[]? Annex => GetFull(AnnexKey);
 
@@ -151,21 +164,29 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         if (range.IsEmpty)
             return [];
         var changes = _changes.Between(range.From, to);
+        KeyRange[] holes = [.. _empty.Within(range), .. _changes.Cleared];
         if (IsFlushing)
-            changes = ChangedRows.Merged(_lastBatch!.Between(range.From, to), changes);
-        var rows = Merged(range.ScanAround(_empty.Within(range), ScanUnder), keys, changes);
+        {
+            changes = ChangedRows.Merged(_changes.WithoutCleared(_lastBatch!.Between(range.From, to)), changes);
+            holes = [.. holes, .. _lastBatch.Cleared];
+        }
+
+        var rows = Merged(range.ScanAround(holes, ScanUnder), keys, changes);
         return IsOverlay ? rows : NotingEmptyStart(rows, range, _empty.Version);
     }
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>
-    public FrozenState Freeze() => new(_store.SnapshotOfState(), keys, [.. WithUnder(Unwritten())]);
+    public FrozenState Freeze()
+    {
+        ChangedRows[] batches = [.. _under?.Unwritten ?? [], .. Unwritten];
+        IEnumerable<KeyValuePair<byte[], byte[]?>> latest = [];
+        foreach (var batch in batches)
+            latest = latest.Where(older => !batch.TryGet(older.Key, out _)).Concat(batch.All);
+        return new(_store.SnapshotOfState(), keys, [.. latest]) { Cleared = [.. batches.SelectMany(batch => batch.Cleared)] };
+    }
 
-    private IEnumerable<KeyValuePair<byte[], byte[]?>> WithUnder(IEnumerable<KeyValuePair<byte[], byte[]?>> changes) =>
-        _under is null ? changes : changes.UnionBy(_under.Unwritten(), change => change.Key, BytesComparer.Instance);
-
-    // The latest change of each key.
-    private IEnumerable<KeyValuePair<byte[], byte[]?>> Unwritten() =>
-        IsFlushing ? _changes.All.Concat(_lastBatch!.All.Where(change => !_changes.All.ContainsKey(change.Key))) : _changes.All;
+    /// <summary>The batches that the store may lack, oldest first.</summary>
+    private ChangedRows[] Unwritten => IsFlushing ? [_lastBatch!, _changes] : [_changes];
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> ScanUnder(KeyRange range) => _under is null
         ? _store.Scan(Table.State, keys.Of(range.From), keys.Of(range.To))
@@ -219,6 +240,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         if (LibraryLevel >= GroupLevel.RunningHashes && !IsOverlay)
             HashWrites();
         _undo.Clear();
+        _rangeDeletions.Clear();
         _inCommand = false;
         Backlog?.Commit();
     }
@@ -236,17 +258,16 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         _inCommand = false;
         Backlog?.Undo();
-        for (var i = _undo.Count - 1; i >= 0; i--)
+        foreach (var deletion in Enumerable.Reverse(_rangeDeletions))
         {
-            var (key, was, old) = _undo[i];
-            _empty.OnInserted(key);     // a stored row may show again
-            if (was)
-                Set(key, old);
-            else
-                _changes.Forget(key, out _);
+            UndoWritesFrom(deletion.WritesBefore);
+            _changes.Cleared = _changes.Cleared[..^1];
+            deletion.Changes.ForEach(change => _changes.Set(change.Key, change.Value, out _));
+            _empty.Clear();
         }
 
-        _undo.Clear();
+        _rangeDeletions.Clear();
+        UndoWritesFrom(0);
     }
 
     /// <summary>Returns all changes as one batch. They stay readable until <see cref="Flushed"/>.</summary>
@@ -254,6 +275,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     {
         InvariantViolation.Require(!IsFlushing, "a second state flush began before the first had ended");
         var writes = new WriteSet(Changes + RowsBesideState);
+        foreach (var range in _changes.Cleared)
+            writes.DeleteRange(Table.State, keys.Of(range.From), keys.Of(range.To));
         foreach (var (key, value) in _changes.All)
         {
             if (value is null)
@@ -270,16 +293,62 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Notes that the batch is in the store.</summary>
     public void Flushed() => IsFlushing = false;
 
+    private void UndoWritesFrom(int first)
+    {
+        for (var i = _undo.Count - 1; i >= first; i--)
+        {
+            var (key, was, old) = _undo[i];
+            _empty.OnInserted(key);     // a stored row may show again
+            if (was)
+                Set(key, old);
+            else
+                _changes.Forget(key, out _);
+        }
+
+        _undo.RemoveRange(first, _undo.Count - first);
+    }
+
+    private void DeleteLarge(KeyRange range)
+    {
+        var deletion = new RangeDeletion(range, _undo.Count, [.. _changes.Between(range.From, range.To)], ScanFull(range.From, range.To));
+        deletion.Changes.ForEach(change => _changes.Forget(change.Key, out _));
+        _changes.Cleared = [.. _changes.Cleared, range];
+        if (_inCommand)
+            _rangeDeletions.Add(deletion);
+        if (!IsOverlay)
+            DeletedBytes += _store.EstimateBytes(Table.State, keys.Of(range.From), keys.Of(range.To));
+    }
+
     // A sum over the final values, so that the order of the writes counts only where it changes the state.
     private void HashWrites()
     {
         foreach (var (key, _, _) in _undo)
         {
-            if (key[0] != MachineSpace)
-                continue;
-            _changes.TryGet(key, out var value);
-            _hashOfWrites += RunningHash.OfWrite(key, value);
+            if (key[0] == MachineSpace)
+                HashWrite(key);
         }
+
+        foreach (var deletion in _rangeDeletions)
+            HashDeletion(deletion);
+    }
+
+    private void HashWrite(byte[] key)
+    {
+        _changes.TryGet(key, out var value);
+        _hashOfWrites += RunningHash.OfWrite(key, value);
+    }
+
+    private void HashDeletion(RangeDeletion deletion)
+    {
+        if (LibraryLevel >= GroupLevel.RangeDeletions)
+        {
+            _hashOfWrites += RunningHash.OfWrite(deletion.Range.From, deletion.Range.To);
+            return;
+        }
+
+        // Replicas of 0.2.0 delete and hash each row.
+        foreach (var (key, _) in deletion.Rows)
+            HashWrite(key);
     }
 
     private void SetRow(byte[] key, byte[]? value)
@@ -294,14 +363,10 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
             return true;
         return _lastBatch is not null && _lastBatch.TryGet(key, out value);
     }
-}
 
-/// <summary>The state at one applied index, for reads that take long. It may be read on any thread, but on one at a time.</summary>
-internal sealed class FrozenState(IStoreSnapshot snapshot, StateKeys keys, KeyValuePair<byte[], byte[]?>[] changed) : IDisposable
-{
-    /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key.</summary>
-    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] to)
-        => StateSpace.Merged(snapshot.Scan(Table.State, keys.Of(from), keys.Of(to)), keys, ChangedRows.Ordered(changed, from, to));
-
-    public void Dispose() => snapshot.Dispose();
+    /// <param name="WritesBefore">Its place among the writes of its command.</param>
+    /// <param name="Changes">The changes that it has taken out of the batch.</param>
+    /// <param name="Rows">An unread scan of the deleted rows.</param>
+    private sealed record RangeDeletion(
+        KeyRange Range, int WritesBefore, List<KeyValuePair<byte[], byte[]?>> Changes, IEnumerable<KeyValuePair<byte[], byte[]>> Rows);
 }

@@ -1,0 +1,19 @@
+using Actors.Storage;
+
+namespace Actors.Replication;
+
+/// <summary>The state at one applied index, for reads that take long. It may be read on any thread, but on one at a time.</summary>
+internal sealed class FrozenState(IStoreSnapshot snapshot, StateKeys keys, KeyValuePair<byte[], byte[]?>[] changed) : IDisposable
+{
+    /// <summary>The snapshot's rows in these ranges are deleted.</summary>
+    public KeyRange[] Cleared { get; init; } = [];
+
+    /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key.</summary>
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] to)
+    {
+        var stored = new KeyRange(from, to).ScanAround(Cleared, part => snapshot.Scan(Table.State, keys.Of(part.From), keys.Of(part.To)));
+        return StateSpace.Merged(stored, keys, ChangedRows.Ordered(changed, from, to));
+    }
+
+    public void Dispose() => snapshot.Dispose();
+}

@@ -10,7 +10,7 @@ namespace Actors.Sharding;
 /// <param name="Tokens">Idempotency tokens.</param>
 internal sealed record RangeChunk(IReadOnlyList<StatePiece> Pieces, IReadOnlyList<ReadOnlyMemory<byte>> Removed, IReadOnlyList<KeptToken> Tokens)
 {
-    /// <summary>A chunk must fit into a command.</summary>
+    /// <summary>A chunk fits into a command, unless a single key is longer.</summary>
     public const int LongestBytes = 56 << 10;
 
     private const int Header = 16;      // of an item
@@ -43,7 +43,7 @@ internal sealed record RangeChunk(IReadOnlyList<StatePiece> Pieces, IReadOnlyLis
             }
 
             var offset = from.Offset > 0 && from.Key.Span.SequenceEqual(key) ? Math.Min(from.Offset, value.Length) : 0;
-            var length = Math.Min(value.Length - offset, Math.Max(left, 1));
+            var length = Math.Min(value.Length - offset, Math.Max(left, StateRange.LeastPieceBytes(key)));
             pieces.Add(new StatePiece(key, offset, value.Length, value.AsMemory(offset, length)));
             left -= length;
             if (offset + length < value.Length)

@@ -11,6 +11,7 @@ namespace Actors.Sharding;
 internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
 {
     private const int KeysPerEntry = 1_000;     // no entry removes more, so that none takes long
+    private const int MaxCursorBytes = Applier.MaxReplyBytes - 1;
     private const int TokensPerPage = 2_000;    // those of other ranges included
 
     private static readonly byte[] Key = [StateSpace.OwnerSpace];
@@ -139,6 +140,8 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
         keys.ForEach(context.State.Delete);
         left -= keys.Count;
         from = keys.Count > 0 ? keys[^1] : from;
+        if (from.Length > MaxCursorBytes && context.State.LibraryLevel >= GroupLevel.RowLimits)
+            from = from[..MaxCursorBytes];      // the keys between the two are removed already
         return left == 0;
     }
 
@@ -182,6 +185,10 @@ internal sealed class RangeKeeper(PlaceRange? founding, long noteBytes)
             _ahead = new ReadAhead(read.After);     // the notes of this copy do not have the changes since an earlier one
         var isKnown = read.Kind is RangeReadKind.All || (_notes is not null && _notes.CompleteAfter <= read.After);
         var chunk = RangeChunk.Take(isKnown ? Items(read, range, state) : [], read.From, read.MaxBytes, out var next);
+        var tooLarge = chunk.Pieces.Select(piece => RowLimits.WhyTooLarge(piece.Key.Span, piece.Total, SpaceOf(state).Names))
+            .Append(next is { } cursor ? RowLimits.WhyTooLarge(cursor.Key.Span, 0, SpaceOf(state).Names) : null);
+        if (tooLarge.FirstOrDefault(why => why is not null) is { } refusal)
+            throw new CommandRejectedException($"{refusal}; shorten or remove it");
         return RangePage.Encode(isKnown, next is null, next ?? StateCursor.Start, chunk);
     }
 

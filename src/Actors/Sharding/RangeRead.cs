@@ -9,10 +9,10 @@ namespace Actors.Sharding;
 internal enum RangeReadKind : byte
 {
     /// <summary>All keys of the range.</summary>
-    All = 150,
+    All = RowLimits.ReadRows,
 
     /// <summary>The keys that have changed since a revision.</summary>
-    Changes = 151,
+    Changes = RowLimits.ReadChangedRows,
 
     /// <summary>The idempotency tokens of the range, in the order of their use.</summary>
     Tokens = 152,

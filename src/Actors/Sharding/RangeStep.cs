@@ -12,7 +12,7 @@ internal enum RangeStepKind : byte
     Take = 141,
 
     /// <summary>To the target: add a <see cref="RangeChunk"/>.</summary>
-    Add = 142,
+    Add = Replication.RowLimits.AddRows,
 
     /// <summary>To the source: serve the range no more.</summary>
     Seal = 143,

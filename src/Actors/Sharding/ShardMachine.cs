@@ -15,7 +15,7 @@ namespace Actors.Sharding;
 /// <param name="noteBytes">The most memory that the <see cref="ChangeNotes"/> of a hand-over take.</param>
 internal sealed partial class ShardMachine(
     Func<IStateMachine> create, PlaceRange? founding, PlaceOrder order, long noteBytes = ChangeNotes.MostBytes)
-    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce, INeedsNoGuard
+    : IStateMachine, IShardMachine, IDividedMachine, ILossAware, IQuotesData, IMayRunOnce, INeedsNoGuard, INamesRows
 {
     private const int MaxScanned = 2_000;       // a scan stops after this many keys, so that other requests need not wait long
 
@@ -94,6 +94,15 @@ internal sealed partial class ShardMachine(
             default:
                 throw ShardRequest.Unknown(query[0]);
         }
+    }
+
+    public string OwnerOf(ReadOnlySpan<byte> key)
+    {
+        var length = order.SpaceLengthIn(key);
+        if (length < 0)
+            return "the shard";
+        var shardKey = $"shard key {KeyValueText.Describe(order.ShardKeyIn(key[..length]))}";
+        return Inner is INamesRows names ? $"{names.OwnerOf(key[length..])} of {shardKey}" : shardKey;
     }
 
     public Applied WithoutData(Applied reply) => Inner is IQuotesData machine ? machine.WithoutData(reply) : reply;

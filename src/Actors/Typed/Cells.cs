@@ -59,6 +59,19 @@ internal class Cells
     /// <summary>The name of the collection to which a stored key belongs.</summary>
     public static string NameIn(byte[] stored) => new ByteReader(stored.AsMemory(1)).Text();
 
+    /// <inheritdoc cref="INamesRows.OwnerOf"/>
+    public static string OwnerOf(ReadOnlySpan<byte> stored)
+    {
+        try
+        {
+            return $"collection '{NameIn(stored.ToArray())}'";
+        }
+        catch (Exception e) when (e is MalformedException or ArgumentException)
+        {
+            return "the state";     // a class may also write keys of its own
+        }
+    }
+
     /// <inheritdoc cref="ICallState.Enter"/>
     public StateAccess Enter() => _call.Enter();
 

@@ -13,7 +13,7 @@ namespace Actors.Typed;
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
-    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine
+    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine, INamesRows
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;
@@ -98,6 +98,8 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
 
     /// <summary>The counter with this name. It is 0 at first.</summary>
     protected StateCounter Counter(string name) => new(new TypedCells(Guarded, CellKind.Counter, name));
+
+    string INamesRows.OwnerOf(ReadOnlySpan<byte> key) => Cells.OwnerOf(key);
 
     byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
 

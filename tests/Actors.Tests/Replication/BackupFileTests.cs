@@ -86,10 +86,10 @@ public sealed class BackupFileTests
     public async Task A_backup_takes_the_longest_value_that_can_be_restored_and_refuses_a_longer_one()
     {
         byte[] key = [StateSpace.MachineSpace, 1];
-        var (file, written) = await WriteAsync([(key, new byte[StateRange.MaxValueBytes])]);
+        var (file, written) = await WriteAsync([(key, new byte[RowLimits.MaxValueBytes])]);
         Assert.Equal(written, await BackupFile.CheckAsync(new MemoryStream(file), default));
 
-        var error = await Assert.ThrowsAsync<OperationFailedException>(() => WriteAsync([(key, new byte[StateRange.MaxValueBytes + 1])]));
+        var error = await Assert.ThrowsAsync<OperationFailedException>(() => WriteAsync([(key, new byte[RowLimits.MaxValueBytes + 1])]));
 
         Assert.Equal("group 'stock' cannot be saved: a stored value is over the limit of 32 MiB; shorten or remove it", error.Message);
     }
@@ -97,7 +97,7 @@ public sealed class BackupFileTests
     [Fact]
     public async Task The_check_of_a_file_finds_a_value_that_is_too_long_to_restore()
     {
-        var piece = new StatePiece(new byte[] { StateSpace.MachineSpace, 1 }, 0, StateRange.MaxValueBytes + 1, new byte[1]);
+        var piece = new StatePiece(new byte[] { StateSpace.MachineSpace, 1 }, 0, RowLimits.MaxValueBytes + 1, new byte[1]);
         var chunks = new Queue<IReadOnlyList<StatePiece>>([[piece], []]);
         using var file = new MemoryStream();
         await BackupFile.WriteAsync(Info, () => Task.FromResult(chunks.Dequeue()), file, default);

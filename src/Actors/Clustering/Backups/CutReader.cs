@@ -55,6 +55,8 @@ internal sealed class CutReader(ILocalGroups self, BackupClients clients, Cut cu
             var reply = await asking.WaitAsync(stop).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply.Payload;
+            if (reply.Outcome is Outcome.TooLarge)
+                throw GroupOperator.Refused($"group '{group.Name}' cannot be saved: {reply.Error}");
             if (self.Time.GetElapsedTime(start) > FrozenStates.Patience)
             {
                 throw new OperationFailedException(

@@ -173,7 +173,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     {
         if (m.Token.Length > LogEntry.MaxTokenBytes)
             m.Complete(Nothing(Outcome.TooLarge, $"the idempotency token of {m.Token.Length} bytes is over the limit of {LogEntry.MaxTokenBytes}"));
-        else if (m.Command.Length > GroupSettings.MaxCommandBytesLimit)
+        else if (IsTooLarge(m.Command, m.IsOperation))
             m.Complete(Nothing(Outcome.TooLarge, $"the command of {m.Command.Length} bytes is over the limit of {GroupSettings.MaxCommandBytesLimit}"));
         else if (_queue.Count >= _settings.MaxQueued)
             m.Complete(Nothing(Outcome.Overloaded, $"{_queue.Count} requests are waiting in this client already"));
@@ -190,6 +190,12 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
         }
     }
 
+    private bool IsTooLarge(ReadOnlyMemory<byte> request, bool isOperation)
+    {
+        var limit = isOperation ? RowLimits.MaxRequestBytes : GroupSettings.MaxCommandBytesLimit;
+        return request.Length > limit && !RowLimits.AllowsRequest(_group, request.Span);
+    }
+
     private void OnEndSession(EndSession m)
     {
         var operation = Operation.EndSession;
@@ -201,7 +207,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
 
     private void OnQuery(Query m)
     {
-        if (m.Content.Length > GroupSettings.MaxCommandBytesLimit)
+        if (IsTooLarge(m.Content, isOperation: false))
         {
             m.Complete(Nothing(Outcome.TooLarge, $"the query of {m.Content.Length} bytes is over the limit of {GroupSettings.MaxCommandBytesLimit}"));
             return;

@@ -110,21 +110,7 @@ internal static partial class ReplicationCodec
 
                 break;
             case StateChunk m:
-                Fields.WriteId(w, m.To);
-                Fields.WritePosition(w, m.Position);
-                w.Int32(m.Left);
-                Cursor(w, m.At);
-                w.Bool(m.Next is not null);
-                if (m.Next is { } next)
-                    Cursor(w, next);
-                w.Bool(m.SameAs is not null);
-                if (m.SameAs is { } same)
-                    w.UInt128(same);
-                if (m.Compressed is { } compressed)
-                    compressed.Write(w);
-                else
-                    StateRange.Write(w, m.Pieces);
-                w.UInt128(m.Checksum);
+                WriteChunk(w, m);
                 break;
             default:
                 throw NoCodec(message);
@@ -138,7 +124,7 @@ internal static partial class ReplicationCodec
 
     private static bool HasEpoch(string manifest)
         => manifest is "A" or "a" or "m" or "V" or "v" or "s" or "w" or "n" or "t" or "o" or "O" or "f" or "c" or "k" or "K" or "E" or "e" or "l" or "W"
-            or "I" or "i" or "B" or "C";
+            or "I" or "i" or "B" or "C" or "x";
 
     private static ReplicaMessage ReadWithEpoch(string manifest, GroupId group, ref ByteReader r)
     {
@@ -167,6 +153,7 @@ internal static partial class ReplicationCodec
             "O" => new StateOffer(group, epoch, from, Fields.ReadId(ref r), CheckedPosition(ref r), r.Block()) { Level = r.Byte() },
             "f" => new FetchState(group, epoch, from, CheckedPosition(ref r), Cursor(ref r), r.Bool() ? new HeldRange(r.Block().ToArray(), r.UInt128()) : null),
             "c" => ReadChunk(ref r, group, epoch, from, isCompressed: false),
+            "x" => new SharedPrefixes(r.Int32(), r.Int32()).AddTo(ReadChunk(ref r, group, epoch, from, isCompressed: false)),
             "C" => ReadChunk(ref r, group, epoch, from, isCompressed: true),
             _ => new TakeOver(group, epoch, from, Fields.ReadId(ref r)),
         };
@@ -194,6 +181,32 @@ internal static partial class ReplicationCodec
         if (callers.Length > 0 && callers.Length != (hasPart ? 1 : entries.Length))
             throw new MalformedException($"{callers.Length} callers come with {entries.Length} entries");
         return append with { Callers = callers, Applied = r.Int64(), Part = hasPart ? EntryPart.Read(ref r) : null };
+    }
+
+    private static void WriteChunk(ByteWriter w, StateChunk m)
+    {
+        if (SharedPrefixes.Of(m) is { } shared)
+        {
+            w.Int32(shared.At);
+            w.Int32(shared.Next);
+            m = shared.RemoveFrom(m);
+        }
+
+        Fields.WriteId(w, m.To);
+        Fields.WritePosition(w, m.Position);
+        w.Int32(m.Left);
+        Cursor(w, m.At);
+        w.Bool(m.Next is not null);
+        if (m.Next is { } next)
+            Cursor(w, next);
+        w.Bool(m.SameAs is not null);
+        if (m.SameAs is { } same)
+            w.UInt128(same);
+        if (m.Compressed is { } compressed)
+            compressed.Write(w);
+        else
+            StateRange.Write(w, m.Pieces);
+        w.UInt128(m.Checksum);
     }
 
     private static StateChunk ReadChunk(ref ByteReader r, GroupId group, Epoch epoch, MemberId from, bool isCompressed)

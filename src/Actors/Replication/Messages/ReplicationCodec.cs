@@ -33,6 +33,7 @@ internal static partial class ReplicationCodec
         StateOffer { Level: GroupLevel.First } => "o",
         StateOffer => "O",
         FetchState => "f",
+        StateChunk m when StateTransfer.SharedPrefixes.Of(m) is not null => "x",
         StateChunk { Compressed: null } => "c",
         StateChunk => "C",
         PassReads => "k",

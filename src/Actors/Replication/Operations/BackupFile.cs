@@ -63,8 +63,8 @@ public static class BackupFile
             List<StatePiece> pieces = [];
             if (at is { } from)
                 at = StateRange.Take(pairs, from, ChunkBytes, pieces);
-            if (pieces.Exists(piece => piece.Total > StateRange.MaxValueBytes))
-                throw GroupOperator.Refused($"group '{info.Group}' cannot be saved: {StateRange.ValueTooLarge}; shorten or remove it");
+            if (RowLimits.WhyTooLarge(pieces, state.Names) is { } why)
+                throw GroupOperator.Refused($"group '{info.Group}' cannot be saved: {why}; shorten or remove it");
             return Task.FromResult<IReadOnlyList<StatePiece>>(pieces);
         }
     }
@@ -187,7 +187,8 @@ public static class BackupFile
         try
         {
             var reader = new ByteReader(chunk);
-            _ = StateRange.Read(ref reader);
+            if (RowLimits.WhyTooLarge(StateRange.Read(ref reader), null) is { } why)
+                throw new MalformedException(why);
         }
         catch (MalformedException e)
         {

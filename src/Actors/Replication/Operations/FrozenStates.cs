@@ -88,6 +88,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
 
     private void OnRequests(Requests m)
     {
+        var node = Context.Parent;
         foreach (var request in m.Items)
         {
             if (Answer(request.Payload, Send) is { } answer)
@@ -96,7 +97,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
             void Send(Applied result)
             {
                 var reply = new Reply(request.Kind, request.Sequence, default, 0, result);
-                environment.Peers.Client(m.ReplyTo).Tell(new Replies(Group, environment.Node, m.Number, [reply]), ActorRefs.NoSender);
+                LargeAnswer.Send(new Replies(Group, environment.Node, m.Number, [reply]), m.ReplyTo, environment.Peers, node);
             }
         }
     }
@@ -134,7 +135,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
             if (kind is FrozenRequest.Read)
             {
                 return _cuts.GetValueOrDefault(cut)?.GetValueOrDefault(Fields.ReadGroup(ref r)) is { } pages
-                    ? new Applied(Outcome.Ok, pages.Read(new StateCursor(r.Block(), r.Int32()), r.Block().ToArray()), 0, "")
+                    ? pages.Read(new StateCursor(r.Block(), r.Int32()), r.Block().ToArray())
                     : new Applied(Outcome.Failed, default, 0, "it has restarted, or is behind");
             }
 
@@ -167,7 +168,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
         private IEnumerator<KeyValuePair<byte[], byte[]>>? _pairs;
         private StateCursor? _next;
 
-        public ReadOnlyMemory<byte> Read(StateCursor from, byte[] to)
+        public Applied Read(StateCursor from, byte[] to)
         {
             var (continues, pieces) = (_next?.Is(from) is true, new List<StatePiece>());
             _next = null;       // a scan that has failed must not continue
@@ -179,6 +180,8 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
 
             if (continues || _pairs!.MoveNext())
                 _next = StateRange.Take(_pairs!, from, BackupFile.ChunkBytes, pieces);
+            if (RowLimits.WhyTooLarge(pieces, state.Names) is { } why)
+                return new Applied(Outcome.TooLarge, default, 0, $"{why}; shorten or remove it");
             var w = new ByteWriter(BackupFile.ChunkBytes + 1024);
             StateRange.Write(w, pieces);
             if (_next is { } next)
@@ -187,7 +190,7 @@ internal sealed class FrozenStates(ReplicationEnvironment environment) : Untyped
                 w.Int32(next.Offset);
             }
 
-            return w.Memory;
+            return new Applied(Outcome.Ok, w.Memory, 0, "");
         }
 
         public void Close()

@@ -59,6 +59,7 @@ internal sealed class Applier
         _machine = machine;
         _space = space;
         space.Backlog = (machine as IHasBacklog)?.Rows is { } rows ? new BacklogIndex(space, rows) : null;
+        space.Names = machine as INamesRows;
         _tokens = new Tokens(space);
         _runningHash = new RunningHash(space);
         Strikes = new Strikes(space);
@@ -159,6 +160,8 @@ internal sealed class Applier
 
     /// <summary>The state of the state machine.</summary>
     public IStateReader State => _space;
+
+    public INamesRows? RowNames => _space.Names;
 
     /// <summary>The latest published changes.</summary>
     public EventRing Events { get; }

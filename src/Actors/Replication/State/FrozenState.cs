@@ -8,6 +8,8 @@ internal sealed class FrozenState(IStoreSnapshot snapshot, StateKeys keys, KeyVa
     /// <summary>The snapshot's rows in these ranges are deleted.</summary>
     public KeyRange[] Cleared { get; init; } = [];
 
+    public INamesRows? Names { get; init; }
+
     /// <summary>The pairs from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive) by full key.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] to)
     {

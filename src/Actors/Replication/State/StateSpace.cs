@@ -67,6 +67,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Null when the state machine has no backlog.</summary>
     public Backlog.BacklogIndex? Backlog { get; set; }
 
+    public INamesRows? Names { get; set; }
+
     /// <summary>A space that reads through to this one. It is never flushed, because this one gets the same changes later.</summary>
     public StateSpace Overlay() => new(_store, keys) { _under = this, _lastBatch = new(), IsFlushing = true };
 
@@ -84,7 +86,11 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     public byte[]? Get(ReadOnlySpan<byte> key) => GetFull([MachineSpace, .. key]);
 
-    public void Put(byte[] key, byte[] value) => SetRow(key, value);
+    public void Put(byte[] key, byte[] value)
+    {
+        RequireWithinLimits(key, value);
+        SetRow(key, value);
+    }
 
     public void Delete(byte[] key) => SetRow(key, null);
 
@@ -102,6 +108,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
 
     public void Add(byte[] key, byte[] value)
     {
+        RequireWithinLimits(key, value);
         Backlog?.Note(key, value, isNew: true);
         AddFull([MachineSpace, .. key], value);
     }
@@ -182,7 +189,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         IEnumerable<KeyValuePair<byte[], byte[]?>> latest = [];
         foreach (var batch in batches)
             latest = latest.Where(older => !batch.TryGet(older.Key, out _)).Concat(batch.All);
-        return new(_store.SnapshotOfState(), keys, [.. latest]) { Cleared = [.. batches.SelectMany(batch => batch.Cleared)] };
+        return new(_store.SnapshotOfState(), keys, [.. latest]) { Cleared = [.. batches.SelectMany(batch => batch.Cleared)], Names = Names };
     }
 
     /// <summary>The batches that the store may lack, oldest first.</summary>
@@ -349,6 +356,15 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         // Replicas of 0.2.0 delete and hash each row.
         foreach (var (key, _) in deletion.Rows)
             HashWrite(key);
+    }
+
+    private void RequireWithinLimits(byte[] key, byte[] value)
+    {
+        if (LibraryLevel < GroupLevel.RowLimits || RowLimits.WhyTooLarge(key, value.Length, Names) is not { } why)
+            return;
+        var wasTooLarge = Get(key) is { } old && RowLimits.WhyTooLarge(key, old.Length, Names) is not null;
+        if (!wasTooLarge)
+            throw new CommandRejectedException($"{why}: store large data as several values with short keys");
     }
 
     private void SetRow(byte[] key, byte[]? value)

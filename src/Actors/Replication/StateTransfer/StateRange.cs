@@ -34,12 +34,11 @@ internal static class StateRange
     /// <summary>The number of chunks that may be on their way to one receiver. One comparison covers as many.</summary>
     public const int ChunksPerFetch = 4;
 
-    /// <summary>The longest value that can be transferred. A session with a full window of the longest replies is shorter.</summary>
-    public const int MaxValueBytes = 32 << 20;
-
     private const int PieceHeader = 16;     // two lengths, offset and total
+    private const int LongKeyBytes = 4 << 10;
 
-    public static string ValueTooLarge => $"a stored value is over the limit of {MaxValueBytes >> 20} MiB";
+    /// <summary>Each piece repeats its key. So a key that fills a chunk must still bring a good part of its value.</summary>
+    public static int LeastPieceBytes(byte[] key) => key.Length > LongKeyBytes ? 4 << 10 : 1;
 
     /// <summary>Takes the next chunk from <paramref name="pairs"/>, whose current pair is the one at <paramref name="from"/>.</summary>
     /// <param name="pairs">The state in order. Afterwards its current pair is the first that is not completely in the chunk.</param>
@@ -56,8 +55,8 @@ internal static class StateRange
             var (key, value) = pairs.Current;
             left -= key.Length + PieceHeader;
             if (pieces.Count > 0 && value.Length > left)
-                return new StateCursor(key, 0);     // only a value that is longer than a chunk is split
-            var length = Math.Min(value.Length - offset, Math.Max(left, 1));
+                return CursorBetween(pieces[^1].Key.Span, key);     // only a value that is longer than a chunk is split
+            var length = Math.Min(value.Length - offset, Math.Max(left, LeastPieceBytes(key)));
             pieces.Add(new StatePiece(key, offset, value.Length, value.AsMemory(offset, length)));
             left -= length;
             offset += length;
@@ -106,6 +105,8 @@ internal static class StateRange
         return XxHash128.HashToUInt128(writer.Written);
     }
 
+    public static int SizeOf(StatePiece piece) => PieceHeader + piece.Key.Length + piece.Bytes.Length;
+
     public static void Write(ByteWriter writer, IReadOnlyList<StatePiece> pieces)
     {
         writer.Int32(pieces.Count);
@@ -124,12 +125,16 @@ internal static class StateRange
         for (var i = 0; i < pieces.Length; i++)
         {
             pieces[i] = new StatePiece(reader.Block(), reader.Int32(), reader.Int32(), reader.Block());
-            if (pieces[i].Total > MaxValueBytes)
-                throw new MalformedException(ValueTooLarge);
+            if (RowLimits.WhyTooLarge([], pieces[i].Total, null) is { } why)
+                throw new MalformedException(why);
             if (pieces[i].Offset < 0 || pieces[i].Offset > pieces[i].Total - pieces[i].Bytes.Length)
                 throw new MalformedException("a piece of a value lies outside of it");
         }
 
         return pieces;
     }
+
+    // The beginning of a long key is enough to tell it from the key before.
+    private static StateCursor CursorBetween(ReadOnlySpan<byte> last, byte[] next) =>
+        new(next.Length > LongKeyBytes ? next.AsMemory(0, last.CommonPrefixLength(next) + 1) : next, 0);
 }

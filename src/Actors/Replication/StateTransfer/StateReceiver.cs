@@ -14,6 +14,9 @@ internal sealed record StateReceived(StateOffer Offer) : INoSerializationVerific
 /// </remarks>
 internal sealed class StateReceiver : UntypedActor, IWithTimers
 {
+    /// <summary>Longer bounds of a held range might not fit a message beside a long key. Such a range is fetched again.</summary>
+    private const int MaxHeldKeyBytes = 16 << 10;
+
     private static readonly TimeSpan TimerGrain = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Arrears = TimeSpan.FromMilliseconds(100);      // the longest delay by late timers that the receiver may make up for
 
@@ -84,6 +87,8 @@ internal sealed class StateReceiver : UntypedActor, IWithTimers
         if (_askWhenWritten)
             return;
         _held = _at.Offset > 0 ? null : Held();
+        if (_at.Key.Length + _held?.End.Length > MaxHeldKeyBytes)
+            _held = null;
         _send(new FetchState(_offer.Group, _offer.Epoch, _offer.To, _offer.Position, _at, _held) { ReadsCompressed = true });
         Timers.StartSingleTimer(RetryTick.Instance, RetryTick.Instance, _retryAfter);
     }

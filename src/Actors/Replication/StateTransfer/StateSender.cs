@@ -74,7 +74,7 @@ internal sealed class StateSender : UntypedActor, IWithTimers
 
     // The comparison is limited. If many pairs were added to the range since, the hashes differ soon enough.
     private bool IsSame(ReadOnlyMemory<byte> from, HeldRange held)
-        => StateRange.Hash(Pairs(from, held.End), 2 * StateRange.ChunksPerFetch * _chunkBytes + StateRange.MaxValueBytes)?.Hash == held.Hash;
+        => StateRange.Hash(Pairs(from, held.End), 2 * StateRange.ChunksPerFetch * _chunkBytes + RowLimits.MaxValueBytes)?.Hash == held.Hash;
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> Pairs(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to)
     {

@@ -116,7 +116,8 @@ internal sealed class RequestAdmission(
 
     private string? WhyTooLarge(in Request request)
     {
-        if (request.Kind is RequestKind.Command && request.Payload.Length > _settings.MaxCommandBytes)
+        var isOverLimit = request.Kind is RequestKind.Command && request.Payload.Length > _settings.MaxCommandBytes;
+        if (isOverLimit && !RowLimits.AllowsRequest(_settings.Id, request.Payload.Span))
             return $"the command of {request.Payload.Length} bytes is over max-command-bytes ({_settings.MaxCommandBytes})";
         return null;
     }

@@ -83,6 +83,19 @@ internal sealed class SnapshotSenders(ReplicaContext context, ReplicaStore store
         // Each receiver has some chunks on their way, as pieces and as bytes.
         var affordable = store.Memory.Transfers / (2 * StateRange.ChunksPerFetch * _settings.InitialMembers.Count);
         var chunkBytes = (int)Math.Min(_settings.TransferChunkBytes, Math.Max(LeastChunkBytes, affordable));
-        return context.Actor.ActorOf(StateSender.Props(snapshot, store.StateKeys, offer, chunkBytes, context.SenderTo(receiver)));
+        var send = context.SenderTo(receiver);
+        var hasWarned = false;
+        return context.Actor.ActorOf(StateSender.Props(snapshot, store.StateKeys, offer, chunkBytes, SendChunk));
+
+        void SendChunk(StateChunk chunk)
+        {
+            if (!hasWarned && RowLimits.WhyTooLarge(chunk.Pieces, store.Applier.RowNames) is { } why)
+            {
+                hasWarned = true;
+                context.Logger.Error("[{0}] the state may not reach {1}: {2}; shorten or remove it", _settings.Id, receiver, why);
+            }
+
+            send(chunk);
+        }
     }
 }

@@ -14,6 +14,9 @@ internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
 
     private const int MaxRefusalLength = 512;
 
+    private static readonly string TooManyChanges = $"the command changes more than {MaxChangeBytes >> 20} MiB: divide it into several; "
+        + "RemoveAt writes all later items again, so use Dictionary<OrderedKey, T> with First() and Remove for a long queue";
+
     private ByteWriter _writer = new();
     private ApplyContext _outer = null!;
     private long _revision;
@@ -162,7 +165,7 @@ internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
     private void RequireRoom(long bytes)
     {
         if (_writer.Length - _revisionAt + bytes > MaxChangeBytes)
-            throw Abort(new CommandRejectedException($"the command changes more than {MaxChangeBytes >> 20} MiB: divide it into several"));
+            throw Abort(new CommandRejectedException(TooManyChanges));
     }
 
     private Exception Refuse(Exception failure)

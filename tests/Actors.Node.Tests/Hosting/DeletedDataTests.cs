@@ -101,6 +101,25 @@ public sealed class DeletedDataTests
         Assert.Empty(StoredFiles.With(nodes.FolderOf(1), Secret));
     }
 
+    [Fact, Gate]
+    public async Task A_purge_leaves_neither_the_rows_nor_the_bounds_of_a_deleted_range()
+    {
+        await using var nodes = await new EmbeddedNodes(1, options =>
+            options.AddKeyspace("visits", () => new Visits(), settings => settings with { Shards = 1 })).StartAsync();
+        var visits = new Typed.TypedKeyspace<int, int>(nodes[1].Keyspace("visits"));
+        await Storing.Poll.UntilAsync(() => nodes[1].Keyspace("visits").Shards.Count == 1);
+        await visits.Of("other").SubmitAsync(3);
+        await visits.Of(Secret).SubmitAsync(3_000);
+        await nodes[1].PurgeAsync(Limit, default);      // it moves the rows into table files
+        Assert.NotEmpty(StoredFiles.With(nodes.FolderOf(1), Secret));
+
+        await visits.DeleteAsync(Secret);
+        await nodes[1].PurgeAsync(Limit, default);
+
+        Assert.Empty(StoredFiles.With(nodes.FolderOf(1), Secret));
+        Assert.Equal(3, await visits.Of("other").SubmitAsync(0));
+    }
+
     [LongFact]
     public async Task Four_fifths_of_the_folder_are_free_after_all_keys_were_deleted_although_the_node_was_restarted()
     {
@@ -125,4 +144,14 @@ public sealed class DeletedDataTests
         [.. Enumerable.Range(1, count).Where(node => StoredFiles.With(nodes.FolderOf(node), Secret).Count > 0)];
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private sealed class Visits : Typed.StateMachine<int, int>
+    {
+        protected override int Apply(int command)
+        {
+            for (var i = 0; i < command; i++)
+                Set<int>("visitors").Add(i);
+            return Set<int>("visitors").Count;
+        }
+    }
 }

@@ -4,7 +4,7 @@ namespace Actors.Replication;
 public sealed record ClientSettings
 {
     /// <summary>How long a request is retried before it is answered Unknown or Unavailable. A caller can set another time for each request. Default 10 s; above 0.</summary>
-    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan RequestTimeout { get; init; } = DefaultTimeout;
 
     /// <summary>
     /// The number of commands that one client has on their way at a time. Further commands wait in its queue. Default and maximum 1,024, because replies are kept for that many commands of
@@ -25,6 +25,8 @@ public sealed record ClientSettings
     internal RequestBudget.Part? Budget { get; init; }
 
     internal const int MaxWindow = 1024;
+
+    internal static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Checks every value.</summary>
     /// <exception cref="ArgumentException">A value is out of range. The message names the setting and the range.</exception>

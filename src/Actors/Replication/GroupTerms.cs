@@ -25,7 +25,7 @@ namespace Actors.Replication;
 /// </item>
 /// <item>
 /// 6: the running hash takes a large deleted range as one write. A shard key's many timers and tokens are deleted in steps.
-/// A new row that could not travel is refused.
+/// A new row that could not travel is refused. The leader can cut a projection's batch.
 /// A typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
 /// another call has set. A thread can use the state only during the call that has started it.
 /// </item>
@@ -59,9 +59,8 @@ internal static class GroupLevel
     public const int ShardKeyDeletions = 5;
     public const int StoredTraces = 5;
     public const int RangeDeletions = 6;
-
     public const int RowLimits = 6;
-
+    public const int DivisibleBatches = 6;
     public const int ComparedObjects = 6;
     public const int IsolatedFields = 6;
 

@@ -23,6 +23,8 @@ internal sealed partial class ShardMachine : IHasBacklog
 
         public bool NeedsWallTime(ReadOnlySpan<byte> command) => TrySplit(command, out _, out var request) && rows.NeedsWallTime(request);
 
+        public bool TimerAddsData(byte[] key, IStateReader state) => rows.TimerAddsData(Inner(key), ReaderOf(key, state));
+
         public bool MayHaveMark(ReadOnlySpan<byte> key) => SpaceLength(key) is >= 0 and var length && rows.MayHaveMark(key[length..]);
 
         public BacklogMark? MarkOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => rows.MarkOf(key[SpaceLength(key)..], value);

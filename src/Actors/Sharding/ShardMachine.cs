@@ -35,6 +35,9 @@ internal sealed partial class ShardMachine(
 
     public bool MayCallApplication(ReadOnlySpan<byte> command) => command is [ShardRequest.InSpace, ..];
 
+    public bool IsSingleCall(ReadOnlySpan<byte> command) =>
+        Inner is IMayRunOnce inner && TrySplit(command, out _, out var request) && inner.IsSingleCall(request);
+
     public bool AddsData(ReadOnlySpan<byte> command) => TrySplit(command, out _, out var request)
         ? Inner.AddsData(request)
         : command is [(byte)RangeStepKind.Take or (byte)RangeStepKind.Add, ..];

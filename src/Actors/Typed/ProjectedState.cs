@@ -38,6 +38,10 @@ internal enum ProjectStep : byte
 
     /// <summary>A query for the offset. It needs no fence.</summary>
     Read = 6,
+
+    /// <summary>A flag for a replay, and then parts, each with an offset and a block of commands. The reply counts the parts.</summary>
+    /// <remarks>The leader may cut it after any part. It needs <see cref="GroupLevel.DivisibleBatches"/>.</remarks>
+    CommitParts = 7,
 }
 
 /// <summary>The offsets of projections, in the state that their events change.</summary>
@@ -64,6 +68,27 @@ internal static class ProjectedState
     /// <summary>True for the key of an offset of this projection. Offsets come last in a state.</summary>
     public static bool IsOffsetOf(string projection, byte[] key) => key.AsSpan().StartsWith(Cells.PrefixOf(CellKind.Offsets, projection));
 
+    /// <inheritdoc cref="ITakesBatches.PartsOf"/>
+    public static List<BatchPart>? PartsOf(ReadOnlyMemory<byte> request)
+    {
+        if (request.Span is not [(byte)TypedRequest.Project, (byte)ProjectStep.CommitParts, ..])
+            return null;
+        var reader = new ByteReader(request[2..]);
+        reader.Text();      // the projection
+        reader.Raw(sizeof(byte) + sizeof(long) + sizeof(bool));     // the slice, its fence and the flag
+        var parts = new List<BatchPart>();
+        while (reader.Remaining > 0)
+        {
+            reader.Block();     // the offset
+            var calls = 0;
+            for (var commands = new ByteReader(reader.Block()); commands.Remaining > 0; commands.Block())
+                calls++;
+            parts.Add(new BatchPart(calls, reader.Remaining));
+        }
+
+        return parts;
+    }
+
     public static byte[] Answer(MachineCall call, byte[] request, Action<ReadOnlySpan<byte>> apply)
     {
         var reader = new ByteReader(request);
@@ -83,20 +108,19 @@ internal static class ProjectedState
                 return offset;
             case ProjectStep.Commit:
             case ProjectStep.Replay when isLatest:
-                slices.Put(slice, [.. Cells.BytesOf(number + 1), .. reader.Block().Span]);
-                var origin = CallGuard.Hash(row.AsSpan(fence.Length), slice[0]);        // only the offset is the same in each try
-                call.IsReplay = step is ProjectStep.Replay;
-                try
+                Reach(reader.Block().Span);
+                ApplyAll(request.AsMemory(^reader.Remaining..), isReplay: step is ProjectStep.Replay);
+                return [];
+            case ProjectStep.CommitParts when call.State.LibraryLevel >= GroupLevel.DivisibleBatches:
+                var isReplay = reader.Bool();
+                var parts = 0;
+                for (; reader.Remaining > 0 && call.Context.Record?.TryEndBatch(reader.Remaining) is not true; parts++)
                 {
-                    while (reader.Remaining > 0)
-                        call.Run(origin, reader.Block().Span, apply);
-                }
-                finally
-                {
-                    call.IsReplay = false;
+                    Reach(reader.Block().Span);
+                    ApplyAll(reader.Block(), isReplay);
                 }
 
-                return [];
+                return BitConverter.GetBytes(parts);
             case ProjectStep.Rewind:
                 slices.Clear();
                 slices.Put(slice, fence);
@@ -107,6 +131,23 @@ internal static class ProjectedState
                 return ClearCollections(call.Context.State, reader.Block().ToArray());
             default:
                 throw new CommandRejectedException($"{(byte)step} {UnknownStep}");
+        }
+
+        void Reach(ReadOnlySpan<byte> reached) => slices.Put(slice, [.. Cells.BytesOf(number + 1), .. reached]);
+
+        void ApplyAll(ReadOnlyMemory<byte> commands, bool isReplay)
+        {
+            var origin = CallGuard.Hash(row.AsSpan(fence.Length), slice[0]);        // only the offset is the same in each try
+            call.IsReplay = isReplay;
+            try
+            {
+                for (var each = new ByteReader(commands); each.Remaining > 0;)
+                    call.Run(origin, each.Block().Span, apply);
+            }
+            finally
+            {
+                call.IsReplay = false;
+            }
         }
     }
 

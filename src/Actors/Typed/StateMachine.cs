@@ -13,7 +13,7 @@ namespace Actors.Typed;
 /// </remarks>
 /// <param name="codec">Null for <see cref="JsonCodec.Default"/>.</param>
 public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
-    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine, INamesRows
+    : IStateMachine, ITakesCommands<TCommand>, IEmitsEffects, IHasBacklog, IMayRunOnce, ITypedMachine, INamesRows, ITakesBatches
 {
     /// <inheritdoc/>
     public virtual byte HighestLevel => 1;
@@ -47,7 +47,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     /// <summary>Null for a state machine that sends no messages.</summary>
     private protected virtual Action<ReturnedMessage>? ReturnHandler => null;
 
-    IBacklogRows IHasBacklog.Rows => new TypedRows(Call, ApplyFromBacklog, ReturnHandler, EffectType is not null);
+    IBacklogRows IHasBacklog.Rows => new TypedRows(Call, ApplyFromBacklog, CommandAddsData, ReturnHandler, EffectType is not null);
 
     bool IMayRunOnce.RunsOnce => RunsOnce;
 
@@ -83,7 +83,7 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     protected virtual int LevelOf(TCommand command) => 1;
 
     /// <summary>False for a command that only deletes data. The group takes such commands even when its disks are full.</summary>
-    /// <remarks>Decide by the command alone, without the state.</remarks>
+    /// <remarks>Decide by the command alone, without the state. With <see cref="RunsOnce"/>, the measured growth counts instead.</remarks>
     protected virtual bool AddsData(TCommand command) => true;
 
     /// <summary>The dictionary with this name. It is empty at first.</summary>
@@ -104,8 +104,14 @@ public abstract class StateMachine<TCommand, TReply>(IValueCodec? codec = null)
     byte[] ITakesCommands<TCommand>.Encode(TCommand command) => Call.ClientCodec.Encode(command);
 
     bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => command is [(byte)TypedRequest.Command, .. var bytes]
-        ? AddsData(ClientCodec.Decode<TCommand>(bytes))
+        ? CommandAddsData(bytes)
         : command is not [(byte)TypedRequest.ClaimEffect or (byte)TypedRequest.DeleteShardKey, ..];
+
+    bool IMayRunOnce.IsSingleCall(ReadOnlySpan<byte> command) => command is [(byte)TypedRequest.Command, ..];
+
+    List<BatchPart>? ITakesBatches.PartsOf(ReadOnlyMemory<byte> command) => ProjectedState.PartsOf(command);
+
+    private bool CommandAddsData(ReadOnlySpan<byte> bytes) => AddsData(ClientCodec.Decode<TCommand>(bytes));
 
     private Exception Unknown(Exception? cause = null)
     {

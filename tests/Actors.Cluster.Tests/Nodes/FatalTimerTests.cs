@@ -23,6 +23,35 @@ public sealed class FatalTimerTests(ITestOutputHelper output) : IDisposable
             Assert.Equal("2", (await http.SendAsync(HttpMethod.Post, "/count")).Body);
         });
 
+    [LongFact]
+    public Task An_endless_query_fails_at_its_deadline_and_ends_no_process() => _cluster.WithLogsAsync(output, async () =>
+    {
+        await _cluster.StartAsync(typeof(FuseProgram).Assembly.Location, 1, 2, 3);
+        using var http = new HttpNode(_cluster.UrlOf(1), null);
+        Assert.Equal("1", (await http.SendAsync(HttpMethod.Post, "/count")).Body);
+
+        Assert.Matches("^Failed: .* has run for 5.4 s", (await http.SendAsync(HttpMethod.Get, "/query/endless")).Body);
+
+        Assert.Equal("2", (await http.SendAsync(HttpMethod.Post, "/count")).Body);
+        Assert.DoesNotContain("has hung", _cluster.Logs, StringComparison.Ordinal);
+    });
+
+    [LongFact]
+    public Task Under_a_supervisor_a_query_that_hangs_is_blamed() => _cluster.WithLogsAsync(output, async () =>
+    {
+        await _cluster.StartAsync(typeof(FuseProgram).Assembly.Location, 1, 2, 3);
+        using var http = new HttpNode(_cluster.UrlOf(1), null);
+        Assert.Equal("1", (await http.SendAsync(HttpMethod.Post, "/count")).Body);
+
+        var blame = RealCluster.UntilAsync("the query is blamed", async () =>
+            (await http.SendAsync(HttpMethod.Get, "/query/hang")).Body is var body && body.Contains("killed or hung") ? body : null);
+        await _cluster.SuperviseAsync(until: blame);
+        await blame;
+
+        await _cluster.AwaitHealthAsync(1, 2, 3);
+        Assert.Equal("2", (await http.SendAsync(HttpMethod.Post, "/count")).Body);
+    });
+
     public void Dispose() => _cluster.Dispose();
 
     private async Task AwaitRecoveryAsync()

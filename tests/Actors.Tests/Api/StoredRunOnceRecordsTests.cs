@@ -46,7 +46,7 @@ public sealed class StoredRunOnceRecordsTests
         var applier = new Applier(new EachResult(), new StateSpace(store, Keys.State(0)), eventsKept: 10);
         applier.Apply(Entry(1, new(EntryKind.Terms, default, 0, 0, default, Terms.Encode())));
         applier.Apply(Entry(2, new(EntryKind.Register, default, 0, 0, default, default)));
-        var recorder = new CallRecorder(guard: null);
+        var recorder = new CallRecorder(guard: null, new HandClock());
         applier.Apply(Entry(3, Draft(command)), recorder);
         return recorder.Written;
     }

@@ -14,7 +14,7 @@ public sealed class LookAheadTests
         using var store = new InMemoryStore();
         var log = new ReplicatedLog(store, Keys, 1 << 20, 1 << 20);
         var real = new Applier(new Sum(), new StateSpace(store, Keys.State(0)), eventsKept: 1);
-        var ahead = new LookAhead(real, log, () => new Sum(), null);
+        var ahead = new LookAhead(real, log, () => new Sum(), null, new HandClock());
         var terms = new GroupTerms(GroupLevel.Newest, Limits, 1) { OnceFrom = 1 };
         var register = new EntryDraft(EntryKind.Register, default, 0, 0, default, default);
         log.Append(new Epoch(1), 0, register with { Kind = EntryKind.Terms, Payload = terms.Encode() });

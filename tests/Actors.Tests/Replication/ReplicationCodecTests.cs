@@ -247,6 +247,17 @@ public sealed class ReplicationCodecTests
     }
 
     [Fact]
+    public void The_timeouts_of_reads_travel_down_a_chain()
+    {
+        var slow = new CallerRead("b", 6, default) { Timeout = TimeSpan.FromMinutes(1) };
+        var message = new PassReads(Group, Epoch, Self, Other, 7, 5, [new CallerRead("a", 5, default), slow]);
+
+        var copy = (PassReads)ReplicationCodec.Decode("k", ReplicationCodec.Encode(message));
+
+        Assert.Equal([10, 60], copy.Items.Select(read => read.ToRequest().ReadTimeout.TotalSeconds));
+    }
+
+    [Fact]
     public void Fields_of_a_later_version_are_ignored()
     {
         foreach (var message in Messages)

@@ -91,6 +91,7 @@ public abstract class DeskStory : IDisposable
             switch (command.Split(' '))
             {
                 case ["show"]: return string.Join(' ', Notes);
+                case ["peek"]: return logic(command);
                 case ["refuse", _]: throw new CommandRejectedException("sold out");
                 case ["later", var word]: Schedule(word, TimeSpan.FromSeconds(1), word); break;
                 case ["send", "orders", .. var words]: Send("orders", "o1", string.Join(' ', words)); break;

@@ -15,6 +15,7 @@ public sealed class FatalItemTests : DeskStory
     private readonly Dictionary<string, RunningCalls> _calls = [];
     private readonly List<string> _deaths = [];
     private Func<string, bool> _isFatal = word => word == "fatal";
+    private bool _hangs;
 
     public FatalItemTests() => Begin(node => SettingsOf(() => new Desk(word => Run(node, word))) with
     {
@@ -89,6 +90,27 @@ public sealed class FatalItemTests : DeskStory
         Assert.Equal("x x x", NotesOf("desk"));
     }
 
+    [Theory, Gate]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_query_is_refused_after_it_has_hung_two_nodes_but_not_after_it_ran_at_two_other_deaths(bool hangs)
+    {
+        _hangs = hangs;
+        _isFatal = word => word == "peek" && _deaths.Count < 2;
+        while (_deaths.Count < 2)
+        {
+            _ = Client("desk").QueryAsync("peek");
+            Supervise();
+        }
+
+        var query = Client("desk").QueryAsync("peek");
+        if (hangs)
+            Assert.Matches(Blame, RefusalOf(query).Message);
+        else
+            Assert.Equal("peek", Cluster.Await(query));
+        ShouldServe("desk");
+    }
+
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
@@ -124,6 +146,8 @@ public sealed class FatalItemTests : DeskStory
     {
         if (!_isFatal(word) || !Cluster[node].IsUp)
             return word;
+        if (_hangs)
+            Assert.NotNull(_calls[node].FindHang(ticks: 0));
         var marks = FileOf(node);
         _deaths.Add(node);
         File.Copy(marks, FileOf(node));

@@ -143,7 +143,7 @@ public sealed class RunOnceTests : DeskStory
     [InlineData(false)]
     public void A_failure_of_the_store_is_no_result_although_the_application_catches_it(bool isScan)
     {
-        var recorder = new CallRecorder(null);
+        var recorder = new CallRecorder(null, new HandClock());
         var context = new TestContext(new FailingState(), 1);
 
         Assert.Throws<StoreFailedException>(() => recorder.Run(context, new ApplicationCall([], _ =>

@@ -7,9 +7,18 @@ using Akka.Persistence.Query;
 namespace Actors.Persistence.Projections;
 
 /// <summary>A typed state machine. One entry of its log has the commands of a batch and their offset.</summary>
+/// <remarks>A batch has parts, each with its own offset. So the leader can end it where its work would keep the group too long.</remarks>
 internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, byte[]?> commandOf) : IProjectionTarget
 {
     private const int MaxBatchBytes = 64 << 10;
+
+    /// <summary>The parts grow from one event to so many, because an offset may be longer than a command.</summary>
+    private const int MaxPartEvents = 8;
+
+    /// <summary>A group at a lower feature level gets so many whole batches before the next try with parts.</summary>
+    private const int WholeBatchesPerTry = 100;
+
+    private int _wholeBatchesLeft;
 
     public Task<string> OpenAsync(SliceFence fence, CancellationToken stop) => offsets.OpenAsync(fence);
 
@@ -17,12 +26,11 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
 
     public async Task<int> CommitAsync(SliceFence fence, IReadOnlyList<PendingEvent> events, CancellationToken stop)
     {
-        var (commands, count) = Encode(events);
-        var step = events[0].IsReplay ? ProjectStep.Replay : ProjectStep.Commit;
+        var parts = Encode(events);
         try
         {
-            await offsets.CommitAsync(fence, events[count - 1].OffsetText, commands.Written, step).ConfigureAwait(false);
-            return count;
+            var committed = await CommitAsync(fence, parts, events[0].IsReplay).ConfigureAwait(false);
+            return parts.Take(committed).Sum(part => part.Events);
         }
         catch (OperationFailedException e) when (e.Outcome.IsPermanentFailure())
         {
@@ -36,33 +44,63 @@ internal sealed class MachineTarget(OffsetsInGroup offsets, Func<EventEnvelope, 
         await offsets.ClearCollectionsAsync(fence, stop).ConfigureAwait(false);
     }
 
-    /// <summary>The commands of as many events as fit into an entry. Either all of them are replayed, or none is.</summary>
-    private (ByteWriter Commands, int Count) Encode(IReadOnlyList<PendingEvent> events)
+    private async Task<int> CommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay)
     {
-        var (commands, count) = (new ByteWriter(), 0);
+        if (_wholeBatchesLeft <= 0)
+        {
+            if (await offsets.TryCommitAsync(fence, parts, isReplay).ConfigureAwait(false) is { } committed)
+                return committed;
+            _wholeBatchesLeft = WholeBatchesPerTry;
+        }
+
+        _wholeBatchesLeft--;
+        var commands = new ByteWriter();
+        parts.ForEach(part => commands.Raw(part.Commands.Span));
+        var step = isReplay ? ProjectStep.Replay : ProjectStep.Commit;
+        await offsets.CommitAsync(fence, parts[^1].Offset, commands.Written, step).ConfigureAwait(false);
+        return parts.Count;
+    }
+
+    /// <summary>The commands of as many events as fit into an entry. Either all of them are replayed, or none is.</summary>
+    private List<CommandPart> Encode(IReadOnlyList<PendingEvent> events)
+    {
+        var parts = new List<CommandPart>();
+        var taken = 0;
+        var bytes = 0;
+        while (taken < events.Count && events[taken].IsReplay == events[0].IsReplay)
+        {
+            var part = EncodePart(events, taken, Math.Clamp(taken, 1, MaxPartEvents));
+            bytes += part.Bytes;
+            if (taken > 0 && bytes > MaxBatchBytes)
+                break;
+            parts.Add(part);
+            taken += part.Events;
+        }
+
+        return parts;
+    }
+
+    private CommandPart EncodePart(IReadOnlyList<PendingEvent> events, int first, int maxEvents)
+    {
+        var commands = new ByteWriter();
+        var end = Math.Min(events.Count, first + maxEvents);
+        var next = first;
         try
         {
-            for (; count < events.Count && events[count].IsReplay == events[0].IsReplay; count++)
+            for (; next < end && events[next].IsReplay == events[first].IsReplay; next++)
             {
-                var before = commands.Length;
-                foreach (var envelope in events[count].Envelopes)
+                foreach (var envelope in events[next].Envelopes)
                 {
                     if (commandOf(envelope) is { } command)
                         commands.Block(command);
                 }
-
-                if (count > 0 && commands.Length > MaxBatchBytes)
-                {
-                    commands.Truncate(before);
-                    break;
-                }
             }
-
-            return (commands, count);
         }
         catch (Exception e)
         {
             throw new EventFailedException(e);
         }
+
+        return new CommandPart(next - first, events[next - 1].OffsetText, commands.Memory);
     }
 }

@@ -6,6 +6,12 @@ using Actors.Wire;
 
 namespace Actors.Persistence.Projections;
 
+/// <summary>The commands of some events, and the offset after them.</summary>
+internal readonly record struct CommandPart(int Events, string Offset, ReadOnlyMemory<byte> Commands)
+{
+    public int Bytes => (2 * sizeof(int)) + Offset.Length + Commands.Length;
+}
+
 /// <summary>The client of a group's <see cref="ProjectedState"/>. It repeats nothing: after a doubt, the slice is opened again.</summary>
 internal sealed class OffsetsInGroup(IReplicatedGroup group)
 {
@@ -27,6 +33,22 @@ internal sealed class OffsetsInGroup(IReplicatedGroup group)
         request.Text(offset);
         request.Raw(commands);
         return SubmitAsync(request);
+    }
+
+    /// <summary>Returns how many parts the group has taken; null when it is below <see cref="GroupLevel.DivisibleBatches"/>.</summary>
+    public async Task<int?> TryCommitAsync(SliceFence fence, List<CommandPart> parts, bool isReplay)
+    {
+        var request = ProjectedState.Begin(ProjectStep.CommitParts, fence);
+        request.Bool(isReplay);
+        foreach (var part in parts)
+        {
+            request.Text(part.Offset);
+            request.Block(part.Commands.Span);
+        }
+
+        var reply = await group.SubmitAsync(request.Memory).ConfigureAwait(false);
+        var isBelowLevel = reply.Outcome is Outcome.Failed && ProjectedState.UnknownStep.Matches(reply.Error);
+        return isBelowLevel ? null : new ByteReader(PayloadOf(reply)).Int32();
     }
 
     public Task RewindAsync(SliceFence fence) => SubmitAsync(ProjectedState.Begin(ProjectStep.Rewind, fence));

@@ -13,9 +13,10 @@ internal sealed class AnswerBudget
 
     public bool IsSpent => _bytes >= MaxBytes;
 
-    public Applied Count(Applied answer)
+    /// <param name="isOverdue">True for a query that has run until its deadline. Its refusal must leave at once.</param>
+    public Applied Count(Applied answer, bool isOverdue)
     {
-        _bytes += answer.Payload.Length;
+        _bytes += isOverdue ? MaxBytes : answer.Payload.Length;
         return answer;
     }
 

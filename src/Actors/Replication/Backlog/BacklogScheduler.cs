@@ -13,6 +13,7 @@ internal sealed class BacklogScheduler(
     GroupSettings settings,
     Applier applier,
     GroupClock clock,
+    GroupSpace space,
     ReplicaMeter meter,
     IActorContext replica,
     ITimerScheduler timers)
@@ -70,6 +71,8 @@ internal sealed class BacklogScheduler(
         TakeDueTimers(_courier, now);
         if (_courier.HasMessages)
             _courier.TakeMessages(now);
+        if (space.WhyNoData() is { } full)
+            _courier.Postpone(space.NeedsRoom, full, now);
         while (_courier.TryTakeBatch(out var group, out var batch))
             SubmitSteps(_courier, group, batch);
         if (!backlog.HasItems)

@@ -63,6 +63,8 @@ internal readonly record struct BacklogStep(StepKind Kind, byte[] Key, ReadOnlyM
 
     public int Bytes => 9 + Key.Length + Content.Length;
 
+    public bool MayCallApplication => Kind is StepKind.Fire or StepKind.Deliver or StepKind.Return or StepKind.Complete;
+
     /// <summary>For <see cref="StepKind.Fire"/>: the wall time that a majority of the members has reached.</summary>
     public long Reached => new ByteReader(Content).Int64();
 

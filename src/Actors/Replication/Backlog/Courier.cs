@@ -125,6 +125,13 @@ internal sealed class Courier
         }
     }
 
+    /// <summary>Leaves steps of the own group to the next retry, so that they do not keep the others of their batch from running.</summary>
+    public void Postpone(Func<BacklogStep, bool> mustWait, string why, TimeSpan now)
+    {
+        if (_own.TryDrop(mustWait))
+            Fail(why, now);
+    }
+
     public bool TryTakeBatch(out GroupId group, out Operation batch)
     {
         foreach (var (id, lane) in _lanes)

@@ -22,6 +22,9 @@ internal interface IBacklogRows
     /// <summary>True when the entry of this command must carry a wall time. It must not throw.</summary>
     bool NeedsWallTime(ReadOnlySpan<byte> command);
 
+    /// <summary>True for a timer whose command adds data. See <see cref="IStateMachine.AddsData"/>.</summary>
+    bool TimerAddsData(byte[] key, IStateReader state) => false;
+
     /// <summary>False when no value gives this key a mark. That saves a read of the old value.</summary>
     bool MayHaveMark(ReadOnlySpan<byte> key);
 

@@ -28,6 +28,25 @@ internal sealed class Lane
         _bytes += step.Bytes;
     }
 
+    /// <summary>Drops the steps that <paramref name="mustWait"/> selects, unless a batch is on its way. True when there were any.</summary>
+    public bool TryDrop(Func<BacklogStep, bool> mustWait)
+    {
+        if (_isBusy)
+            return false;
+        var before = _steps.Count;
+        for (var i = 0; i < before; i++)
+        {
+            var next = _steps.Dequeue();
+            _bytes -= next.Step.Bytes;
+            if (!mustWait(next.Step))
+                Add(next.Step, next.Row, next.Span);
+            else if (next.Span is { } span)
+                Tracing.End(span.SetTag("actors.outcome", nameof(Outcome.Overloaded)));
+        }
+
+        return _steps.Count < before;
+    }
+
     /// <summary>Null while a batch is on its way, or when no step waits.</summary>
     public Operation? TakeBatch()
     {
@@ -40,7 +59,7 @@ internal sealed class Lane
         return Operation.BacklogSteps(w.Memory);
     }
 
-    /// <summary>Removes the answered steps. A full reply leaves some for the next batch, and a failure drops all.</summary>
+    /// <summary>Removes the answered steps. The target may leave some for the next batch, and a failure drops all.</summary>
     public List<(BacklogStep Step, byte[] Row, StepResult Result)> EndBatch(in GroupReply reply)
     {
         var answered = new List<(BacklogStep, byte[], StepResult)>();

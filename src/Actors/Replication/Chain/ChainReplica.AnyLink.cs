@@ -51,14 +51,14 @@ internal sealed partial class ChainReplica
     {
         if (!_admission.IsNew(m))
             return;
-        (_dirty ??= new DirtyKeys(_applier)).Update(_log);
+        (_dirty ??= new DirtyKeys(_applier, _queries)).Update(_log);
         var (clean, start) = (new List<Reply>(m.Items.Count), Now);
         foreach (var request in m.Items)
         {
             if (_clients.AnswerBudget.IsSpent)
                 break;
-            if (_dirty.QueryClean(request.Payload) is { } answer)
-                clean.Add(new Reply(request.Kind, request.Sequence, default, 0, _clients.AnswerBudget.Count(answer)));
+            if (_dirty.QueryClean(request) is { } answer)
+                clean.Add(new Reply(request.Kind, request.Sequence, default, 0, _clients.AnswerBudget.Count(answer, _queries.WasOverdue)));
             else
                 _dirtyReads.Add(_asked, m.ReplyTo, request);
         }

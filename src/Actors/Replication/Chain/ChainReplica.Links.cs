@@ -173,7 +173,7 @@ internal sealed partial class ChainReplica
         {
             if (!replies.TryGetValue(item.ReplyTo, out var answers))
                 replies.Add(item.ReplyTo, answers = []);
-            answers.Add(_clients.ReadNow(new Request(RequestKind.BarrierRead, item.Sequence, default, item.Query)));
+            answers.Add(_clients.ReadNow(item.ToRequest()));
         }
 
         _clients.SendReplies(replies);

@@ -3,7 +3,7 @@ using System.IO.Hashing;
 namespace Actors.Replication.Chain;
 
 /// <summary>The keys that entries in flight may change. A query reads the state through this object, which notes whether the query touches such a key.</summary>
-internal sealed class DirtyKeys(Applier applier) : IStateReader
+internal sealed class DirtyKeys(Applier applier, QueryRunner queries) : IStateReader
 {
     private readonly Queue<(long Index, byte[] Key)> _inFlight = new();
     private readonly Dictionary<ulong, long> _lastChange = [];      // by the hash of a key: a collision only makes a clean key dirty
@@ -50,13 +50,13 @@ internal sealed class DirtyKeys(Applier applier) : IStateReader
     }
 
     /// <summary>Answers a query. Null when an entry in flight may change the answer.</summary>
-    public Applied? QueryClean(ReadOnlyMemory<byte> query)
+    public Applied? QueryClean(in Request read)
     {
         if (_allDirty > applier.Position.Index)
             return null;
         _isTouched = false;
-        var answer = applier.Query(query, this);
-        return _isTouched ? null : answer;
+        var answer = queries.Run(read, this);
+        return _isTouched && !queries.WasOverdue ? null : answer;
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key)

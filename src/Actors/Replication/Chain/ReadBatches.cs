@@ -42,7 +42,7 @@ internal sealed class ReadBatches(long lastNumber = 0)
         for (var bytes = 0; _waiting.TryPeek(out var next) && (items.Count == 0 || bytes + next.Request.Payload.Length + 64 <= maxBytes);)
         {
             bytes += next.Request.Payload.Length + 64;
-            items.Add(new CallerRead(next.ReplyTo, next.Request.Sequence, next.Request.Payload));
+            items.Add(new CallerRead(next.ReplyTo, next.Request.Sequence, next.Request.Payload) { Timeout = next.Request.ReadTimeout });
             _waiting.Dequeue();
         }
 

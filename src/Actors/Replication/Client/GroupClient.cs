@@ -237,7 +237,7 @@ internal sealed partial class GroupClient : UntypedActor, IWithTimers
     private void BeginRead(RequestKind kind, ReadOnlyMemory<byte> query, TimeSpan deadline, Action<GroupReply> complete)
     {
         var near = kind is RequestKind.StaleRead ? ChooseNear() : default;
-        var call = new Call(kind, default, query, deadline, complete) { Sequence = _nextRead++, Near = near };
+        var call = new Call(kind, Request.TokenOfRead(deadline - Now), query, deadline, complete) { Sequence = _nextRead++, Near = near };
         _reads.Add(call.Sequence, call);
         _toSend.Add(call);
         PumpSoon();

@@ -17,6 +17,7 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
     private readonly bool _refusesOverlap;
     private readonly IStateReader _state;
     private readonly ApplyContext? _context;
+    private readonly QueryDeadline? _deadline;      // only for a query, because each replica must finish a committed command
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private ExceptionDispatchInfo? _failure;
     private List<IDisposable>? _scans;
@@ -36,6 +37,7 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
         LibraryLevel = state.LibraryLevel;
         Calls = state.Calls;
         _call = Calls?.Call ?? default;
+        _deadline = context is null ? Calls?.Deadline : null;
         origin.Value = this;
         SetSynchronizationContext(this);
     }
@@ -53,7 +55,16 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
 
     public bool IsQuery => _context is null;
 
-    public IStateReader State => _hasEnded ? ReportLate() : _state;
+    public IStateReader State
+    {
+        get
+        {
+            if (_hasEnded)
+                return ReportLate();
+            _deadline?.Check();
+            return _state;
+        }
+    }
 
     public ApplyContext Context =>
         _hasEnded ? ReportLate() : _context ?? throw new CommandRejectedException("a query cannot change the state");
@@ -149,7 +160,10 @@ internal sealed class CallScope : SynchronizationContext, IDisposable
     private KeyValuePair<byte[], byte[]>? Next(IEnumerator<KeyValuePair<byte[], byte[]>> rows)
     {
         using var access = Enter();
-        return !access.IsLate && rows.MoveNext() ? rows.Current : null;
+        if (access.IsLate)
+            return null;
+        _deadline?.Check();
+        return rows.MoveNext() ? rows.Current : null;
     }
 
     private EmptyState ReportLate()

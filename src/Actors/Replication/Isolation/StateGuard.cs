@@ -71,6 +71,10 @@ internal sealed class StateGuard : ApplyContext, IStateSpace
         }
     }
 
+    /// <summary>False for a state machine of the library, whose calls are all short.</summary>
+    public static bool HasApplicationCode(IStateMachine machine) =>
+        (machine is IShardMachine shard ? shard.Inner : machine) is IMayRunOnce or not INeedsNoGuard;
+
     public static InvalidOperationException NoCall() => new("the state can be used only in Apply");
 
     /// <param name="context">Null for a query.</param>

@@ -135,7 +135,12 @@ internal sealed record TakeOver(GroupId Group, Epoch Epoch, MemberId From, Membe
 internal sealed record PassReads(GroupId Group, Epoch Epoch, MemberId From, MemberId To, long Batch, long Floor, IReadOnlyList<CallerRead> Items) : ReplicaMessage(Group, Epoch, From);
 
 /// <summary>One read in <see cref="PassReads"/>: the client that waits for it, the client's number for it, and the query.</summary>
-internal readonly record struct CallerRead(string ReplyTo, long Sequence, ReadOnlyMemory<byte> Query);
+internal readonly record struct CallerRead(string ReplyTo, long Sequence, ReadOnlyMemory<byte> Query)
+{
+    public TimeSpan Timeout { get; init; } = ClientSettings.DefaultTimeout;
+
+    public Request ToRequest() => new(RequestKind.BarrierRead, Sequence, Request.TokenOfRead(Timeout), Query);
+}
 
 /// <summary>Tail → head: the batch is answered, and the next one may come.</summary>
 internal sealed record ReadsPassed(GroupId Group, Epoch Epoch, MemberId From, long Batch) : ReplicaMessage(Group, Epoch, From);
@@ -233,7 +238,14 @@ internal enum RequestKind : byte
 }
 
 /// <summary>One request of a client. <paramref name="Sequence"/> is the number of a command in its session. For the other kinds it only connects the reply with the request.</summary>
-internal readonly record struct Request(RequestKind Kind, long Sequence, ReadOnlyMemory<byte> Token, ReadOnlyMemory<byte> Payload);
+internal readonly record struct Request(RequestKind Kind, long Sequence, ReadOnlyMemory<byte> Token, ReadOnlyMemory<byte> Payload)
+{
+    /// <summary>How long the client of a read waits. It travels in place of the token, which 0.2.0 ignores and leaves empty.</summary>
+    public TimeSpan ReadTimeout =>
+        Token.Length == sizeof(int) ? TimeSpan.FromMilliseconds(BitConverter.ToInt32(Token.Span)) : ClientSettings.DefaultTimeout;
+
+    public static byte[] TokenOfRead(TimeSpan timeout) => BitConverter.GetBytes((int)Math.Min(timeout.TotalMilliseconds, int.MaxValue));
+}
 
 /// <summary>Client → replica: requests, in order.</summary>
 /// <param name="ReplyTo">The client's return address (see <see cref="IPeers.AddressOf"/>).</param>

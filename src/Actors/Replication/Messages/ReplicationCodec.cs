@@ -86,8 +86,12 @@ internal static partial class ReplicationCodec
             WriteWithoutEpoch(w, message);
         var space = SpaceIn(message);
         var heldByAll = message is Append { Losses: not null } append ? append.HeldByAll : 0;
-        if (message.ModeSince > Epoch.Zero || HasHash(message) || space != default || heldByAll > 0)
+        var reads = ReadsWithTimeouts(message);
+        var hasLaterField = HasHash(message) || space != default || heldByAll > 0 || reads.Count > 0;
+        if (message.ModeSince > Epoch.Zero || hasLaterField)
             w.Int64(message.ModeSince.Value);
+        foreach (var read in reads)
+            w.Int32((int)read.Timeout.TotalMilliseconds);
         if (heldByAll > 0)
             w.Int64(heldByAll);
         if (message is FetchState { Losses: not null, ReadsCompressed: true })
@@ -114,6 +118,8 @@ internal static partial class ReplicationCodec
             message = message with { ModeSince = new Epoch(Math.Max(0, r.Int64())) };
         if (message is Append append && r.Remaining >= sizeof(long))
             return append with { HeldByAll = r.Int64() };
+        if (message is PassReads pass && r.Remaining >= pass.Items.Count * sizeof(int))
+            return pass with { Items = ReadTimeouts(pass.Items, ref r) };
         if (message is FetchState fetch && r.Remaining >= sizeof(int))
             return fetch with { ReadsCompressed = (r.Int32() & ReadsCompressedFlag) != 0 };
         if (message is Mismatch mismatch)
@@ -128,6 +134,17 @@ internal static partial class ReplicationCodec
             Disk = r.Remaining >= DiskReport.Bytes ? DiskReport.Read(ref r) : null,
             Space = SpaceReport.ReadIfPresent(ref r),
         };
+    }
+
+    private static IReadOnlyList<CallerRead> ReadsWithTimeouts(ReplicationMessage message) =>
+        message is PassReads { Losses: not null } m && m.Items.Any(read => read.Timeout != ClientSettings.DefaultTimeout) ? m.Items : [];
+
+    private static CallerRead[] ReadTimeouts(IReadOnlyList<CallerRead> reads, ref ByteReader r)
+    {
+        var timed = new CallerRead[reads.Count];
+        for (var i = 0; i < reads.Count; i++)
+            timed[i] = reads[i] with { Timeout = TimeSpan.FromMilliseconds(r.Int32()) };
+        return timed;
     }
 
     private static SpaceReport SpaceIn(ReplicationMessage message) => message switch

@@ -47,6 +47,8 @@ internal sealed class BacklogOperations(
         var reader = new ByteReader(steps.Content);
         while (reader.Remaining > 0 && reply.Length < Applier.MaxReplyBytes - OpenReplyBytes && !IsRecordFull)
         {
+            if (context.Record?.TryEndBatch(reader.Remaining) is true)
+                return;
             var result = Take(BacklogStep.Read(ref reader));
             var waits = result.MustWait;
             (waits && hasWaited ? result with { Reason = "" } : result).Write(reply);

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace Actors.Replication;
 
-/// <summary>Keeps a replica of a group that runs once in its place while it computes, installs or flushes a large change.</summary>
+/// <summary>Keeps a replica in its place during a slow query or batch, and while it computes, installs or flushes a recorded change.</summary>
 /// <remarks>A command runs before its entry is sent. If that ended the leadership, the command would depose each leader in turn.</remarks>
 internal abstract partial class Replica
 {
@@ -16,19 +16,25 @@ internal abstract partial class Replica
     protected abstract void OnSourceBusy();
 
     // A simulation has one thread, so nothing could run beside the work.
-    private KeepAlive? NewKeepAlive()
+    private KeepAlive? NewKeepAlive(IStateMachine machine)
     {
-        if (_lookAhead is null || _environment.Clock is not SystemClock)
+        if (!StateGuard.HasApplicationCode(machine) || _environment.Clock is not SystemClock)
             return null;
         var scheduler = Context.System.Scheduler.Advanced;
         var interval = _settings.HeartbeatInterval;
         return new KeepAlive(_environment.Clock, interval, LongestWork, tick => scheduler.ScheduleOnce(interval, tick));
     }
 
-    /// <summary>The rest of the present message may take long.</summary>
+    /// <summary>The rest of the present message may take long, if the group runs once.</summary>
     private void BeginWork()
     {
-        var allKnowBusy = _applier.OnceFrom > 0;
+        if (_applier.OnceFrom > 0)
+            KeepAliveDuringMessage();
+    }
+
+    private void KeepAliveDuringMessage()
+    {
+        var allKnowBusy = _applier.Level >= GroupLevel.RunOnce;
         if (_keepAlive is { IsWorking: false } && allKnowBusy && _isRecovered)
             _keepAlive.Begin(NewBusySignal(), _pauses.Late(Now));
     }

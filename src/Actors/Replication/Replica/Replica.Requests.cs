@@ -81,14 +81,17 @@ internal abstract partial class Replica
         if (request.Kind is RequestKind.BarrierRead)
             return QueueRead(m, request);
 
-        var decision = _admission.Decide(m, request);
+        return CarryOut(m, request, _admission.Decide(m, request));
+    }
+
+    private Reply? CarryOut(Requests m, in Request request, in AdmissionDecision decision)
+    {
         switch (decision.Verdict)
         {
             case AdmissionVerdict.Answer:
                 return decision.Reply;
             case AdmissionVerdict.Order:
-                Order(m, request, decision.WallTime);
-                break;
+                return Order(m, request, decision);
             case AdmissionVerdict.AnswerAfterRound:
                 _admission.HoldRefusal(m, decision.Reply, DemandReadRound());
                 PumpSoon();
@@ -98,21 +101,34 @@ internal abstract partial class Replica
         return null;
     }
 
-    private void Order(Requests m, in Request request, long wallTime)
+    /// <summary>Appends the request. Only a command that turns out to need room on a full disk has a reply.</summary>
+    private Reply? Order(Requests m, in Request request, in AdmissionDecision decision)
     {
         BeginWork();
-        var draft = request.Kind is RequestKind.Register
-            ? new EntryDraft(EntryKind.Register, default, 0, 0, default, default)
-            : new EntryDraft(request.Kind is RequestKind.Operation ? EntryKind.Operation : EntryKind.Command, m.Session, request.Sequence, m.Lowest, request.Token, request.Payload);
         var trace = TraceOf(m, request);
-        var storesTrace = wallTime > 0 && _applier.Level >= GroupLevel.StoredTraces && _applier.Backlog!.Rows.MayHaveEffects;
-        draft = draft with { WallTime = wallTime, Trace = storesTrace ? new StoredTrace(trace) : default };
-        var entry = _lookAhead?.Append(Epoch, _logTime.Now, draft) ?? _log.Append(Epoch, _logTime.Now, draft);
+        var draft = DraftOf(m, request, decision.WallTime, trace);
+        if (decision.Limit is { NeedsRehearsal: true } limit && !_lookAhead!.Fits(Epoch, _logTime.Now, draft, limit))
+            return CarryOut(m, request, _admission.RefuseForSpace(m, request, limit.Refusal));
+        var entry = _lookAhead?.Append(Epoch, _logTime.Now, draft, decision.Limit) ?? _log.Append(Epoch, _logTime.Now, draft);
         var write = new PendingWrite(entry.Index, entry.Bytes, request.Kind, m.ReplyTo, m.Session, request.Sequence, Now);
         _clients.Await(write, isOrderedHere: true);
         _traces.Ordered(entry.Index, trace);
         PumpSoon();
         _admission.OnOrdered(request);
+        return null;
+    }
+
+    private EntryDraft DraftOf(Requests m, in Request request, long wallTime, ActivityContext trace)
+    {
+        if (request.Kind is RequestKind.Register)
+            return new EntryDraft(EntryKind.Register, default, 0, 0, default, default);
+        var kind = request.Kind is RequestKind.Operation ? EntryKind.Operation : EntryKind.Command;
+        var storesTrace = wallTime > 0 && _applier.Level >= GroupLevel.StoredTraces && _applier.Backlog!.Rows.MayHaveEffects;
+        return new EntryDraft(kind, m.Session, request.Sequence, m.Lowest, request.Token, _batchSizer.Cut(kind, request.Payload))
+        {
+            WallTime = wallTime,
+            Trace = storesTrace ? new StoredTrace(trace) : default,
+        };
     }
 
     /// <summary>Applies all entries up to <paramref name="index"/>, which are committed, and answers the clients that wait for them.</summary>

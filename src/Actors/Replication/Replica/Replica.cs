@@ -44,7 +44,9 @@ internal abstract partial class Replica
     protected readonly WriteTraces _traces;
     protected readonly LogTime _logTime;
     private readonly CallMonitor _calls;
+    protected readonly QueryRunner _queries;
     private readonly LookAhead? _lookAhead;         // null unless the class runs once
+    private readonly BatchSizer _batchSizer;
     private readonly GroupClock _groupClock;
     private readonly BacklogScheduler _backlog;
     private bool _isRecovered;
@@ -59,7 +61,6 @@ internal abstract partial class Replica
 
         var machine = settings.StateMachine();
         _wanted = GroupTerms.Of(settings) with { MachineLevel = machine.HighestLevel };
-        _growth = new DataGrowth(machine);
         _calls = MonitorCalls(machine);
 
         _context = new ReplicaContext(environment, settings, Context, Timers, _logger);
@@ -68,22 +69,27 @@ internal abstract partial class Replica
         _log = _store.Log;
         _applier = _store.Applier;
         _history = _store.History;
-        _lookAhead = NewLookAhead(machine);
-        _keepAlive = NewKeepAlive();
+        _growth = new DataGrowth(machine, _applier);
+        _batchSizer = new BatchSizer(machine, _applier, environment.Clock);
+        var guard = NewCallGuard(machine);
+        _queries = new QueryRunner(_applier, environment.Clock, environment.CallTimeout, guard);
+        _lookAhead = NewLookAhead(machine, guard);
+        _keepAlive = NewKeepAlive(machine);
         _meter = new ReplicaMeter(settings.Id, environment.Node);
         _traces = new WriteTraces(settings.Id.Name, environment.Node);
         _groupClock = new GroupClock(environment, settings, () => _applier.Level >= GroupLevel.Backlogs ? View : null, Send);
-        _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _meter, Context, Timers);
 
         _transfer = new SnapshotTransfer(_context, _store, writer);
         _retention = new LogRetention(_context, _store, _transfer, this);
-        _clients = new ClientResponder(_context, _applier, _meter, _traces, this);
+        _clients = new ClientResponder(_context, _applier, _queries, _meter, _traces, this);
         _pending = _clients.Pending;
         _space = new GroupSpace(_context, _store, _growth, this);
         _admission = new RequestAdmission(_context, _store, _clients, _space, _groupClock, this);
         _inspection = new ReplicaInspection(_context, _store, _transfer, _retention, _space, this);
+        _backlog = new BacklogScheduler(environment, settings, _applier, _groupClock, _space, _meter, Context, Timers);
 
         _store.FlushBegins += BeginWork;
+        _queries.Begins += KeepAliveDuringMessage;
         _store.Flushing += _ => _meter.Tokens(_applier.TokenUsage);
         _meter.DivergedAt = () => _inspection.Divergences.Present is [var first, ..] ? first.Index : 0;
     }
@@ -320,7 +326,7 @@ internal abstract partial class Replica
         while (_applier.Position.Index < index)
         {
             var entry = _log.Read(_applier.Position.Index + 1);
-            var result = _applier.Apply(entry);
+            var result = Apply(entry);
             _environment.StateReached?.Invoke(_applier, entry.Hash);
             applied?.Invoke(entry, result);
             if (entry.Kind is EntryKind.Operation)
@@ -334,6 +340,18 @@ internal abstract partial class Replica
         _log.Release(Math.Min(index, HeldByFollowers));
         _inspection.OnApplied();
         _store.OnApplied();
+    }
+
+    private Applied Apply(in LogEntry entry)
+    {
+        var calls = _batchSizer.CallsIn(entry);
+        if (calls == 0)
+            return _applier.Apply(entry);
+        KeepAliveDuringMessage();       // these calls may be slower than those that have sized the batch
+        var start = Now;
+        var result = _applier.Apply(entry);
+        _batchSizer.OnApplied(calls, Now - start);
+        return result;
     }
 
     // An operation acts on the present, so it is not repeated while the log is read at the start.
@@ -353,12 +371,18 @@ internal abstract partial class Replica
 
     // ---- The state machine ----
 
-    private LookAhead? NewLookAhead(IStateMachine machine)
+    private CallGuard? NewCallGuard(IStateMachine machine)
+    {
+        if (machine is not IMayRunOnce { RunsOnce: true } || _environment.RunningCalls is not { } running)
+            return null;
+        return new CallGuard(running, _applier, MachineNames.TypeOf(machine));
+    }
+
+    private LookAhead? NewLookAhead(IStateMachine machine, CallGuard? guard)
     {
         if (machine is not IMayRunOnce { RunsOnce: true })
             return null;
-        var guard = _environment.RunningCalls is { } running ? new CallGuard(running, _applier, MachineNames.TypeOf(machine)) : null;
-        return new LookAhead(_applier, _log, _settings.StateMachine, guard) { StateReached = _environment.StateReached };
+        return new LookAhead(_applier, _log, _settings.StateMachine, guard, _environment.Clock) { StateReached = _environment.StateReached };
     }
 
     private CallMonitor MonitorCalls(IStateMachine machine)

@@ -3,7 +3,7 @@ using Actors.Replication.Backlog;
 
 namespace Actors.Replication;
 
-/// <summary>Keeps the look-ahead of one group from running an item that kills or hangs its nodes.</summary>
+/// <summary>Keeps one group from running an item or a query that kills or hangs its nodes.</summary>
 internal sealed class CallGuard(RunningCalls calls, Applier applier, Type machine)
 {
     private readonly long _group = CallMark.HashOf(applier.Group);
@@ -25,10 +25,8 @@ internal sealed class CallGuard(RunningCalls calls, Applier applier, Type machin
     public byte[] Run(in ApplicationCall call, ReadOnlySpan<byte> shardKey)
     {
         var mark = new CallMark(_group, Hash(shardKey, _build ^ (call.Origin ?? _request)));
-        if (applier.Strikes.VictimsOf(mark.Item, _timestamp) is { } nodes)
-            throw new BlamedException($"it has killed or hung {nodes} in the state machine {machine.Name}: deploy corrected code");
-        if (calls.WasFatal(mark))
-            throw new NotNowException("it was running when the leader's last process ended, and may have caused that");
+        if (RefusalOf(mark, _timestamp) is { } refusal)
+            throw refusal;
         var slot = calls.Enter(mark, _caller);
         try
         {
@@ -38,5 +36,31 @@ internal sealed class CallGuard(RunningCalls calls, Applier applier, Type machin
         {
             calls.Exit(slot);
         }
+    }
+
+    /// <summary>A query has no token, so all queries with the same bytes are one item.</summary>
+    public Applied Query(ReadOnlyMemory<byte> query, IStateReader? through)
+    {
+        var mark = new CallMark(_group, Hash(query.Span, _build));
+        if (RefusalOf(mark, applier.Timestamp) is { } refusal)
+            return Applied.Failure(refusal, applier.Revision);
+        var slot = calls.Enter(mark, _caller, isQuery: true);
+        try
+        {
+            return applier.Query(query, through);
+        }
+        finally
+        {
+            calls.Exit(slot);
+        }
+    }
+
+    private Exception? RefusalOf(CallMark mark, long timestamp)
+    {
+        if (applier.Strikes.VictimsOf(mark.Item, timestamp) is { } nodes)
+            return new BlamedException($"it has killed or hung {nodes} in the state machine {machine.Name}: deploy corrected code");
+        if (calls.WasFatal(mark))
+            return new NotNowException("it was running when the leader's last process ended, and may have caused that");
+        return null;
     }
 }

@@ -37,6 +37,9 @@ internal sealed class CallRecord
 
     public bool IsFull => (Recorder?.Written.Length ?? _installed) >= BatchBytes;
 
+    /// <summary>Ask before each part of a batch. It is true only in the look-ahead, which then cuts the rest off the entry.</summary>
+    public bool TryEndBatch(int bytesLeft) => Recorder?.TryEndBatch(bytesLeft) is true;
+
     /// <summary>The exception that ends a refused call, in the look-ahead and on every replica.</summary>
     public static Exception RefusalOf(RecordItem result, ReadOnlySpan<byte> text, Exception? cause = null)
     {

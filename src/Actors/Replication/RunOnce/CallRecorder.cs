@@ -1,13 +1,14 @@
 using System.Runtime.ExceptionServices;
 using System.Text;
 using Actors.Replication.Backlog;
+using Actors.Timing;
 using Actors.Wire;
 
 namespace Actors.Replication;
 
 /// <summary>The context that the application gets in the look-ahead. It writes the <see cref="CallRecord"/> of an entry.</summary>
 /// <param name="guard">Null in a simulation, which has no process that a call could end.</param>
-internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
+internal sealed class CallRecorder(CallGuard? guard, IClock clock) : ApplyContext, IStateSpace
 {
     /// <summary>The limit for the changes of one command, message or timer.</summary>
     public const int MaxChangeBytes = 8 << 20;
@@ -23,6 +24,13 @@ internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
     private int _revisionAt;        // the calls of a projection's batch share a revision, and so a limit
     private int _itemsAt;
     private Exception? _abort;
+    private TimeSpan? _batchEndsAt;
+
+    /// <summary>The bytes at the end of the entry's batch for which no time was left.</summary>
+    public int BytesCut { get; private set; }
+
+    /// <summary>Asked after each call of the entry. A call that gets a refusal must wait. Null while the disks have room.</summary>
+    public Func<string?>? WhyNoRoom { get; set; }
 
     public ReadOnlyMemory<byte> Written => _writer.Memory;
 
@@ -57,6 +65,20 @@ internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
             _writer = new ByteWriter();
         _writer.Truncate(0);
         _revisionAt = 0;
+        _batchEndsAt = null;
+        BytesCut = 0;
+        WhyNoRoom = null;
+    }
+
+    /// <inheritdoc cref="CallRecord.TryEndBatch"/>
+    public bool TryEndBatch(int bytesLeft)
+    {
+        var now = clock.Elapsed;
+        _batchEndsAt ??= now + BatchSizer.TimeBudget;
+        if (now < _batchEndsAt)
+            return false;
+        BytesCut = bytesLeft;
+        return true;
     }
 
     /// <summary>Runs the application. Returns its reply, or throws the refusal that <see cref="CallRecord.Install"/> will throw.</summary>
@@ -68,6 +90,8 @@ internal sealed class CallRecorder(CallGuard? guard) : ApplyContext, IStateSpace
         {
             var reply = guard is null ? call.Run() : guard.Run(call, ShardKey);
             RequireRoom(reply.Length);
+            if (_abort is null && WhyNoRoom?.Invoke() is { } full)
+                Abort(new NotNowException(full));
             if (_abort is null)
                 return EndCall(RecordItem.Reply, reply);
             failure = _abort;

@@ -7,6 +7,9 @@ internal interface IMayRunOnce
 
     /// <summary>False for a command of the library, such as a step of a split.</summary>
     bool MayCallApplication(ReadOnlySpan<byte> command) => true;
+
+    /// <summary>True for a command that is one call of the application, and nothing else.</summary>
+    bool IsSingleCall(ReadOnlySpan<byte> command) => false;
 }
 
 /// <summary>Where a replica stands in the switch to running once. The numbers are sent to other nodes, so they stay.</summary>

@@ -6,13 +6,13 @@ using Actors.Membership;
 
 namespace Actors.Replication;
 
-/// <summary>The hashes of a group, and of one of its commands, messages, timers or events.</summary>
+/// <summary>The hashes of a group, and of one of its commands, messages, timers, events or queries.</summary>
 internal readonly record struct CallMark(long Group, long Item)
 {
     public static long HashOf(GroupId group) => (long)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(group.Value));
 }
 
-/// <summary>Marks the calls of a node's look-aheads, so that the next process learns what has ended this one. Thread-safe.</summary>
+/// <summary>Marks the calls of classes that run once, so that the next process learns what has ended this one. Thread-safe.</summary>
 /// <remarks>
 /// The marks are in a mapped file. It outlives a stack overflow, and a call costs no system call. A slot has the two hashes and a state.
 /// A power failure may lose a mark or keep an old one. Neither does harm, because blame needs the marks of two nodes.
@@ -48,6 +48,9 @@ internal sealed class RunningCalls : IDisposable
         Running,
         Hung,
         Fatal,
+
+        /// <summary>A frequent query may run at two unrelated deaths. So only a hang counts against it.</summary>
+        Querying,
     }
 
     /// <summary>The calls that have ended a process of this node, until <see cref="Forget"/>.</summary>
@@ -63,7 +66,7 @@ internal sealed class RunningCalls : IDisposable
 
     /// <summary>Returns the slot for <see cref="Exit"/>. Without a free one, the call runs unmarked.</summary>
     /// <param name="caller">Names the state machine for an operator.</param>
-    public int? Enter(CallMark mark, string caller)
+    public int? Enter(CallMark mark, string caller, bool isQuery = false)
     {
         if (_suspects.Contains(mark))
             _isolation.EnterWriteLock();
@@ -75,7 +78,7 @@ internal sealed class RunningCalls : IDisposable
                 continue;
             Volatile.Write(ref _ticks[slot], 0);
             _file.Value.Write(slot * SlotBytes, ref mark);
-            SetState(slot, SlotState.Running);
+            SetState(slot, isQuery ? SlotState.Querying : SlotState.Running);
             return slot;
         }
 
@@ -103,7 +106,8 @@ internal sealed class RunningCalls : IDisposable
         for (var slot = 0; slot < Slots; slot++)
         {
             var caller = Volatile.Read(ref _callers[slot]);
-            if (caller is null || StateOf(slot) is not SlotState.Running || Interlocked.Increment(ref _ticks[slot]) <= ticks)
+            var isRunning = caller is not null && StateOf(slot) is SlotState.Running or SlotState.Querying;
+            if (!isRunning || Interlocked.Increment(ref _ticks[slot]) <= ticks)
                 continue;
             SetState(slot, SlotState.Hung);
             hung ??= caller;
@@ -142,7 +146,7 @@ internal sealed class RunningCalls : IDisposable
     private void Recover()
     {
         var slots = Enumerable.Range(0, Slots).ToLookup(StateOf);
-        var wasAlone = slots[SlotState.Running].Count() == 1 && !slots.Contains(SlotState.Hung);
+        var wasAlone = slots[SlotState.Running].Count() == 1 && !slots.Contains(SlotState.Hung) && !slots.Contains(SlotState.Querying);
         var fatal = slots[SlotState.Fatal].Concat(slots[wasAlone ? SlotState.Running : SlotState.Hung]);
         foreach (var slot in fatal)
         {
@@ -156,6 +160,9 @@ internal sealed class RunningCalls : IDisposable
             _suspects.Add(MarkOf(slot));
             Free(slot);
         }
+
+        foreach (var slot in slots[SlotState.Querying])
+            Free(slot);
     }
 
     private void Free(int slot)

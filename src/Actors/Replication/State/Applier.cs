@@ -258,6 +258,32 @@ internal sealed class Applier
     /// <summary>In a fork: the real state has reached this index.</summary>
     public void ForgetUpTo(long applied) => _space.Forget(applied, Position.Index);
 
+    /// <inheritdoc cref="StateSpace.Growth"/>
+    public StateGrowth Growth => _space.Growth;
+
+    /// <summary>In a fork: runs a command that <see cref="IMayRunOnce.IsSingleCall"/>, and undoes it.</summary>
+    public StateGrowth Rehearse(in LogEntry entry, CallRecorder recorder)
+    {
+        _record.Begin(default, recorder);
+        _wallTime = entry.WallTime;
+        _reply.Truncate(0);
+        _space.Begin();
+        try
+        {
+            CallApply(entry);
+            return _space.Growth;
+        }
+        catch (Exception e) when (Applied.IsDeterministic(e))
+        {
+            _calls.End();
+            return default;
+        }
+        finally
+        {
+            _space.Undo();
+        }
+    }
+
     public bool MayCallApplication(in Request request) =>
         request.Kind is RequestKind.Command && _machine is IMayRunOnce machine && machine.MayCallApplication(request.Payload.Span);
 

@@ -27,6 +27,9 @@ internal sealed class CallMonitor
     /// <summary>The last call. Another thread can rely on it only while <see cref="Running"/> stays the same.</summary>
     public CallInfo Call { get; private set; }
 
+    /// <summary>Null when queries have no deadline.</summary>
+    public QueryDeadline? Deadline { get; set; }
+
     public void Begin(CallKind kind, long index)
     {
         Call = new CallInfo(kind, index);

@@ -55,6 +55,18 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>About how many bytes the pairs had that this run has removed.</summary>
     public long DeletedBytes { get; private set; }
 
+    /// <summary>What the running command has changed so far. This reads the old value of each changed row.</summary>
+    public StateGrowth Growth
+    {
+        get
+        {
+            var growth = new StateGrowth(Net: -_rangeDeletions.Count * LargeRangeRows * sizeof(long), Written: 0);
+            foreach (var (key, was, old) in _undo.DistinctBy(change => change.Key, BytesComparer.Instance))
+                growth = growth.With(key, was ? old : GetUnchanged(key), GetFull(key));
+            return growth;
+        }
+    }
+
     /// <summary>True while a batch is on its way to the store.</summary>
     public bool IsFlushing { get; private set; }
 
@@ -134,8 +146,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     /// <summary>Reads a value by its full key, which begins with the byte for the part of the state.</summary>
     public byte[]? GetFull(byte[] key)
     {
-        if (!TryGetChange(key, out var value))
-            value = _under is null ? _store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
+        if (!_changes.TryGet(key, out var value))
+            value = GetBelowChanges(key);
         _lastRead = (key, value?.Length ?? 0);
         return value;
     }
@@ -373,11 +385,14 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         Set([MachineSpace, .. key], value);
     }
 
-    private bool TryGetChange(byte[] key, out byte[]? value)
+    /// <summary>The value that a key would have without its own change in the present batch.</summary>
+    private byte[]? GetUnchanged(byte[] key) => _changes.Cleared.Any(range => range.Contains(key)) ? null : GetBelowChanges(key);
+
+    private byte[]? GetBelowChanges(byte[] key)
     {
-        if (_changes.TryGet(key, out value))
-            return true;
-        return _lastBatch is not null && _lastBatch.TryGet(key, out value);
+        if (_lastBatch is not null && _lastBatch.TryGet(key, out var value))
+            return value;
+        return _under is null ? _store.Get(Table.State, keys.Of(key)) : _under.GetFull(key);
     }
 
     /// <param name="WritesBefore">Its place among the writes of its command.</param>

@@ -12,7 +12,11 @@ namespace Actors.Typed.Messaging;
 /// <param name="onReturned">Null for a state machine that only receives messages.</param>
 /// <param name="emits">True for a state machine with effects.</param>
 internal sealed class TypedRows(
-    MachineCall call, Action<ReadOnlySpan<byte>, StepKind> apply, Action<ReturnedMessage>? onReturned, bool emits) : IBacklogRows
+    MachineCall call,
+    Action<ReadOnlySpan<byte>, StepKind> apply,
+    Func<ReadOnlySpan<byte>, bool> addsData,
+    Action<ReturnedMessage>? onReturned,
+    bool emits) : IBacklogRows
 {
     private readonly EffectOutbox _effects = new(call);
 
@@ -25,6 +29,9 @@ internal sealed class TypedRows(
     private EffectSteps EffectSteps => field ??= new EffectSteps(call, _effects, result => apply(result, StepKind.Complete));
 
     public bool NeedsWallTime(ReadOnlySpan<byte> command) => HasBacklog;
+
+    public bool TimerAddsData(byte[] key, IStateReader state) =>
+        RowKeys.KindOf(key) is RowKind.Timer && WaitingRow.In(state, key) is { } row && addsData(row.Command.Span);
 
     public bool MayHaveMark(ReadOnlySpan<byte> key) =>
         RowKeys.KindOf(key) is RowKind.Channel or (>= RowKind.Message and <= RowKind.EffectHead);

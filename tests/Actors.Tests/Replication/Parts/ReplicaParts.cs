@@ -48,8 +48,9 @@ internal sealed class ReplicaParts : IDisposable
         Store = new ReplicaStore(context, _writer.Actor.Self, machine, new CallMonitor(), Protocol);
         Transfer = new SnapshotTransfer(context, Store, _writer.Actor.Self);
         Retention = new LogRetention(context, Store, Transfer, Protocol);
-        Clients = new ClientResponder(context, Store.Applier, _meter, new WriteTraces(settings.Id, node), Protocol);
-        var space = new GroupSpace(context, Store, new DataGrowth(machine), Protocol);
+        var queries = new QueryRunner(Store.Applier, environment.Clock, environment.CallTimeout, guard: null);
+        Clients = new ClientResponder(context, Store.Applier, queries, _meter, new WriteTraces(settings.Id, node), Protocol);
+        var space = new GroupSpace(context, Store, new DataGrowth(machine, Store.Applier), Protocol);
         Admission = new RequestAdmission(context, Store, Clients, space, clock, Protocol);
         Inspection = new ReplicaInspection(context, Store, Transfer, Retention, space, Protocol);
 

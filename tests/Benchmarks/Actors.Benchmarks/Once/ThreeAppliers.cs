@@ -25,7 +25,7 @@ internal sealed class ThreeAppliers
         _log = new ReplicatedLog(store, keys, 64 << 10, long.MaxValue);
         _appliers = [NewApplier(), NewApplier(), NewApplier()];
         var guard = new CallGuard(calls, _appliers[0], typeof(Purchases));
-        _lookAhead = once ? new LookAhead(_appliers[0], _log, () => new Purchases(once), guard) : null;
+        _lookAhead = once ? new LookAhead(_appliers[0], _log, () => new Purchases(once), guard, Timing.SystemClock.Instance) : null;
         var terms = new GroupTerms(GroupLevel.Newest, new GroupLimits(1, 1, 1, 1), 1) { OnceFrom = once ? 1 : 0 };
         _log.Append(Epoch, 1, new EntryDraft(EntryKind.Terms, default, 0, 0, default, terms.Encode()));
         _session = _log.Append(Epoch, 1, new EntryDraft(EntryKind.Register, default, 0, 0, default, default)).Position;

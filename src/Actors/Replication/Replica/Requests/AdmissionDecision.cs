@@ -20,4 +20,8 @@ internal enum AdmissionVerdict
 
 /// <summary>What the leader does with one write request.</summary>
 /// <param name="WallTime">For the entry; 0 when it needs none.</param>
-internal readonly record struct AdmissionDecision(AdmissionVerdict Verdict, Reply Reply = default, long WallTime = 0);
+internal readonly record struct AdmissionDecision(AdmissionVerdict Verdict, Reply Reply = default, long WallTime = 0)
+{
+    /// <summary>Given when the request is ordered although the group refuses data.</summary>
+    public GrowthLimit? Limit { get; init; }
+}

@@ -4,7 +4,7 @@ namespace Actors.Replication;
 
 /// <summary>Knows which clients wait for which entries, and makes and sends their replies. The protocol decides when.</summary>
 internal sealed class ClientResponder(
-    ReplicaContext context, Applier applier, ReplicaMeter meter, WriteTraces traces, IClientRouting protocol)
+    ReplicaContext context, Applier applier, QueryRunner queries, ReplicaMeter meter, WriteTraces traces, IClientRouting protocol)
 {
     private readonly ReplicationEnvironment _environment = context.Environment;
     private readonly GroupSettings _settings = context.Settings;
@@ -63,7 +63,7 @@ internal sealed class ClientResponder(
     public Reply ReadNow(Request request)
     {
         var start = context.Now;
-        var result = AnswerBudget.IsSpent ? AnswerBudget.Skipped : AnswerBudget.Count(applier.Query(request.Payload));
+        var result = AnswerBudget.IsSpent ? AnswerBudget.Skipped : AnswerBudget.Count(queries.Run(request), queries.WasOverdue);
         RepeatedReads.Queried(start, context.Now);
         return new Reply(request.Kind, request.Sequence, default, 0, result);
     }

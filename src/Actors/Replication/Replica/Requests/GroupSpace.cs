@@ -1,10 +1,14 @@
 using Actors.Membership;
+using Actors.Replication.Backlog;
 
 namespace Actors.Replication;
 
 /// <summary>What a replica knows of the disks of its group. The leader refuses data by the <see cref="SpaceRule"/>.</summary>
 internal sealed class GroupSpace(ReplicaContext context, ReplicaStore store, DataGrowth growth, IMemberReports protocol)
 {
+    /// <summary>About what the group stores for a token, beside the token itself.</summary>
+    private const int TokenOverhead = 64;
+
     private readonly GroupSettings _settings = context.Settings;
     private (MemberId Member, Epoch Epoch, TimeSpan Since) _overflow;       // an exhausted member for which data was ordered
 
@@ -23,6 +27,9 @@ internal sealed class GroupSpace(ReplicaContext context, ReplicaStore store, Dat
         }
     }
 
+    /// <summary>The last half of the reserve is only for marked deletions. Such a member may be spared all other entries.</summary>
+    private bool HasExhaustedMember => OfMembers().Exists(member => member.IsExhausted);
+
     public List<MemberSpace> OfMembers() => [.. protocol.View!.Members.Select(OfMember)];
 
     /// <summary>Null while this replica takes writes that add data.</summary>
@@ -39,20 +46,40 @@ internal sealed class GroupSpace(ReplicaContext context, ReplicaStore store, Dat
     }
 
     /// <summary>Returns why the request has no room. If it has room, the result is null, and a member may begin to overflow.</summary>
-    public string? Admit(in Request request)
+    /// <param name="limit">Given when the look-ahead must measure the request.</param>
+    public string? Admit(in Request request, out GrowthLimit? limit)
     {
+        limit = null;
         if (!KnowsFullDisk())
         {
             _overflow = default;
             return null;
         }
 
-        if (!growth.AddsData(request))
+        var addsData = growth.AddsData(request);
+        if (WhyNoData() is not { } why)
+        {
+            if (addsData)
+                NoteOverflow();
             return null;
-        if (WhyNoData() is { } why)
-            return why;
-        NoteOverflow();
-        return null;
+        }
+
+        if (growth.IsMeasured)
+            limit = LimitOf(request, why, addsData);
+        var needsRoom = addsData && (HasExhaustedMember || growth.SurelyNeedsRoom(request));
+        return needsRoom ? why : null;
+    }
+
+    /// <summary>True for a step that <see cref="Admit"/> refuses while the group takes no data.</summary>
+    public bool NeedsRoom(BacklogStep step) => growth.AddsData(step) && (HasExhaustedMember || growth.SurelyNeedsRoom(step));
+
+    private static GrowthLimit LimitOf(in Request request, string refusal, bool addsData)
+    {
+        var limit = new GrowthLimit(refusal, IsMarked: !addsData);
+        if (request.Kind is not RequestKind.Command)
+            return limit;
+        var tokenBytes = request.Token.IsEmpty ? 0 : request.Token.Length + TokenOverhead;
+        return limit with { CommandBytes = request.Payload.Length, TokenBytes = tokenBytes, NeedsRehearsal = addsData };
     }
 
     private bool KnowsFullDisk()

@@ -54,7 +54,14 @@ internal sealed class RequestAdmission(
             return protocol.WhyNotOrdered.Length == 0 ? Drop : Refuse(m, request, Outcome.Unavailable, protocol.WhyNotOrdered);
         if (protocol.LacksTerms && _applier.MayCallApplication(request))
             return Answer(m, request, LookAhead.NotBegun);
-        return DecideBySpace(m, request) ?? DecideByClocks(m, request);
+        return DecideBySpace(m, request, out var limit) ?? (DecideByClocks(m, request) with { Limit = limit });
+    }
+
+    /// <summary>A client knows the earlier copies within its session, but not the earlier uses of a token.</summary>
+    public AdmissionDecision RefuseForSpace(Requests m, in Request request, string why)
+    {
+        var refusal = Refuse(m, request, Outcome.Overloaded, why);
+        return request.Token.IsEmpty ? refusal : refusal with { Verdict = AdmissionVerdict.AnswerAfterRound };
     }
 
     /// <summary>The request may begin or end the hold of a backup.</summary>
@@ -155,17 +162,18 @@ internal sealed class RequestAdmission(
         return null;
     }
 
-    private AdmissionDecision? DecideBySpace(Requests m, in Request request)
+    private AdmissionDecision? DecideBySpace(Requests m, in Request request, out GrowthLimit? limit)
     {
-        if (space.Admit(request) is not { } why)
+        var why = space.Admit(request, out limit);
+        if (why is null && limit is not { NeedsRehearsal: true })
             return null;
-        if (request.Token.IsEmpty)
-            return Refuse(m, request, Outcome.Overloaded, why);
+        if (request.Token.IsEmpty || !MayRepeatToken(request))
+            return why is null ? null : RefuseForSpace(m, request, why);
 
-        // A client knows the earlier copies within its session, but not the earlier uses of a token.
-        if (MayRepeatToken(request))
-            return null;
-        return Refuse(m, request, Outcome.Overloaded, why) with { Verdict = AdmissionVerdict.AnswerAfterRound };
+        // A repetition gets its first reply, however much the command would add.
+        if (limit is not null)
+            limit = limit with { NeedsRehearsal = false };
+        return null;
     }
 
     private bool MayRepeatToken(in Request request)

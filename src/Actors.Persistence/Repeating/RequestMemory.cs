@@ -7,8 +7,8 @@ namespace Actors.Persistence;
 
 /// <summary>Lets a persistent actor know a repeated request by its id, and give the first reply again.</summary>
 /// <remarks>
-/// An id comes from <see cref="Guid.CreateVersion7()"/>, so it has the time of its request. The memory refuses every id that is no
-/// newer than one that it has forgotten. So neither a late duplicate nor a wrong clock makes a request count twice.
+/// An id comes from <see cref="Guid.CreateVersion7()"/>, so it has the time of its request. The memory refuses every id with the
+/// time of one that it has forgotten. So neither a late duplicate nor a wrong clock makes a request count twice.
 /// Store the id in the event, with <c>Persist</c> or <c>PersistAll</c>. With <c>PersistAsync</c>, a duplicate could pass during the write.
 /// </remarks>
 public sealed class RequestMemory
@@ -18,13 +18,13 @@ public sealed class RequestMemory
     private const int IdVersion = 7;
 
     private readonly Dictionary<Guid, object> _replies = [];
-    private readonly PriorityQueue<Guid, long> _byAge = new();
+    private readonly SortedSet<Guid> _byAge = [];      // ids of version 7 sort by their time
     private readonly IActorContext _context;
     private readonly ITimeProvider _clock;
     private readonly PayloadCodec _codec;
     private readonly int _capacity;
     private readonly long _retention;       // all times are in milliseconds, as in an id
-    private long _newestForgotten;
+    private ForgottenTimes _forgotten = new();
 
     /// <summary>Makes an empty memory for one actor.</summary>
     /// <param name="context">The actor's <c>Context</c>.</param>
@@ -76,7 +76,7 @@ public sealed class RequestMemory
         if (requestId.Version != IdVersion)
             return;
         if (_replies.TryAdd(requestId, reply))
-            _byAge.Enqueue(requestId, TimeOf(requestId));
+            _byAge.Add(requestId);
         else
             _replies[requestId] = reply;
         ForgetExpired();
@@ -88,9 +88,9 @@ public sealed class RequestMemory
         ForgetExpired();
         var writer = new ByteWriter();
         writer.Byte(Format);
-        writer.Int64(_newestForgotten);
+        writer.Int64(_forgotten.Newest);      // version 0.2.0 refuses all ids up to this time, and ignores the ranges
         writer.Int32(_byAge.Count);
-        foreach (var (id, _) in _byAge.UnorderedItems)
+        foreach (var id in _byAge)
         {
             var reply = _replies[id] as Serialized ?? new Serialized(_codec.Encode(_replies[id]).ToArray());
             _replies[id] = reply;
@@ -98,6 +98,7 @@ public sealed class RequestMemory
             writer.Block(reply.Bytes);
         }
 
+        _forgotten.Write(writer);
         return writer.ToArray();
     }
 
@@ -108,7 +109,7 @@ public sealed class RequestMemory
     {
         _replies.Clear();
         _byAge.Clear();
-        _newestForgotten = 0;
+        _forgotten = new ForgottenTimes();
         if (snapshot is null or [])
             return;
         try
@@ -116,15 +117,20 @@ public sealed class RequestMemory
             var reader = new ByteReader(snapshot);
             if (reader.Byte() != Format)
                 throw new MalformedException($"its format is {snapshot[0]}, and this version reads {Format}");
-            _newestForgotten = reader.Int64();
-            for (var left = reader.Count(IdBytes); left > 0; left--)
-                Remember(new Guid(reader.Raw(IdBytes), bigEndian: true), new Serialized(reader.Block().ToArray()));
+            var newestForgotten = reader.Int64();
+            var replies = ByteReader.Array(ref reader, IdBytes, ReadReply);
+            _forgotten = ForgottenTimes.Read(ref reader, newestForgotten);
+            foreach (var (id, reply) in replies)
+                Remember(id, reply);
         }
         catch (MalformedException cause)
         {
             throw PayloadCodec.Unreadable($"the request memory of {_context.Self.Path}", cause);
         }
     }
+
+    private static (Guid Id, Serialized Reply) ReadReply(ref ByteReader reader) =>
+        (new Guid(reader.Raw(IdBytes), bigEndian: true), new Serialized(reader.Block().ToArray()));
 
     private static long TimeOf(Guid id)
     {
@@ -139,7 +145,7 @@ public sealed class RequestMemory
             return new InvalidRequestIdException($"request id {id} has no time: make it with Guid.CreateVersion7()");
         var entity = _context.Self.Path;
         var time = TimeOf(id);
-        if (time <= _newestForgotten || time < Now - _retention)
+        if (time < Now - _retention)
         {
             return new InvalidRequestIdException(
                 $"request {id} is too old for {entity} to know whether it has counted: compare the clocks, or raise the retention");
@@ -148,6 +154,12 @@ public sealed class RequestMemory
         // Such an id would hold its place for too long.
         if (time > Now + _retention)
             return new InvalidRequestIdException($"request {id} is {(time - Now) / 1000} s ahead of {entity}: compare the clocks");
+        if (_forgotten.Contains(time))
+        {
+            return new InvalidRequestIdException(
+                $"{entity} cannot know whether request {id} has counted: a wrong clock has made it forget requests of that time");
+        }
+
         if (_replies.Count < _capacity)
             return null;
         return new RequestMemoryFullException(
@@ -156,12 +168,20 @@ public sealed class RequestMemory
 
     private void ForgetExpired()
     {
-        var limit = Now - _retention;
-        while (_byAge.TryPeek(out _, out var time) && time < limit)
-        {
-            _replies.Remove(_byAge.Dequeue());
-            _newestForgotten = Math.Max(_newestForgotten, time);
-        }
+        var now = Now;
+        while (_byAge.Count > 0 && TimeOf(_byAge.Min) < now - _retention)
+            Forget(_byAge.Min, now);
+
+        // The ids from a clock that was ahead must not keep the memory full until their time has come.
+        while (_byAge.Count >= _capacity && TimeOf(_byAge.Max) > now + _retention)
+            Forget(_byAge.Max, now);
+    }
+
+    private void Forget(Guid id, long now)
+    {
+        _byAge.Remove(id);
+        _replies.Remove(id);
+        _forgotten.Add(TimeOf(id), now);
     }
 
     /// <summary>A reply is serialized once, and read only for a duplicate. So a recovery does not need the types of old replies.</summary>

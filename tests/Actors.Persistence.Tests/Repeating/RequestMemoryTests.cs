@@ -107,7 +107,8 @@ public sealed class RequestMemoryTests : IAsyncLifetime
     public async Task The_stored_layout_stays_and_other_bytes_are_refused()
     {
         const string Id = "01B8DAC5B40070008000000000000001";
-        var stored = Convert.FromHexString($"01 0700000000000000 01000000 {Id} 09000000 04000000 00000000 2A".Replace(" ", ""));
+        var released = Bytes($"01 0700000000000000 01000000 {Id} 09000000 04000000 00000000 2A");      // version 0.2.0 reads only this
+        byte[] stored = [.. released, .. Bytes("01000000 0700000000000000 0700000000000000")];
         Assert.Null(await InActorAsync(context =>
         {
             var memory = new RequestMemory(context, Capacity, _clock);
@@ -120,9 +121,15 @@ public sealed class RequestMemoryTests : IAsyncLifetime
             memory.Restore(stored);
             Assert.Equal(stored, memory.ToSnapshot());
             Assert.Throws<SerializationException>(() => memory.Restore([2, .. stored[1..]]));
-            for (var length = 1; length < stored.Length; length++)
+            foreach (var length in Enumerable.Range(1, stored.Length - 1).Except([released.Length]))
                 Assert.Throws<SerializationException>(() => memory.Restore(stored[..length]));
+            foreach (var ranges in (string[])["00000000", "01000000 0800000000000000 0700000000000000"])
+                Assert.Throws<SerializationException>(() => memory.Restore([.. released, .. Bytes(ranges)]));
+            memory.Restore(released);
+            Assert.Equal([.. released, .. Bytes("01000000 0000000000000000 0700000000000000")], memory.ToSnapshot());
         }));
+
+        static byte[] Bytes(string hex) => Convert.FromHexString(hex.Replace(" ", ""));
     }
 
     [Fact]

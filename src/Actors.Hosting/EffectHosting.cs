@@ -4,6 +4,7 @@ using Actors.Replication;
 using Actors.Replication.Backlog;
 using Actors.Sharding;
 using Actors.Typed;
+using Actors.Typed.RoundTrips;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -17,8 +18,13 @@ namespace Actors.Hosting;
 /// <summary>Handlers of effects, in an application that is assembled with Akka.Hosting.</summary>
 public static class EffectHosting
 {
+    /// <summary>The threads beyond one for each call. A call may need several, or keep its thread after its time is over.</summary>
+    private const int ExtraThreads = 256;
+
     /// <summary>At an orderly stop, the calls that run get so long to end. Akka allows a phase 5 s.</summary>
     private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan ThreadIdleTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Lets a handler carry out the effects of a group or keyspace. Call it on every node that has a disk.</summary>
     /// <typeparam name="THandler">
@@ -61,7 +67,8 @@ public static class EffectHosting
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
         if (services.GetService<IServiceProviderIsService>() is { } known && !known.IsService(handler))
             RequireServices(handler, known, name);
-        var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec)!;
+        var threads = new HandlerScheduler(int.CreateSaturating((long)settings.MaxConcurrency + ExtraThreads), ThreadIdleTimeout);
+        var calls = (ICalls)Activator.CreateInstance(typeof(Calls<,>).MakeGenericType(effect, command), handler, scopes, codec, threads)!;
         var worker = node.AddEffectHandler(name, settings, calls.HandleAsync, Logging.GetLogger(system, handler))
             ?? throw Wrong(name, "it appears twice: keep one");
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, $"effects-{name}", async () =>
@@ -97,26 +104,30 @@ public static class EffectHosting
         Task<byte[]> HandleAsync(EffectOffer offer, CancellationToken cancellation);
     }
 
-    private sealed class Calls<TEffect, TCommand>(Type type, IServiceScopeFactory scopes, IValueCodec codec) : ICalls
+    private sealed class Calls<TEffect, TCommand>(Type type, IServiceScopeFactory scopes, IValueCodec codec, TaskScheduler threads)
+        : ICalls
     {
         // The application's code may block or throw, also in a callback of its token. So none of it runs on the worker's thread.
         public async Task<byte[]> HandleAsync(EffectOffer offer, CancellationToken cancellation)
         {
             var own = new CancellationTokenSource();
             using var link = cancellation.Register(() => _ = own.CancelAsync());
-            return await Task.Run(() => CallAsync(offer, own.Token), CancellationToken.None).ConfigureAwait(false);
+            var call = Task.Factory.StartNew(() => CallAsync(offer, own.Token), cancellation, TaskCreationOptions.DenyChildAttach, threads);
+            return await call.Unwrap().ConfigureAwait(false);
         }
 
         private static async Task DisposeAsync(object? made)
         {
             if (made is IAsyncDisposable disposable)
-                await disposable.DisposeAsync().ConfigureAwait(false);
+                await disposable.DisposeAsync().ConfigureAwait(true);
             else
                 (made as IDisposable)?.Dispose();
         }
 
+        // Each await returns to the handler's threads, because the disposal of the handler and its services may block too.
         private async Task<byte[]> CallAsync(EffectOffer offer, CancellationToken cancellation)
         {
+            PoolCompensation.BeginCall();
             var effect = new Effect<TEffect>(codec.Decode<TEffect>(offer.Value), new Guid(BitConverter.GetBytes(offer.Id)))
             {
                 Key = offer.Key,
@@ -124,23 +135,39 @@ public static class EffectHosting
                 Attempt = offer.Attempts + 1,
             };
             var scope = scopes.CreateAsyncScope();
-            await using var scoped = scope.ConfigureAwait(false);
+            await using var scoped = scope.ConfigureAwait(true);
             var registered = scope.ServiceProvider.GetService(type);
             var handler = registered ?? ActivatorUtilities.CreateInstance(scope.ServiceProvider, type);
             try
             {
                 if (handler is IEffectHandler<TEffect, TCommand> answering)
                 {
-                    var result = await answering.HandleAsync(effect, cancellation).ConfigureAwait(false);
-                    return result is null ? [] : codec.Encode(result);
+                    var result = await answering.HandleAsync(effect, cancellation).ConfigureAwait(true);
+                    return result is null ? [] : Encode(result);
                 }
 
-                await ((IEffectHandler<TEffect>)handler).HandleAsync(effect, cancellation).ConfigureAwait(false);
+                await ((IEffectHandler<TEffect>)handler).HandleAsync(effect, cancellation).ConfigureAwait(true);
                 return [];
             }
             finally
             {
-                await DisposeAsync(registered is null ? handler : null).ConfigureAwait(false);
+                await DisposeAsync(registered is null ? handler : null).ConfigureAwait(true);
+            }
+        }
+
+        // A result that this version cannot read loses nothing. It waits among the timers, without a second call.
+        private byte[] Encode(TCommand result)
+        {
+            try
+            {
+                var bytes = codec.Encode(result);
+                var findings = (codec as LosslessJson)?.Check(result, bytes) ?? [];
+                var loss = Array.Find(findings, finding => finding.Severity is Severity.Loss);
+                return loss is null ? bytes : throw new CommandRejectedException(loss.Text);
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                throw new UnusableResultException($"the result {result!.GetType().Name} cannot be encoded: {e.Message}", e);
             }
         }
     }

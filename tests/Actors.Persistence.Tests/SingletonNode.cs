@@ -13,7 +13,12 @@ namespace Actors.Persistence.Tests;
 /// <summary>A node of <see cref="SingletonTests"/>. Its arguments are its number, a folder and HOCON. It ends with its input.</summary>
 internal static class SingletonNode
 {
-    public static Task Main(string[] args) => args is [RollOutNode.Command, .. var rest] ? RollOutNode.RunAsync(rest) : RunAsync(args);
+    public static Task Main(string[] args) => args switch
+    {
+        [RollOutNode.Command, .. var rest] => RollOutNode.RunAsync(rest),
+        [BlockingNode.Command, .. var rest] => BlockingNode.RunAsync(rest),
+        _ => RunAsync(args),
+    };
 
     private static async Task RunAsync(string[] args)
     {

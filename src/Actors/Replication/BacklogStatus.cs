@@ -12,7 +12,7 @@ public enum BacklogList : byte
     /// <summary>Messages, timers and effects from the restore of a part of a cluster. They wait for an operator.</summary>
     Paused = 2,
 
-    /// <summary>Refused timers and returns, and messages that have no target. They wait for an operator.</summary>
+    /// <summary>Refused timers and returns, messages without a target, and effects with a bad result. They wait for an operator.</summary>
     Parked = 3,
 
     /// <summary>The first effect of the group, or of each shard key, that has not been carried out.</summary>

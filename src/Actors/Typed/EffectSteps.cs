@@ -53,6 +53,9 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
             case (StepKind.Drop, { List: BacklogList.Paused }):
                 outbox.Drop(outbox.LegacyCount);
                 break;
+            case (StepKind.Drop, { List: BacklogList.Parked }):
+                outbox.Drop(1);
+                break;
             case (StepKind.Drop, not null):
                 outbox.Drop(isForOne ? 1 : outbox.Count);
                 break;
@@ -80,6 +83,7 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
         {
             { Claim: not 0 } => "runs",
             { List: InnerLists.Failing } => "has failed",
+            { List: BacklogList.Parked } => "was carried out",
             _ when outbox.ActorAttempts > 0 => "belongs to a ReplicatedActor",
             _ => "waits for a handler",
         };
@@ -113,6 +117,13 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
             return true;
         }
 
+        var parks = step.Time == EffectStep.UntilOperator && call.State.LibraryLevel >= GroupLevel.ParkedEffects;
+        if (parks)
+        {
+            Park(head, TextOf(step));
+            return true;
+        }
+
         head = kind switch
         {
             StepKind.Fail => head with { List = InnerLists.Failing, Claim = 0, Trouble = TextOf(step) },
@@ -121,6 +132,15 @@ internal sealed class EffectSteps(MachineCall call, EffectOutbox outbox, Action<
         };
         (head with { Time = outbox.Now + (long)step.Time.TotalMilliseconds }).SaveTo(call.Context.State);
         return true;
+    }
+
+    // The effect keeps its place, because an operator may let it run again to get its result. Later effects must not come before that.
+    private void Park(EffectHead head, string reason)
+    {
+        if (outbox.IsFirstErased)
+            outbox.Drop(1);     // a deleted shard key takes no result
+        else
+            (head with { List = BacklogList.Parked, Time = outbox.Now, Claim = 0, Trouble = reason }).SaveTo(call.Context.State);
     }
 
     private void Complete(ReadOnlyMemory<byte> result)

@@ -162,6 +162,55 @@ public sealed class EffectHandlerTests : EffectStory
         Assert.Equal(("paid", "0 note paid, next"), (Notes("ann"), Called));
     }
 
+    [Theory, Gate]
+    [InlineData(true, "paid next", 2)]
+    [InlineData(false, "next", 1)]
+    public void An_effect_whose_result_cannot_be_stored_is_parked_until_an_operator_runs_or_drops_it(bool runs, string notes, int calls)
+    {
+        Oversized.Add("0 note paid");
+        BeginWithHandlers();
+        Do("ann", "call order 0 note paid");
+        Do("ann", "call other 0 note next");
+        Cluster.Wait(30);
+        RestartAll();
+        Assert.Equal(0, Cluster.Await(Admin.RunBacklogAsync("diaries", BacklogList.Effects)));
+        Assert.StartsWith(
+            "'ann': effect 'order' was carried out, attempts 1, 1 behind it, error: the result has 32001 bytes; the limit is 32000",
+            Assert.Single(Items("diaries", BacklogList.Parked)));
+        Assert.True(Leader(Cluster.GroupOf("diaries", "ann").Value).Backlog is { Parked: 1, Effects: 0 });
+
+        Oversized.Clear();
+        Cluster.Await(runs ? Admin.RunBacklogAsync("diaries", BacklogList.Parked) : Admin.DropBacklogAsync("diaries", BacklogList.Parked));
+
+        Assert.Equal(notes, Notes("ann", after: 5));
+        Assert.Equal(calls, Calls.Count(call => call.Offer.Id == Calls[0].Offer.Id));
+    }
+
+    [Fact, Gate]
+    public void Before_the_level_an_effect_whose_result_cannot_be_stored_waits_among_the_failed_ones()
+    {
+        Oversized.Add("0 note paid");
+        BeginWithHandlers(AtLevel(GroupLevel.ParkedEffects - 1, Diaries()));
+        Do("ann", "call order 0 note paid");
+        Cluster.Wait(60);
+
+        Assert.Single(Calls);
+        Assert.Contains("error: the result has 32001 bytes", Assert.Single(Items("diaries", BacklogList.Effects)));
+    }
+
+    [Fact, Gate]
+    public void An_effect_of_a_deleted_shard_key_is_not_parked_for_its_result()
+    {
+        Oversized.Add("5 note paid");
+        BeginWithHandlers();
+        Do("ann", "call order 5 note paid");
+        Cluster.Await(new TypedKeyspace<string, string>(Cluster["n1"].Node.Replication.Keyspace("diaries")).DeleteAsync("ann"));
+        Cluster.Wait(30);
+
+        Assert.Single(Calls);
+        Assert.Null(Leader(Cluster.GroupOf("diaries", "ann").Value).Backlog);
+    }
+
     [Fact, Gate]
     public void A_result_above_the_level_waits_for_the_upgrade_without_a_second_call_and_takes_no_room()
     {

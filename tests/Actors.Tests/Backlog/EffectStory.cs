@@ -17,6 +17,9 @@ public abstract class EffectStory : DiaryStory
     /// <summary>The effects that throw.</summary>
     private protected HashSet<string> Failing { get; } = [];
 
+    /// <summary>The effects whose result is too large.</summary>
+    private protected HashSet<string> Oversized { get; } = [];
+
     /// <summary>For the nodes that start later; null for no handler.</summary>
     private protected EffectSettings? Handler { get; set; } = new();
 
@@ -58,6 +61,8 @@ public abstract class EffectStory : DiaryStory
             var words = text.Split(' ', 2);
             if (double.TryParse(words[0], null, out var seconds))
                 await Task.Delay(TimeSpan.FromSeconds(seconds), node.Time, CancellationToken.None).ConfigureAwait(false);
+            if (Oversized.Contains(text))
+                return new byte[EffectStep.MaxResultBytes + 1];
             return words is [_, var result] ? JsonCodec.Default.Encode(result) : [];
         }
     }

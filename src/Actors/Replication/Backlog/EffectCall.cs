@@ -49,9 +49,11 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
     private static byte[] LineOf(Exception failure)
     {
         var cause = failure.GetBaseException();
-        var line = $"{cause.GetType().Name}: {cause.Message}".Take(LongestError).Select(c => char.IsControl(c) ? ' ' : c);
-        return Encoding.UTF8.GetBytes([.. line]);
+        return LineOf($"{cause.GetType().Name}: {cause.Message}");
     }
+
+    private static byte[] LineOf(string text) =>
+        Encoding.UTF8.GetBytes([.. text.Take(LongestError).Select(c => char.IsControl(c) ? ' ' : c)]);
 
     /// <summary>Ends with the work, or when the claim is lost.</summary>
     private async Task RenewAsync(Task work, CancellationToken stop)
@@ -69,6 +71,11 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
         try
         {
             (kind, report) = (StepKind.Complete, report with { Detail = await HandleAsync(cancellation).ConfigureAwait(false) });
+        }
+        catch (UnusableResultException e)
+        {
+            parts.LogFailure(offer, e);
+            report = new EffectStep(claim, EffectStep.UntilOperator, LineOf(e.Message));
         }
         catch (Exception) when (abort.IsCancellationRequested)
         {
@@ -104,7 +111,7 @@ internal sealed class EffectCall(EffectParts parts, GroupId group, byte[] row, E
             var result = await parts.Handle(offer, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
             return result.Length <= EffectStep.MaxResultBytes
                 ? result
-                : throw new InvalidOperationException($"the result has {result.Length} bytes; the limit is {EffectStep.MaxResultBytes}");
+                : throw new UnusableResultException($"the result has {result.Length} bytes; the limit is {EffectStep.MaxResultBytes}");
         }
         catch (Exception e)
         {

@@ -28,6 +28,9 @@ internal readonly record struct EffectStep(long Claim, TimeSpan Time, ReadOnlyMe
     /// <summary>A result must fit a batch of steps, as a message does.</summary>
     public const int MaxResultBytes = 32_000;
 
+    /// <summary>This pause parks the effect. No setting allows it, and an earlier level takes it as a pause of 24 days.</summary>
+    public static readonly TimeSpan UntilOperator = TimeSpan.FromMilliseconds(int.MaxValue);
+
     public static EffectStep Decode(ReadOnlyMemory<byte> bytes)
     {
         var r = new ByteReader(bytes);

@@ -8,7 +8,9 @@ namespace Actors.Replication.Backlog;
 
 /// <summary>What the calls of one handler need from their node.</summary>
 /// <param name="Name">The group or keyspace.</param>
-/// <param name="Handle">Calls the application. It returns the encoded result, which is empty for none.</param>
+/// <param name="Handle">
+/// Calls the application. It returns the encoded result, which is empty for none, or throws an <see cref="UnusableResultException"/>.
+/// </param>
 internal sealed record EffectParts(string Name, EffectSettings Settings, Func<EffectOffer, CancellationToken, Task<byte[]>> Handle)
 {
     public required NodeId Node { get; init; }

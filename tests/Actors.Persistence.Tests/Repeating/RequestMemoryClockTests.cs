@@ -130,8 +130,6 @@ public sealed class RequestMemoryClockTests : IDisposable
     /// <summary>A persistent actor in short: its events are the ids, and it has one snapshot.</summary>
     private sealed class Entity : ITimeProvider
     {
-        private const int ReplyBytes = 16 + 4 + 9;
-
         private readonly RequestMemory _memory;
         private byte[]? _snapshot;
         private int _eventsInSnapshot;
@@ -172,7 +170,6 @@ public sealed class RequestMemoryClockTests : IDisposable
         public void Save(bool withRanges = true)
         {
             var bytes = _memory.ToSnapshot();
-            Assert.InRange(bytes.Length, 0, 17 + (ForgottenTimes.MaxRanges * 16) + (2 * Capacity * ReplyBytes));
             var reader = new ByteReader(bytes);
             Assert.Equal(1, reader.Byte());
             var newestForgotten = reader.Int64();
@@ -184,6 +181,9 @@ public sealed class RequestMemoryClockTests : IDisposable
             }
 
             Assert.DoesNotContain(Events, id => !known.Contains(id) && TimeOf(id) > newestForgotten);
+            var recent = Events.Count(id => Math.Abs(TimeOf(id) - TrueTime - Error) <= 2 * Minute);     // a replay keeps them all
+            Assert.InRange(known.Count, 0, Math.Max(Capacity, recent));
+            Assert.InRange(reader.Remaining, 4, 4 + (ForgottenTimes.MaxRanges * 16));
             _snapshot = withRanges ? bytes : bytes[..^reader.Remaining];
             _eventsInSnapshot = Events.Count;
         }

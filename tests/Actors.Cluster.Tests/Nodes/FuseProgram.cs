@@ -1,4 +1,4 @@
-using Actors.Replication;
+using Actors.Replication.Operations;
 using Actors.Typed;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,4 @@
 using Actors.Replication;
-using Actors.Tests.Manual;
 
 namespace Actors.Tests.ReplicationTests;
 

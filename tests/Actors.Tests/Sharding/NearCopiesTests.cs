@@ -177,7 +177,7 @@ public sealed class NearCopiesTests
         return fetches == _fetches;
     }, "a read without a fetch");
 
-    private Task UntilReadAsync(string? value, byte[]? key = null) =>
+    private Task<string?> UntilReadAsync(string? value, byte[]? key = null) =>
         Poll.UntilAsync(() => ReadAsync(key), read => read == value, $"the value {value ?? "(none)"}");
 
     /// <summary>The system's time, which the test can put forward.</summary>

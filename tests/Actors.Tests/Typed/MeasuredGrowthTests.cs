@@ -1,4 +1,3 @@
-using Actors.Replication;
 using Actors.TestKit;
 using Actors.Tests.ClusteringTests;
 using Actors.Typed;

@@ -1,4 +1,3 @@
-using Actors.Membership;
 using Actors.Replication.Operations;
 using Akka.Actor;
 using Akka.Event;

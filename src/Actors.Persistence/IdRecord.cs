@@ -6,7 +6,7 @@ namespace Actors.Persistence;
 /// <summary>What the journal knows of a persistence id. It stays when all events are deleted, so that no sequence number is used again.</summary>
 /// <param name="Highest">The highest sequence number of an event.</param>
 /// <param name="Deleted">Events up to this number are deleted.</param>
-/// <param name="Removed">Deleted events up to this number take no more room.</param>
+/// <param name="Removed">Deleted events up to this number take no more room, unless they are in a <see cref="KeptRange"/>.</param>
 /// <param name="Snapshot">The highest number of a snapshot; -1 when there is none.</param>
 internal readonly record struct IdRecord(long Highest, long Deleted, long Removed, long Snapshot)
 {

@@ -14,6 +14,7 @@ internal static class JournalKeys
     private const byte SnapshotKind = (byte)'s';
     private const byte PartKind = (byte)'p', UploadKind = (byte)'u', OldestUploadKind = (byte)'v', NoUploadKind = (byte)'n';
     private const byte SubscriptionsKind = (byte)'a', KeptKind = (byte)'d', KeptSinceKind = (byte)'f', PartHoldersKind = (byte)'q';
+    private const byte KeptRangeKind = (byte)'l';
 
     /// <summary>The last place of an event, and that of an id.</summary>
     public static byte[] Counters => [CountersKind];
@@ -42,6 +43,9 @@ internal static class JournalKeys
     /// <summary>The place of a kept event, by the time of its deletion.</summary>
     public static byte[] KeptSince(long subscription, long time, long place) =>
         [.. WithNumber(KeptSinceKind, subscription), .. Cells.BytesOf(time), .. Cells.BytesOf(place)];
+
+    /// <summary>A <see cref="Persistence.KeptRange"/>, by the number of its last event.</summary>
+    public static byte[] KeptRange(ReadOnlySpan<byte> id, long last) => WithNumber(KeptRangeKind, id, last);
 
     /// <summary>How many kept events refer to the parts of an upload.</summary>
     public static byte[] PartHolders(long upload) => WithNumber(PartHoldersKind, upload);

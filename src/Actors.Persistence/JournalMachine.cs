@@ -16,6 +16,7 @@ namespace Actors.Persistence;
 /// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
 /// At the fourth level, a group can hold the <see cref="Roster"/>.
 /// At the fifth level, only the events of busy ids and of long writes share rows, and <see cref="Subscriptions"/> keep deleted events.
+/// At the sixth level, they keep them without a copy: see <see cref="KeptRange"/>.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -25,6 +26,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
     public const int ThirdLevel = 3;
     public const int FourthLevel = 4;
     public const int FifthLevel = 5;
+    public const int SixthLevel = 6;
 
     /// <summary>Only a restore or an accepted loss makes revisions this high: they continue at the microseconds since 1970.</summary>
     public const long RestoredFrom = 1_000_000_000_000_000;
@@ -39,7 +41,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
     private const int PageBytes = 60 << 10;
 
     /// <summary>The number of keys that one command removes, or one query looks up, at most. So none of them takes long.</summary>
-    private const int MaxSteps = 2_000;
+    public const int MaxSteps = 2_000;
 
     /// <summary>The number of snapshots that one query reads at most. They are larger than other rows.</summary>
     private const int MaxSnapshotSteps = 100;
@@ -48,11 +50,11 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
 
     private readonly Attendance _attendance = new();
 
-    public byte HighestLevel => FifthLevel;
+    public byte HighestLevel => SixthLevel;
 
     public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
         (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.Motion
-            or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents);
+            or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents);
 
     /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
     public bool IsData(byte[] key, IStateReader state) => !key.AsSpan().SequenceEqual(JournalKeys.Subscriptions);
@@ -75,7 +77,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.Write: EventWrites.Apply(ref reader, context, answer, hasMany: false); break;
             case JournalRequest.WriteMany: EventWrites.Apply(ref reader, context, answer, hasMany: true); break;
             case JournalRequest.AddPart: answer.Int64(Uploads.Add(context, reader.Int64(), reader.Int32(), reader.Block().Span)); break;
-            case JournalRequest.DeleteEvents: answer.Bool(DeleteEvents(context, reader.Block(), reader.Int64())); break;
+            case JournalRequest.DeleteEvents: answer.Bool(EventDeletions.Apply(context, reader.Block(), reader.Int64())); break;
             case JournalRequest.SaveSnapshot: SaveSnapshot(ref reader, context); break;
             case JournalRequest.DeleteSnapshots: answer.Bool(DeleteSnapshots(context, reader.Block().Span, ReadRange(ref reader))); break;
             case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
@@ -88,8 +90,11 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.ExpireKeptEvents when context.State.Level >= FifthLevel:
                 answer.Int64(new Subscriptions(context).Expire());
                 break;
-            case JournalRequest.Motion or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents:
-            case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents:
+            case JournalRequest.DropKeptEvents when context.State.Level >= SixthLevel:
+                answer.Bool(new Subscriptions(context).Drop(reader.Text()));
+                break;
+            case JournalRequest.Motion or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents:
+            case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents or JournalRequest.ListHolders:
                 throw new CommandRejectedException($"{request:D} is not a command of this version");
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
@@ -122,6 +127,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
                 break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
             case JournalRequest.ListSnapshots: Listings.Snapshots(ref reader, state, answer); break;
+            case JournalRequest.ListHolders: Listings.Holders(state, answer); break;
             default: throw new CommandRejectedException($"{request} {UnknownQuery}");
         }
 
@@ -178,40 +184,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
         answer.Bool(state.Get(JournalKeys.Separate) is not null);
     }
 
-    /// <summary>Deletes the events up to a number. Returns true when there are more to remove, so that the client asks again.</summary>
-    private static bool DeleteEvents(ApplyContext context, ReadOnlyMemory<byte> id, long to)
-    {
-        var (state, removals) = (context.State, new Removals());
-        if (IdRecord.Of(state, id.Span) is not { } record)
-            return false;
-        record = record with { Deleted = Math.Max(record.Deleted, Math.Min(to, record.Highest)) };
-        var (rows, blocksFrom) = (new EventRows(state, id), EventLists.BlocksFrom(state));
-        var subscriptions = new Subscriptions(context);
-        for (var last = record.Removed + Math.Min(MaxSteps, record.Deleted - record.Removed); record.Removed < last;)
-        {
-            if (subscriptions.HasCopiedEnough && record.Removed % EventRows.RunEvents == 0)
-                break;
-            record = record with { Removed = record.Removed + 1 };
-            if (rows.Get(record.Removed) is not { IsEmpty: false } bytes)
-                continue;
-            var reader = new ByteReader(bytes);
-            var (place, stored) = (reader.Int64(), EventRecord.Read(ref reader));
-            rows.Remove(state, record.Removed, last);
-            if (SkipMarks.IsSkipped(bytes))
-                SkipMarks.Count(state, id.Span, -1);
-            EventLists.Remove(state, place, stored.Tags, isInBlock: place >= blocksFrom, removals);
-            subscriptions.OnDeleted(new ListedEvent(place, record.Removed, id), stored, bytes);
-        }
-
-        subscriptions.Save();
-        record.Save(state, id.Span);
-        if (state.Level >= SecondLevel)
-            removals.Save(state);
-        return record.Removed < record.Deleted || RemoveForgottenParts(context);
-    }
-
     /// <summary>An upload that broke off may hold a copy of what is deleted. Returns true when there may be more of them.</summary>
-    private static bool RemoveForgottenParts(ApplyContext context)
+    public static bool RemoveForgottenParts(ApplyContext context)
         => context.State.Level >= SecondLevel && Uploads.RemoveForgotten(context);
 
     /// <summary>Stores a snapshot, in place of one with the same number.</summary>
@@ -299,22 +273,26 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
     {
         var (tag, after, to) = (reader.Block(), reader.Int64(), reader.Int64());
         var slice = reader.Remaining > 0 ? new IdSlice(reader.Byte(), reader.Byte()) : default;
-        ReadList(state, tag, (after, to), slice, null, answer);
+        ReadList(state, tag, (after, to), slice, (Subscriptions.In(state), null), answer);
     }
 
     /// <summary>As <see cref="ReadAll"/>, with the events that are kept for a subscriber. The answer also says if it misses any.</summary>
     private static void ReadSlice(ref ByteReader reader, IStateReader state, ByteWriter answer)
     {
         var (subscriber, tag, after, to) = (Subscriber.Read(ref reader), reader.Block(), reader.Int64(), reader.Int64());
-        var subscription = Subscriptions.In(state).Find(each => each.Subscriber == subscriber);
+        var all = Subscriptions.In(state);
+        var subscription = all.Find(each => each.Subscriber == subscriber);
         answer.Bool(subscription?.LastGone > after);
-        ReadList(state, tag, (after, to), subscriber.Slice, subscription, answer);
+        ReadList(state, tag, (after, to), subscriber.Slice, (all, subscription), answer);
     }
 
     private static void ReadList(
-        IStateReader state, ReadOnlyMemory<byte> tag, (long After, long To) places, IdSlice slice, Subscription? owner, ByteWriter answer)
+        IStateReader state, ReadOnlyMemory<byte> tag, (long After, long To) places, IdSlice slice,
+        (List<Subscription> All, Subscription? Own) subscriptions, ByteWriter answer)
     {
         var (after, to) = places;
+        var owner = subscriptions.Own;
+        var filter = new KeptRangeFilter(state, subscriptions.All, owner);
         var (last, others) = (JournalCounters.Of(state).Events, 0);
         to = Removals.EndOfPage(state, tag.Span, after, Math.Min(to, last));
         var (page, seen) = (new ByteWriter(), Math.Max(after, to));
@@ -324,7 +302,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
         foreach (var listed in owner is null ? live : KeptEvents.Merge(live, state, owner, after, to))
         {
             var (place, number, id) = listed;
-            if (!slice.Contains(id.Span))
+            if (!slice.Contains(id.Span) || filter.Hides(listed))
             {
                 if (++others < MaxSteps)
                     continue;

@@ -35,6 +35,9 @@ internal enum JournalRequest : byte
     Subscribe = 12,
     ExpireKeptEvents = 13,
 
+    /// <summary>Gives up the deleted events that are kept for one projection. From the sixth level on.</summary>
+    DropKeptEvents = 14,
+
     ReadHighest = 64,
     ReadEvents = 65,
     ReadPart = 66,
@@ -46,4 +49,5 @@ internal enum JournalRequest : byte
     ListSnapshots = 72,
     ReadSlice = 73,
     HasKeptEvents = 74,
+    ListHolders = 75,
 }

@@ -24,6 +24,7 @@ public sealed class StoredRecordsTests
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
+                .. await KeptRangeAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -80,6 +81,19 @@ public sealed class StoredRecordsTests
         await journal.DeleteAsync("cart", 1);
         await journal.ExpireKeptEventsAsync(TimeSpan.Zero);
         return Records("journal with a kept event", group);
+    }
+
+    private static async Task<IEnumerable<string>> KeptRangeAsync()
+    {
+        var group = new AppliedGroup(new JournalMachine());
+        group.RaiseLevel(JournalMachine.SixthLevel);
+        var journal = new JournalClient(group, TimeProvider.System, TimeSpan.FromSeconds(1));
+        await journal.SubscribeAsync(new Subscriber("t", 7, new IdSlice(0, 1)), "", TimeSpan.FromHours(1), 0);
+        await journal.WriteAsync("cart", 1, [(Bytes(3), []), (Bytes(4), [])]);
+        await journal.DeleteAsync("cart", 2);
+        await journal.DropKeptEventsAsync("other");
+        var subscriptions = group.State.First().Value;
+        return [.. Records("journal with a kept range", group), Line("journal with a kept range, subscriptions", subscriptions)];
     }
 
     private static async Task<IEnumerable<string>> RecoveriesAsync()

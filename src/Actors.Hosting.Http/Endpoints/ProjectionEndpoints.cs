@@ -3,6 +3,7 @@ using System.Text.Json;
 using Actors.Hosting.Journals;
 using Actors.Hosting.Projections;
 using Actors.Replication.Operations;
+using Actors.Storage;
 using Akka.Actor;
 using static Actors.Hosting.Http.ApiContent;
 
@@ -38,6 +39,9 @@ internal static class ProjectionEndpoints
 {
     private const string One = "/v1/projections/{name}";
 
+    /// <summary>A projection that keeps up holds a few deleted events for a moment. That is not worth a warning.</summary>
+    private const long NotableBytes = 1_000_000;
+
     private static readonly TimeSpan StatusLimit = TimeSpan.FromMilliseconds(500);
 
     public static ApiRoute[] Routes() =>
@@ -52,6 +56,8 @@ internal static class ProjectionEndpoints
             RebuildAsync) { Parameters = [new ApiParameter("without-messages", "boolean")], Answer = Json<ProjectionEntry>() },
         new("POST", One + "/skip", Right.Operate, "skipProjectionEvent", "Lets a projection pass over one event.", SkipAsync)
         { Parameters = [ApiParameter.Required("id"), ApiParameter.Required("number", "integer")], Answer = Json<ProjectionEntry>() },
+        new("POST", One + "/drop-deleted", Right.Operate, "dropDeletedEvents", "Gives up the deleted events that a projection holds.",
+            DropDeletedAsync),
         new("DELETE", One, Right.Operate, "deleteProjection", "Deletes a retired projection. The parameter confirm repeats the name.",
             DeleteAsync) { Parameters = [ApiParameter.Required("confirm")] },
     ];
@@ -69,6 +75,32 @@ internal static class ProjectionEndpoints
         catch (Exception e) when (e is OperationFailedException or TimeoutException)
         {
             return null;
+        }
+    }
+
+    /// <summary>For the status: a line for each projection that holds deleted events. None while a journal does not answer.</summary>
+    public static async Task<IReadOnlyList<string>> HeldSpaceAsync(ApiRequest request)
+    {
+        if (!request.Replication.Groups.Contains(ProjectionControl.Group))
+            return [];
+        try
+        {
+            var holders = await Task.WhenAll(JournalsOf(request).Select(journal => journal.HoldersAsync())).WaitAsync(StatusLimit);
+            return
+            [
+                .. from holder in holders.SelectMany(each => each)
+                   group holder by holder.Projection into same
+                   let bytes = same.Sum(each => each.Bytes)
+                   where bytes >= NotableBytes || same.Any(each => each.HasCopies)
+                   orderby bytes descending, same.Key
+                   let size = bytes >= NotableBytes ? $"{Sizes.Size(bytes)} of " : ""
+                   select $"projection {same.Key} holds {size}deleted events until it has read them: "
+                       + $"let it catch up, or give them up with 'actors projections drop-deleted {same.Key} --yes'",
+            ];
+        }
+        catch (Exception e) when (e is OperationFailedException or TimeoutException)
+        {
+            return [];
         }
     }
 
@@ -117,6 +149,28 @@ internal static class ProjectionEndpoints
             throw new KeyNotFoundException("no projection is left: delete all their offsets with 'actors group delete projections --yes'");
         request.Context.Response.StatusCode = 204;
     });
+
+    // The journals know the name also when the projection is deleted, or when the group of the projections is down.
+    private static Task DropDeletedAsync(ApiRequest request) => WithNameAsync(request, async name =>
+    {
+        _ = new Query(request.Context);
+        var isKnown = false;
+        foreach (var journal in JournalsOf(request))
+        {
+            if (!(await journal.HoldersAsync()).Any(holder => holder.Projection == name))
+                continue;
+            isKnown = true;
+            await journal.DropKeptEventsAsync(name);
+        }
+
+        if (!isKnown)
+            throw new KeyNotFoundException($"no journal keeps events for a projection '{name}': see 'actors status'");
+        request.Context.Response.StatusCode = 204;
+    });
+
+    /// <summary>Without the restored copies, which no projection reads.</summary>
+    private static IEnumerable<IJournalView> JournalsOf(ApiRequest request) =>
+        JournalViews.Of(request.Get<ActorSystem>()).Where(journal => journal.Plugins.Count > 0);
 
     private static KeyNotFoundException NoProjections(string name) => new($"there is no projection '{name}': no node calls WithProjection");
 

@@ -176,7 +176,7 @@ internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyL
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TroubleEntry>? Stuck { get; init; }
 
-    /// <summary>See <see cref="ClusterReport.Warnings"/>. Left out when there is none.</summary>
+    /// <summary>See <see cref="ClusterReport.Warnings"/>; also projections that hold space. Left out when there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Warnings { get; init; }
 
@@ -206,7 +206,10 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
     {
         var one = new Query(request.Context, "group").Group("group");
         var projections = one is null ? ProjectionEndpoints.TryListAsync(request) : null;
+        var heldSpace = one is null ? ProjectionEndpoints.HeldSpaceAsync(request) : null;
         var status = await CollectAsync(one);
+        if (heldSpace is not null && await heldSpace is { Count: > 0 } lines)
+            status = status with { Warnings = [.. status.Warnings ?? [], .. lines] };
         await request.Context.AnswerAsync(projections is null ? status : status with { Projections = await projections });
     }
 

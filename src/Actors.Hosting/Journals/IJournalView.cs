@@ -27,7 +27,18 @@ internal interface IJournalView
     /// <summary>Marks an event as skipped, or takes that back. Returns its marks; null when there is no such event.</summary>
     Task<IReadOnlyList<SkipMark>?> MarkAsync(
         string id, long number, bool isSkipped, string by, string reason, CancellationToken cancellation);
+
+    /// <summary>The projections that read the journal, each once for each group.</summary>
+    Task<IReadOnlyList<EventHolder>> HoldersAsync();
+
+    /// <summary>Removes the deleted events that are kept for a projection. It then says that it has missed them.</summary>
+    Task DropKeptEventsAsync(string projection);
 }
+
+/// <summary>A projection, and the deleted events that a group of a journal keeps for it.</summary>
+/// <param name="Bytes">Several projections may hold the same bytes.</param>
+/// <param name="HasCopies">True for events that an earlier release has copied. Their size is not known.</param>
+internal sealed record EventHolder(string Projection, long Bytes, bool HasCopies);
 
 internal enum RecordKind
 {

@@ -4,7 +4,7 @@ using Actors.Hosting.Http;
 
 namespace Actors.Node.Commands;
 
-/// <summary><c>actors projections [pause|resume|rebuild|skip|delete NAME]</c>.</summary>
+/// <summary><c>actors projections [pause|resume|rebuild|skip|drop-deleted|delete NAME]</c>.</summary>
 internal static class ProjectionsCommand
 {
     private const string Path = "/v1/projections";
@@ -18,6 +18,7 @@ internal static class ProjectionsCommand
         command.Add(Order(terminal, "resume", "Lets a paused or stopped projection continue"));
         command.Add(Rebuild(terminal));
         command.Add(Skip(terminal));
+        command.Add(DropDeleted(terminal));
         command.Add(Delete(terminal));
         return command;
     }
@@ -29,15 +30,37 @@ internal static class ProjectionsCommand
         var yes = new Option<bool>("--yes") { Description = "Confirms that a rollback cannot bring its data back" };
         return ClientCommand.Create(terminal, "delete", Description, [name, yes], async context =>
         {
-            var wanted = context.Parsed.GetValue(name)!;
-            if (!Membership.Name.IsValid(wanted))
-                throw new CommandException(ExitCode.Usage, $"'{wanted}' is not the name of a projection: see 'actors projections'");
+            var wanted = ValidName(context, name);
             if (!context.Parsed.GetValue(yes))
                 throw new CommandException(ExitCode.Usage, "a deletion removes the projection's offsets and group for good: add --yes");
             await context.Client.RequireAsync(HttpMethod.Delete, $"{Path}/{wanted}?confirm={wanted}");
             await terminal.Error.WriteLineAsync($"projection {wanted} is deleted; what it has written outside the cluster stays");
             return ExitCode.Ok;
         }, hasGroup: false, timeoutSeconds: 60);
+    }
+
+    private static Command DropDeleted(Terminal terminal)
+    {
+        const string Description = "Frees the space of the deleted events that a projection has not read yet";
+        var name = new Argument<string>("NAME") { Description = "The projection" };
+        var yes = new Option<bool>("--yes") { Description = "Confirms that the projection never gets these events" };
+        return ClientCommand.Create(terminal, "drop-deleted", Description, [name, yes], async context =>
+        {
+            var wanted = ValidName(context, name);
+            if (!context.Parsed.GetValue(yes))
+                throw new CommandException(ExitCode.Usage, "the projection will never get the deleted events that it lacks: add --yes");
+            await context.Client.RequireAsync(HttpMethod.Post, $"{Path}/{wanted}/drop-deleted");
+            await terminal.Error.WriteLineAsync($"projection {wanted} holds no deleted events now");
+            return ExitCode.Ok;
+        }, hasGroup: false, timeoutSeconds: 600);
+    }
+
+    private static string ValidName(ClientContext context, Argument<string> name)
+    {
+        var wanted = context.Parsed.GetValue(name)!;
+        return Membership.Name.IsValid(wanted)
+            ? wanted
+            : throw new CommandException(ExitCode.Usage, $"'{wanted}' is not the name of a projection: see 'actors projections'");
     }
 
     private static Command Order(Terminal terminal, string verb, string description)

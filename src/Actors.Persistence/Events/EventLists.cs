@@ -8,7 +8,7 @@ namespace Actors.Persistence;
 /// <summary>An event in the order of all events.</summary>
 internal readonly record struct ListedEvent(long Place, long Number, ReadOnlyMemory<byte> Id)
 {
-    /// <summary>The row of one of the <see cref="KeptEvents"/>. Empty for an event that is not deleted.</summary>
+    /// <summary>The row of a copy among the <see cref="KeptEvents"/>. Empty for an event that is in the lists.</summary>
     public ReadOnlyMemory<byte> Stored { get; init; }
 }
 

@@ -75,6 +75,31 @@ internal struct EventRows(IStateReader state, ReadOnlyMemory<byte> id)
             space.Put(JournalKeys.Run(id.Span, _run.Number), _run.Row = [.. run.AsSpan(..start), .. run.AsSpan(end..)]);
     }
 
+    /// <summary>Removes events that exist, and leaves those between them. The numbers must ascend.</summary>
+    public void RemoveAll(IStateSpace space, List<long> numbers)
+    {
+        foreach (var ofRun in numbers.GroupBy(RunOf))
+        {
+            var isChanged = false;
+            foreach (var number in ofRun)
+            {
+                if (Find(number) is not var (start, end))
+                {
+                    space.Delete(JournalKeys.Event(id.Span, number));
+                    continue;
+                }
+
+                _run.Row = [.. _run.Row.AsSpan(..start), .. _run.Row.AsSpan(end..)];
+                isChanged = true;
+            }
+
+            if (isChanged && _run.Row is [])
+                space.Delete(JournalKeys.Run(id.Span, ofRun.Key));
+            else if (isChanged)
+                space.Put(JournalKeys.Run(id.Span, ofRun.Key), _run.Row!);
+        }
+    }
+
     private static long RunOf(long number) => (number - 1) / RunEvents;
 
     private static byte SlotOf(long number) => (byte)((number - 1) % RunEvents);

@@ -53,6 +53,28 @@ internal sealed partial class JournalClient
         return new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool();
     }
 
+    /// <summary>The projections with a subscription. None from a replica of an earlier version.</summary>
+    public async Task<List<EventHolder>> ListHoldersAsync()
+    {
+        var answer = new ByteReader(await TryQueryAsync(Begin(JournalRequest.ListHolders)).ConfigureAwait(false) ?? default);
+        List<EventHolder> holders = [];
+        while (answer.Remaining > 0)
+            holders.Add(new EventHolder(answer.Text(), answer.Int64(), answer.Bool()));
+        return holders;
+    }
+
+    /// <summary>Removes the deleted events that are kept for a projection.</summary>
+    /// <exception cref="OperationFailedException">The group is below the sixth level.</exception>
+    public async Task DropKeptEventsAsync(string projection)
+    {
+        if ((await LayoutAsync().ConfigureAwait(false)).Level < JournalMachine.SixthLevel)
+            throw NeedsUpgrade($"drops kept events only from level {JournalMachine.SixthLevel} of the journal on");
+        while (new ByteReader(await SubmitAsync(Begin(JournalRequest.DropKeptEvents, projection)).ConfigureAwait(false)).Bool())
+        {
+            // One command removes a limited number of events.
+        }
+    }
+
     private async Task<ReadOnlyMemory<byte>> ListAsync(ByteWriter query) => await TryQueryAsync(query).ConfigureAwait(false)
         ?? throw NeedsUpgrade("is read at a node of an earlier version, which cannot list ids and snapshots");
 

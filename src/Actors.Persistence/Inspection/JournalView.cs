@@ -71,6 +71,25 @@ internal sealed class JournalView(JournalGroups groups, IReadOnlyList<string> pl
         return new IdPage(all[..Math.Min(complete, limit)], ends.Count > 0 || all.Count > limit);
     }
 
+    public async Task<IReadOnlyList<EventHolder>> HoldersAsync()
+    {
+        var lists = await Task.WhenAll(Enumerable.Range(0, groups.Count).Select(async group =>
+        {
+            var journal = await ReaderAsync(group).ConfigureAwait(false);
+            return await journal.ListHoldersAsync().ConfigureAwait(false);
+        })).ConfigureAwait(false);
+        return [.. lists.SelectMany(list => list)];
+    }
+
+    public async Task DropKeptEventsAsync(string projection)
+    {
+        for (var group = 0; group < groups.Count; group++)
+        {
+            var journal = await ReaderAsync(group).ConfigureAwait(false);
+            await journal.DropKeptEventsAsync(projection).ConfigureAwait(false);
+        }
+    }
+
     public async Task<RecordPage> RecordsAsync(RecordKind kind, string id, long from, int limit, CancellationToken cancellation)
     {
         var journal = await ReaderAsync(groups.IndexOf(id)).ConfigureAwait(false);

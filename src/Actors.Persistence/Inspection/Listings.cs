@@ -3,7 +3,7 @@ using Actors.Wire;
 
 namespace Actors.Persistence;
 
-/// <summary>The queries of the journal that only operators need. Each answer begins with whether more follows.</summary>
+/// <summary>The queries of the journal that only operators need. Each page begins with whether more follows.</summary>
 internal static class Listings
 {
     /// <summary>Answers <see cref="JournalRequest.ListIds"/>.</summary>
@@ -36,6 +36,17 @@ internal static class Listings
             item.Int64(JournalKeys.NumberOf(row.Key));
             item.Raw(row.Value);
         });
+    }
+
+    /// <summary>Answers <see cref="JournalRequest.ListHolders"/>, with all projections that have a subscription.</summary>
+    public static void Holders(IStateReader state, ByteWriter answer)
+    {
+        foreach (var slices in Subscriptions.In(state).GroupBy(each => each.Subscriber.Projection))
+        {
+            answer.Text(slices.Key);
+            answer.Int64(slices.Sum(each => each.RangeBytes));
+            answer.Bool(slices.Any(each => each is { Count: > 0, RangeBytes: 0 }));
+        }
     }
 
     private static void Page<T>(IEnumerable<T> rows, int limit, ByteWriter answer, Action<T, ByteWriter> write)

@@ -47,7 +47,7 @@ internal sealed class Subscription(long id, Subscriber subscriber, string tag)
     /// <summary>The highest place of a deleted event of the slice that is not kept. A read that begins before it misses events.</summary>
     public long LastGone { get; set; }
 
-    /// <summary>The number of its kept events.</summary>
+    /// <summary>The number of its <see cref="KeptEvents"/>: copies and ranges.</summary>
     public long Count { get; set; }
 
     /// <summary>No kept event has a lower place. So a scan need not pass the rows that were removed.</summary>
@@ -55,6 +55,12 @@ internal sealed class Subscription(long id, Subscriber subscriber, string tag)
 
     /// <summary>As <see cref="FirstPlace"/>, for the times of the deletions.</summary>
     public long FirstTime { get; set; }
+
+    /// <summary>The bytes of the events in each <see cref="KeptRange"/> that it holds.</summary>
+    public long RangeBytes { get; set; }
+
+    /// <summary>No event in these ranges has a higher place. It is 0 without a range.</summary>
+    public long LastInRange { get; set; }
 
     public static Subscription Read(ref ByteReader reader) => new(reader.Int64(), Subscriber.Read(ref reader), reader.Text())
     {

@@ -41,6 +41,11 @@ internal sealed class Subscriptions
     /// <summary>True when this command has copied enough, and should leave the rest of a deletion to the next one.</summary>
     public bool HasCopiedEnough => _copiedBytes >= MaxCopiedBytes;
 
+    /// <summary>True when a deletion makes no copies. A restore may bring ranges into a new group before that has the level.</summary>
+    public bool KeepInPlace => _state.Level >= JournalMachine.SixthLevel || HasRanges;
+
+    private bool HasRanges => _all.Exists(each => each.RangeBytes > 0);
+
     public static List<Subscription> In(IStateReader state) => Read(state).All;
 
     /// <summary>Begins or renews a subscription. Returns true when there may be more committed events to remove.</summary>
@@ -66,33 +71,57 @@ internal sealed class Subscriptions
             own.Committed = committed;
         var removed = KeptEvents.RemoveCommitted(_state, own, MaxRemovals);
         Save();
-        return removed == MaxRemovals;
+        return removed >= MaxRemovals;
+    }
+
+    /// <summary>Returns the subscriptions that need a deleted event. The others that cover it note that it is gone.</summary>
+    public List<Subscription> OnDeleted(ReadOnlySpan<byte> id, in DeletedEvent deleted)
+    {
+        List<Subscription> holders = [];
+        foreach (var subscription in _all)
+        {
+            if (!subscription.Covers(id, deleted.Record.Tags) || SkipMarks.IsSkipped(deleted.Row))
+                continue;
+            if (subscription.Needs(deleted.Place, _now))
+                holders.Add(subscription);
+            else
+                subscription.LastGone = Math.Max(subscription.LastGone, deleted.Place);
+        }
+
+        return holders;
     }
 
     /// <summary>Copies an event for the subscriptions that need it. If there is none, it removes the event's parts.</summary>
-    public void OnDeleted(ListedEvent deleted, EventRecord record, ReadOnlyMemory<byte> stored)
+    public void KeepCopies(ReadOnlyMemory<byte> id, in DeletedEvent deleted)
     {
-        var copies = 0;
-        foreach (var subscription in _all)
-        {
-            if (!subscription.Covers(deleted.Id.Span, record.Tags) || SkipMarks.IsSkipped(stored))
-                continue;
-            if (!subscription.Needs(deleted.Place, _now))
-            {
-                subscription.LastGone = Math.Max(subscription.LastGone, deleted.Place);
-                continue;
-            }
-
-            KeptEvents.Add(_state, subscription, deleted, stored.Span, _now);
-            _copiedBytes += stored.Length;
-            copies++;
-        }
-
-        if (copies > 0)
-            KeptEvents.HoldParts(_state, record.Content, copies);
+        var holders = OnDeleted(id.Span, deleted);
+        foreach (var holder in holders)
+            KeptEvents.AddCopy(_state, holder, id.Span, deleted, _now);
+        _copiedBytes += holders.Count * deleted.Row.Length;
+        if (holders.Count > 0)
+            KeptEvents.HoldParts(_state, deleted.Record.Content, holders.Count);
         else
-            Uploads.Remove(_state, record.Content);
+            Uploads.Remove(_state, deleted.Record.Content);
     }
+
+    /// <summary>Makes one <see cref="KeptRange"/> of these events.</summary>
+    /// <param name="lastNeeded">For each holder, the place of the last event that it needs.</param>
+    public void KeepRange(ReadOnlyMemory<byte> id, List<DeletedEvent> events, Dictionary<Subscription, long> lastNeeded)
+    {
+        var holders = _all.FindAll(lastNeeded.ContainsKey);
+        var bytes = events.Sum(each => each.Bytes);
+        new KeptRange(id, events[0].Number, events[^1].Number, bytes, [.. holders.Select(holder => holder.Id)]).Add(_state);
+        foreach (var holder in holders)
+        {
+            KeptEvents.AddRange(_state, holder, lastNeeded[holder], _now);
+            holder.RangeBytes += bytes;
+            holder.LastInRange = Math.Max(holder.LastInRange, events[^1].Place);
+        }
+    }
+
+    /// <summary>Removes some of the events that are kept for a projection. Returns true when there may be more.</summary>
+    public bool Drop(string projection) =>
+        RemoveUpTo(each => each.Subscriber.Projection == projection ? _now : long.MinValue) >= MaxRemovals;
 
     /// <summary>Removes some events whose time is up. Returns the milliseconds until the next one is due.</summary>
     public long Expire()
@@ -130,6 +159,12 @@ internal sealed class Subscriptions
         remaining.ForEach(each => each.Write(row));
         row.Int64(_now);
         row.Int64(_offset);
+        foreach (var each in HasRanges ? remaining : [])        // earlier versions must store the same bytes
+        {
+            row.Int64(each.RangeBytes);
+            row.Int64(each.LastInRange);
+        }
+
         _state.Put(JournalKeys.Subscriptions, row.ToArray());
     }
 
@@ -138,14 +173,24 @@ internal sealed class Subscriptions
         if (state.Get(JournalKeys.Subscriptions) is not { } row)
             return ([], 0, 0);
         var reader = new ByteReader(row);
-        return ([.. ByteReader.Array(ref reader, Subscription.MinBytes, Subscription.Read)], reader.Int64(), reader.Int64());
+        List<Subscription> all = [.. ByteReader.Array(ref reader, Subscription.MinBytes, Subscription.Read)];
+        var (savedAt, offset) = (reader.Int64(), reader.Int64());
+        foreach (var each in reader.Remaining > 0 ? all : [])
+        {
+            each.RangeBytes = reader.Int64();
+            each.LastInRange = reader.Int64();
+        }
+
+        return (all, savedAt, offset);
     }
 
-    private int RemoveExpired(long purgedUpTo)
+    private long RemoveExpired(long purgedUpTo) => RemoveUpTo(each => Math.Max(_now - each.KeepsFor, purgedUpTo));
+
+    private long RemoveUpTo(Func<Subscription, long> timeOf)
     {
-        var removed = 0;
+        var removed = 0L;
         foreach (var each in _all)
-            removed += KeptEvents.RemoveUpTo(_state, each, Math.Max(_now - each.KeepsFor, purgedUpTo), MaxRemovals - removed);
+            removed += KeptEvents.RemoveUpTo(_state, each, timeOf(each), MaxRemovals - removed);
         Save();
         return removed;
     }

@@ -1,7 +1,11 @@
 namespace Actors.Persistence.Tests;
 
+public sealed class CopiedEventTests() : KeptEventTests(JournalMachine.FifthLevel, removalCommands: 50);
+
+public sealed class EventsKeptInPlaceTests() : KeptEventTests(JournalMachine.SixthLevel, removalCommands: 25);
+
 /// <summary>One group of the journal keeps deleted events for its subscriptions.</summary>
-public sealed class KeptEventTests
+public abstract class KeptEventTests
 {
     private const long Unknown = Subscriptions.UnknownPlace;
 
@@ -11,14 +15,16 @@ public sealed class KeptEventTests
 
     private readonly AppliedGroup _group = new(new JournalMachine());
     private readonly JournalClient _journal;
+    private readonly int _removalCommands;
 
-    public KeptEventTests()
+    protected KeptEventTests(int level, int removalCommands)
     {
-        _group.RaiseLevel(JournalMachine.FifthLevel);
+        _group.RaiseLevel(level);
+        _removalCommands = removalCommands;
         _journal = new JournalClient(_group, TimeProvider.System, TimeSpan.FromSeconds(1));
     }
 
-    private int KeptRows => _group.Places.Count(key => (char)key[0] is 'd' or 'f' or 'q' or 'p');
+    private int KeptRows => _group.Places.Count(key => (char)key[0] is 'd' or 'f' or 'q' or 'p' or 'l');
 
     [Fact]
     public async Task Only_a_projection_that_ran_at_the_deletion_gets_the_events_and_in_their_order()
@@ -119,7 +125,7 @@ public sealed class KeptEventTests
         await _journal.SubscribeAsync(Totals, "", Hour, committed: Events / 2);
         await ExpireAfterAsync(Hour);
 
-        Assert.InRange(_group.Commands.Count - commands, 50, 55);
+        Assert.InRange(_group.Commands.Count - commands, _removalCommands, _removalCommands + 5);
         Assert.DoesNotContain(_group.Places, key => (char)key[0] is 'd' or 'f' or 'b' or 'e');
     }
 

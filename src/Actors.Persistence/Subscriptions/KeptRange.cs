@@ -1,0 +1,59 @@
+using Actors.Replication;
+using Actors.Wire;
+
+namespace Actors.Persistence;
+
+/// <summary>The events of one id that one command has deleted, and that stay in their rows and lists for some subscriptions.</summary>
+/// <remarks>The events among them that no subscription needed are gone. See also <see cref="KeptRangeFilter"/>.</remarks>
+/// <param name="Holders">The <see cref="Subscription.Id"/> of each one that has the range among its <see cref="KeptEvents"/>.</param>
+internal sealed record KeptRange(ReadOnlyMemory<byte> Id, long First, long Last, long Bytes, long[] Holders)
+{
+    private byte[] Key => JournalKeys.KeptRange(Id.Span, Last);
+
+    /// <summary>The range of an event that is deleted and still listed.</summary>
+    public static KeptRange Of(IStateReader state, ListedEvent kept)
+    {
+        var (from, to) = (JournalKeys.KeptRange(kept.Id.Span, kept.Number), JournalKeys.KeptRange(kept.Id.Span, long.MaxValue));
+        var (key, row) = state.Scan(from, [.. to, 0]).First();
+        var reader = new ByteReader(row);
+        var (first, bytes) = (reader.Int64(), reader.Int64());
+        var holders = ByteReader.Array(ref reader, sizeof(long), (ref each) => each.Int64());
+        return new KeptRange(kept.Id, first, JournalKeys.NumberOf(key), bytes, holders);
+    }
+
+    public void Add(IStateSpace state) => state.Add(Key, Encode());
+
+    /// <summary>Takes one holder away. The events go with the last one.</summary>
+    /// <returns>The work, in removed rows.</returns>
+    public long Release(IStateSpace state, long holder)
+    {
+        var rest = this with { Holders = Array.FindAll(Holders, other => other != holder) };
+        if (rest.Holders.Length > 0)
+        {
+            state.Put(Key, rest.Encode());
+            return 1;
+        }
+
+        var remover = new EventRemover(state, Id);
+        for (var number = First; number <= Last; number++)
+        {
+            if (remover.Read(number) is { } deleted)
+                remover.Remove(deleted);
+        }
+
+        remover.Save();
+        state.Delete(Key);
+        return Last - First + 1 + (Bytes / DeletedEvent.BytesPerStep);
+    }
+
+    private byte[] Encode()
+    {
+        var row = new ByteWriter();
+        row.Int64(First);
+        row.Int64(Bytes);
+        row.Int32(Holders.Length);
+        foreach (var holder in Holders)
+            row.Int64(holder);
+        return row.ToArray();
+    }
+}

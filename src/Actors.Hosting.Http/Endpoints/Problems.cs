@@ -29,7 +29,7 @@ internal sealed record Problem(int Status, string Code, string Detail)
         "not-replaced",
         "not-accepted", "not-purged", "not-a-member", "group-exists", "compacted", "condition-failed", "bad-backup", "too-large", "token-reused", "overloaded", "internal-error", "unavailable", "session-expired", "not-live", "not-ready",
         "no-answer", "not-implemented", "not-changed", "forbidden", "not-key-value", "record-not-found", "keyspace-exists", "run-not-found",
-        "projection-not-found", "disk-full", "not-typed",
+        "projection-not-found", "disk-full", "not-typed", "may-be-undone",
     ];
 
     /// <summary>Whether the write was applied. Only in answers to writes of keys.</summary>
@@ -70,6 +70,8 @@ internal sealed record Problem(int Status, string Code, string Detail)
         _ when SpaceRule.IsRefusal(outcome, error) => new Problem(507, "disk-full", error),
         Outcome.Overloaded => new Problem(429, "overloaded", error) { RetryAfter = Math.Max(1, (int)Math.Ceiling(retryAfter.TotalSeconds)) },
         Outcome.Unavailable or Outcome.Elsewhere => new Problem(503, "unavailable", error) { RetryAfter = 1 },
+        // A status of 5xx would invite a repetition, which gets the same answer.
+        _ when Tokens.IsInDoubt(outcome, error) => new Problem(409, "may-be-undone", error) { Write = WriteFate.Unknown },
         Outcome.Unknown => new Problem(504, "no-answer", error) { Write = WriteFate.Unknown },
         // A retry gets a new session, so the client need not wait.
         Outcome.Expired => new Problem(503, "session-expired", error) { RetryAfter = 0 },

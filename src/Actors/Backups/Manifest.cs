@@ -23,6 +23,10 @@ internal sealed record SavedPart(string Name, string StateMachine, int MachineLe
     /// <summary>Only for a keyspace by range, and not in the backups of every version.</summary>
     public SavedBoundaries? Boundaries { get; init; }
 
+    /// <summary>Null in the backups of 0.2.0 and earlier, and for the files of shards.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SavedRevisions? Revisions { get; init; }
+
     /// <summary>As <c>actors create</c> takes them.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 

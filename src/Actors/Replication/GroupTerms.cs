@@ -26,7 +26,7 @@ namespace Actors.Replication;
 /// <item>
 /// 6: the running hash takes a large deleted range as one write. A shard key's many timers and tokens are deleted in steps.
 /// A new row that could not travel is refused. The leader can cut a projection's batch.
-/// An effect whose result cannot be stored is parked.
+/// An effect whose result cannot be stored is parked. After a restore, a token confirms only a write that the backup has.
 /// A typed state machine compares each stored value with its copy, object by object. In a shard, no call sees the fields that
 /// another call has set. A thread can use the state only during the call that has started it.
 /// </item>
@@ -63,6 +63,7 @@ internal static class GroupLevel
     public const int RowLimits = 6;
     public const int DivisibleBatches = 6;
     public const int ParkedEffects = 6;
+    public const int TokenReviews = 6;
     public const int ComparedObjects = 6;
     public const int IsolatedFields = 6;
 

@@ -41,6 +41,7 @@ public enum Outcome : byte
     Unavailable = 3,
 
     /// <summary>The request was sent, and no answer came in time. It may have been applied, or may be applied a little later.</summary>
+    /// <remarks>After a restore, see also <see cref="GroupReply.MayBeUndone"/>.</remarks>
     Unknown = 4,
 
     /// <summary>Not applied: the session has expired. A new request gets a new session.</summary>
@@ -75,6 +76,10 @@ public readonly record struct GroupReply(Outcome Outcome, ReadOnlyMemory<byte> P
 
     /// <summary>True for <see cref="Outcome.Overloaded"/> when the group has no disk space for more data.</summary>
     public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Error);
+
+    /// <summary>True for <see cref="Outcome.Unknown"/> when a restore may have undone the first write with this token.</summary>
+    /// <remarks>Each repetition gets the same answer. Read the data, and use a new token if the write is missing.</remarks>
+    public bool MayBeUndone => Tokens.IsInDoubt(Outcome, Error);
 
     /// <summary>True when the request is known to have changed nothing.</summary>
     public bool NotApplied => Outcome.IsNotApplied();

@@ -16,6 +16,10 @@ internal sealed record PlaceRange(byte[] From, byte[]? To)
 
     public bool Overlaps(PlaceRange other) => Contains(other.From) || other.Contains(From);
 
+    /// <summary>The part of this range in one that it overlaps.</summary>
+    public PlaceRange Within(PlaceRange other) =>
+        new(other.Contains(From) ? From : other.From, To is not null && other.Contains(To) ? To : other.To);
+
     /// <summary>All places that begin with <paramref name="beginning"/>.</summary>
     public static PlaceRange Under(byte[] beginning) => new(beginning, BytesComparer.EndOfPrefix(beginning));
 

@@ -58,6 +58,27 @@ public sealed class RestoreCommandTests : IAsyncLifetime, IDisposable
         Assert.Equal("later", await RunAsync("get b --keyspace orders-damaged"));
     }
 
+    [Fact, Gate]
+    public async Task A_repeated_write_that_the_backup_lacks_is_not_confirmed()
+    {
+        var saved = await PutAsync("saved");
+        var backup = (await RunAsync("backup --all")).Split('\n')[0];
+        await PutAsync("lost");
+        await RunAsync($"restore --keyspace orders --backup {backup} --replace");
+
+        var (status, body) = await PutAsync("lost");
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Matches("may-be-undone.*a restore may have undone.*\"write\": ?\"unknown\"", body.ReplaceLineEndings(""));
+        Assert.Equal(saved, await PutAsync("saved"));
+
+        async Task<(HttpStatusCode, string)> PutAsync(string key)
+        {
+            using var answer = await _node.SendAsync($"PUT /v1/keyspaces/orders/keys/{key}", "value", ("Idempotency-Key", key));
+            return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        }
+    }
+
     [Theory, Gate]
     [InlineData("keyspace", "orders")]
     [InlineData("group", "default")]

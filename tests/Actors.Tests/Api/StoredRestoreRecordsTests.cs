@@ -28,6 +28,7 @@ public sealed class StoredRestoreRecordsTests
             Line("facts at level 4", FactsAt(GroupLevel.Backups)),
             Line("facts at level 5", FactsAt(GroupLevel.RestorePlans)),
             .. group.State.Select(pair => Pair("effect after a jump", pair)),
+            Line("review of tokens", new TokenReview(5, 6, [7], [8]).ToOperation().Encode()),
         ]);
     }
 

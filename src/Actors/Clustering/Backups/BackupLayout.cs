@@ -16,6 +16,18 @@ internal sealed record DataSet(GroupId Id, ShardMap? Map)
     /// <summary>In the order of their ranges.</summary>
     public IReadOnlyList<GroupId> Owners => Map is null ? [Id] : [.. Map.Shards.Select(shard => shard.Group)];
 
+    /// <summary>The range of each owner.</summary>
+    public IReadOnlyList<PlaceRange> Ranges => [.. Owners.Select((_, number) => Map?.RangeOf(number) ?? PlaceRange.All)];
+
+    /// <summary>See <see cref="SavedRevisions.History"/>. Revisions may repeat after an accepted loss, so each one changes it.</summary>
+    public string HistoryIn(RootCopy copy)
+    {
+        var losses = copy.Groups.Values.Where(record => IsOwn(record.Group)).Sum(record => record.LostAt.Value);
+        return FormattableString.Invariant($"{Id} {losses} {Map?.LossAt ?? 0}");
+
+        bool IsOwn(GroupId group) => Map is null ? group == Id : ShardNames.OwnerOf(group).Keyspace == Name;
+    }
+
     public static GroupId IdOf(RootCopy copy, string name, bool isKeyspace) =>
         isKeyspace ? copy.DefinitionOf(name, isKeyspace)?.Group ?? new(name) : copy.PresentOf(new(name));
 

@@ -195,6 +195,15 @@ internal sealed class RestoreRun(
         }
     }
 
+    private async Task ReviewTokensAsync(RestoreRecord record)
+    {
+        var isOwn = _manifest.ClusterId == repository.Owner?.ClusterId && BackupLedger.HasRecorded(Root, _manifest.Id);
+        var cipher = isOwn ? repository.CipherOf(_manifest) : null;
+        await Task.WhenAll(_targets.Select(target => target.ReviewTokensAsync(record.Id, cipher))).ConfigureAwait(false);
+        if (_targets.Find(target => target is { Replaces: true, LacksTokenReview: true }) is { } old)
+            _warnings.Add($"not all nodes of '{old.Name}' have been up with this version: its tokens may confirm lost writes");
+    }
+
     private async Task<RestoreRecord> RestoreBoundariesAsync(RestoreRecord record)
     {
         var boundaries = new RestoredBoundaries(self, metadata, repository, _manifest, stop);
@@ -202,7 +211,7 @@ internal sealed class RestoreRun(
         {
             while (target.Map is { Order.IsSorted: true } map && _targets.TrueForAll(each => each.BeganEmpty))
             {
-                var next = await boundaries.AddToAsync(map, target.Part, target.Name).ConfigureAwait(false);
+                var next = await boundaries.AddToAsync(map, target).ConfigureAwait(false);
                 if (next is null)
                     _warnings.Add($"keyspace '{target.Name}' could not take the boundaries of the backup: its shards are split afterwards");
                 if (next is null || next.Version == map.Version)
@@ -235,6 +244,7 @@ internal sealed class RestoreRun(
     {
         if (record.Phase is RestorePhase.Filling)
         {
+            await ReviewTokensAsync(record).ConfigureAwait(false);
             record = await RestoreBoundariesAsync(record).ConfigureAwait(false);
             var reader = ReaderFor("restoring");
             foreach (var target in _targets)

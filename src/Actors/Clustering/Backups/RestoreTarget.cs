@@ -18,6 +18,7 @@ internal sealed class RestoreTarget(
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private DataSet _set = null!;
+    private StateFacts[] _facts = [];
     private long[] _next = [];      // for each owner, the number of chunks that it had at the beginning
 
     public SavedPart Part => part;
@@ -35,6 +36,12 @@ internal sealed class RestoreTarget(
 
     /// <summary>True when an owner was closed below <see cref="GroupLevel.RestorePlans"/>.</summary>
     public bool LacksPlan { get; private set; }
+
+    /// <summary>True when an owner was closed below <see cref="GroupLevel.TokenReviews"/>.</summary>
+    public bool LacksTokenReview => Array.Exists(_facts, each => each.Level < GroupLevel.TokenReviews);
+
+    /// <summary>The ranges whose owners may have idempotency tokens. Only a hand-over can take those to another shard.</summary>
+    public IReadOnlyList<PlaceRange> RangesWithTokens { get; private set; } = [];
 
     /// <summary>True when no owner had a chunk of this restore when it was closed.</summary>
     public bool BeganEmpty => Array.TrueForAll(_next, next => next == 0);
@@ -115,6 +122,7 @@ internal sealed class RestoreTarget(
         {
             var set = await FindAsync().ConfigureAwait(false);
             var facts = await PlanAsync(set.Owners, plan with { Replaces = Replaces }).ConfigureAwait(false);
+            _facts = facts;
             LacksPlan = Array.Exists(facts, each => !each.TakesPlans);
             _next = await Task.WhenAll(set.Owners.Zip(facts, (group, own) => BeginAsync(group, own, plan.Id))).ConfigureAwait(false);
             _set = part.IsKeyspace ? set with { Map = await Table.ChangeAsync(Frozen).ConfigureAwait(false) } : set;
@@ -126,6 +134,32 @@ internal sealed class RestoreTarget(
 
         // The new version stops a late change by an earlier holder of the lock.
         static ShardMap Frozen(ShardMap map) => map.Moves.Aggregate(map.Next(), (next, move) => next.Decide(move.Number, isTaken: false));
+    }
+
+    /// <summary>Keeps the tokens of the closed owners from confirming a write that the backup may lack.</summary>
+    /// <param name="cipher">Null for a backup that this cluster has not made.</param>
+    public async Task ReviewTokensAsync(UInt128 id, BackupCipher? cipher)
+    {
+        var saved = SavedRanges(cipher);
+        var ranges = _set.Ranges;
+        var hasTokens = await Task.WhenAll(_set.Owners.Zip(ranges, _facts).Select(ReviewAsync)).ConfigureAwait(false);
+        RangesWithTokens = [.. ranges.Where((_, owner) => hasTokens[owner])];
+
+        async Task<bool> ReviewAsync((GroupId Group, PlaceRange Range, StateFacts Facts) owner)
+        {
+            if (!owner.Facts.SavesKeys || owner.Facts.Level < GroupLevel.TokenReviews)
+                return Replaces;
+            var found = false;
+            foreach (var (range, revision) in saved.Where(each => each.Range.Overlaps(owner.Range)))
+            {
+                var (from, to) = range.Within(owner.Range);
+                var review = new TokenReview(id, revision, from, to).RunAsync(OperationsOf(owner.Group), stop);
+                await NamedAsync(owner.Group, review).ConfigureAwait(false);
+                found |= await review.ConfigureAwait(false);
+            }
+
+            return found;
+        }
     }
 
     /// <summary>Stores the successor of <see cref="Map"/>, unless the map has changed. The new shards must be closed next.</summary>
@@ -205,6 +239,15 @@ internal sealed class RestoreTarget(
         {
             throw new OperationFailedException(e.Outcome, $"group '{group.Name}': {e.Message}");
         }
+    }
+
+    /// <summary>For each range, the revision up to which the backup provably has its writes.</summary>
+    private List<(PlaceRange Range, long Revision)> SavedRanges(BackupCipher? cipher)
+    {
+        if (cipher is null || part.Revisions is not { } saved || saved.History != _set.HistoryIn(Root))
+            return [(PlaceRange.All, 0)];
+        var places = saved.Places.Open(cipher);
+        return [.. places.Select((from, shard) => new PlaceRange(from, places.ElementAtOrDefault(shard + 1))).Zip(saved.Revisions)];
     }
 
     // The lock is checked after the revisions are read. So each later holder has higher fencing tokens.

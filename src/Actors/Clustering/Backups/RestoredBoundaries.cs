@@ -1,6 +1,7 @@
 using Actors.Backups;
 using Actors.Replication.KeyValue;
 using Actors.Sharding;
+using Actors.Storage;
 
 namespace Actors.Clustering;
 
@@ -9,15 +10,22 @@ internal sealed class RestoredBoundaries(
     ILocalGroups self, ClusterMetadata metadata, BackupRepository repository, Manifest manifest, CancellationToken stop)
 {
     /// <summary>The map with the boundaries of the backup; null when it cannot take them.</summary>
-    public async Task<ShardMap?> AddToAsync(ShardMap map, SavedPart part, string keyspace)
+    public async Task<ShardMap?> AddToAsync(ShardMap map, RestoreTarget target)
     {
+        var (part, keyspace) = (target.Part, target.Name);
         if (self.Balancers.FirstOrDefault(balancer => balancer.Keyspace.Name == keyspace)?.Settings is not { } settings)
             return null;
         var places = part.Boundaries?.Open(repository.CipherOf(manifest)) ?? await BySizeAsync(part, settings).ConfigureAwait(false);
 
+        // A new shard would lack the tokens of its range, and apply a repeated write twice.
+        var lacking = places.Except(map.Shards.Select(shard => shard.From), BytesComparer.Instance).ToList();
+        var possible = lacking.FindAll(place => !target.RangesWithTokens.Any(range => range.Contains(place)));
+        if (possible.Count == 0 && lacking.Count > 0)
+            return null;
+
         // A new group begins only when all its nodes are up.
         var up = await metadata.UpAsync().ConfigureAwait(false);
-        var next = map.Presplit(places, settings with { Nodes = [.. settings.Nodes.Where(up.Contains)], Copies = settings.CopiesWanted });
+        var next = map.Presplit(possible, settings with { Nodes = [.. settings.Nodes.Where(up.Contains)], Copies = settings.CopiesWanted });
         if (next.Version == map.Version)
             return map;
 

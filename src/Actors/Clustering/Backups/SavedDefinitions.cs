@@ -18,6 +18,10 @@ internal static class SavedDefinitions
             Order = set.Map?.Order,
             Homes = [.. set.Map?.Shards.Select(shard => shard.Home).Where(home => home.Length > 0).Distinct() ?? []],
             Boundaries = set.Map is { Order.IsSorted: true } map ? SavedBoundaries.Seal(map.Shards.Select(s => s.From), cipher) : null,
+            Revisions = new SavedRevisions(
+                set.HistoryIn(cut.Layout.Root),
+                SavedBoundaries.Seal(set.Ranges.Select(range => range.From), cipher),
+                [.. set.Owners.Select(group => cut.Marks.GetValueOrDefault(group)?.Revision ?? 0)]),
             Settings = created?.Settings ?? MainSettingsOf(set.Map is null ? self.SettingsOf(set.Id) : null),
             IsCreated = created is not null,
         };

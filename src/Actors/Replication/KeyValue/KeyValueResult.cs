@@ -31,6 +31,9 @@ public abstract record KeyValueResult
     /// <summary>See <see cref="GroupReply.IsDiskFull"/>.</summary>
     public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Error);
 
+    /// <summary>See <see cref="GroupReply.MayBeUndone"/>.</summary>
+    public bool MayBeUndone => Tokens.IsInDoubt(Outcome, Error);
+
     /// <summary>See <see cref="GroupReply.RetryAfter"/>.</summary>
     public TimeSpan RetryAfter { get; }
 

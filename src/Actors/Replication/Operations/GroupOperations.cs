@@ -49,6 +49,7 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
         var (next, begunAt) = await BeginRestoreAsync(begin, cancellation).ConfigureAwait(false);
         if (info.Group.Name == group.Id.Name)
             await KeepOwnChannelAsync(new RestorePlan(id, begunAt), cancellation).ConfigureAwait(false);
+        await DoubtAllTokensAsync(id, cancellation).ConfigureAwait(false);
 
         from.Position = start;
         var feed = new RestoreFeed(this, id, next, cancellation);
@@ -69,6 +70,19 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
             var next = Operation.ReadNumber(reply.Payload);
             if (next != Restore.Clearing)
                 return (next, reply.Index);
+        }
+    }
+
+    // A file does not prove that it is of this group, so its revisions say nothing about the writes here.
+    private async Task DoubtAllTokensAsync(UInt128 backup, CancellationToken cancellation)
+    {
+        try
+        {
+            await new TokenReview(backup, Saved: 0, [], null).RunAsync(this, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e) when (Applier.UnknownOperation.Matches(e.Message))
+        {
+            // The group is below the level of reviews.
         }
     }
 

@@ -75,6 +75,9 @@ internal enum OperationKind : byte
 
     /// <summary>Each replica cuts its log at this entry, so that no later member applies an earlier one.</summary>
     TrimLog = 22,
+
+    /// <summary>See <see cref="TokenReview"/>. From <see cref="GroupLevel.TokenReviews"/> on.</summary>
+    ReviewTokens = 23,
 }
 
 /// <summary>The payload of an operation entry: an operator's request to the whole group. It is an entry in the log, like a command.</summary>
@@ -149,6 +152,7 @@ internal readonly record struct Operation
         OperationKind.ResetHash or OperationKind.Compare => GroupLevel.RunningHashes,
         OperationKind.Strike => GroupLevel.RunOnce,
         OperationKind.ReplaceState or OperationKind.TrimLog => GroupLevel.RunningHashes,
+        OperationKind.ReviewTokens => GroupLevel.TokenReviews,
         _ => throw new InvariantViolation($"the operation {Kind} has no level"),
     };
 
@@ -169,6 +173,9 @@ internal readonly record struct Operation
 
     public static Operation PlanRestore(UInt128 backup, long revision, ReadOnlyMemory<byte> plan) =>
         new(OperationKind.PlanRestore, backup, revision, plan);
+
+    public static Operation ReviewTokens(UInt128 backup, long revision, ReadOnlyMemory<byte> range) =>
+        new(OperationKind.ReviewTokens, backup, revision, range);
 
     public static Operation Purge(ReadOnlyMemory<byte> cursor) => new(OperationKind.Purge, content: cursor);
 

@@ -46,6 +46,9 @@ public sealed class OperationFailedException : Exception
     /// <summary>See <see cref="GroupReply.IsDiskFull"/>.</summary>
     public bool IsDiskFull => SpaceRule.IsRefusal(Outcome, Message);
 
+    /// <summary>See <see cref="GroupReply.MayBeUndone"/>.</summary>
+    public bool MayBeUndone => Tokens.IsInDoubt(Outcome, Message);
+
     /// <summary>True when the caller must ask for something else. No group has refused the request.</summary>
     internal bool IsMisuse { get; init; }
 

@@ -119,6 +119,9 @@ internal sealed class RestoreOperations(
         return _last.Next;
     }
 
+    /// <summary>A late step does nothing, because it would put the writes after the restore in doubt.</summary>
+    public byte[] Review(in Operation review, Tokens tokens) => RestoreOf(review).IsUnderWay ? TokenReview.Of(review).ApplyTo(tokens) : [];
+
     public long End(in Operation end)
     {
         var restore = RestoreOf(end);

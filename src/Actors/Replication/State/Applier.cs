@@ -573,6 +573,7 @@ internal sealed class Applier
             case OperationKind.PlanRestore: _restores.Plan(RestorePlan.Of(operation)); break;
             case OperationKind.BeginRestore: _reply.Int64(_restores.Begin(operation, Position.Index)); break;
             case OperationKind.RestoreChunk: _reply.Int64(_restores.Add(operation)); break;
+            case OperationKind.ReviewTokens: _reply.Raw(_restores.Review(operation, _tokens)); break;
             case OperationKind.EndRestore: _reply.Int64(_restores.End(operation)); break;
             case OperationKind.Advance: _context.ContinueFrom(operation.Revision); break;
             case OperationKind.Describe: _backups.Describe(operation.LooksForKeys, Identity.StoredName).Write(_reply); break;

@@ -17,6 +17,17 @@ internal readonly record struct KeptToken(ReadOnlyMemory<byte> Token, ReadOnlyMe
 /// </remarks>
 internal sealed class Tokens(StateSpace space)
 {
+    /// <summary>A record begins with the hash of its command.</summary>
+    private const int HashBytes = 16;
+
+    /// <summary>The answer to a repetition of a write that a restored backup may lack.</summary>
+    public static readonly StoredRefusal MayBeUndone = new(
+        "a restore may have undone the write with this idempotency token: read the data, and use a new token if the write is missing",
+        TextPosition.End);
+
+    /// <summary>Takes the place of the reply. The text is not stored, so that the record does not grow.</summary>
+    private static readonly Applied InDoubt = new(Outcome.Unknown, default, 0, "");
+
     /// <summary>The number of tokens that are remembered.</summary>
     public long Count { get; private set; }
 
@@ -35,10 +46,14 @@ internal sealed class Tokens(StateSpace space)
         if (space.GetFull(Key(token)) is not { } record)
             return null;
         var reader = new ByteReader(record);
-        return reader.UInt128() == XxHash128.HashToUInt128(command)
-            ? Applied.Read(ref reader)
-            : new Applied(Outcome.TokenReused, default, 0, "the idempotency token was used before with another command");
+        if (reader.UInt128() != XxHash128.HashToUInt128(command))
+            return new Applied(Outcome.TokenReused, default, 0, "the idempotency token was used before with another command");
+        var reply = Applied.Read(ref reader);
+        return reply.Outcome is Outcome.Unknown ? reply with { Error = MayBeUndone.Text } : reply;
     }
+
+    /// <summary>True for the answer that <see cref="Doubt"/> leaves.</summary>
+    public static bool IsInDoubt(Outcome outcome, string error) => outcome is Outcome.Unknown && MayBeUndone.Matches(error);
 
     /// <summary>Remembers the result of the command under <paramref name="token"/>.</summary>
     public void Store(ReadOnlySpan<byte> token, ReadOnlySpan<byte> command, in Applied reply, long index, long timestamp)
@@ -54,12 +69,18 @@ internal sealed class Tokens(StateSpace space)
         Bytes += BytesOf(token.Length, writer.Length);
     }
 
-    /// <summary>Remembers a result that another group has reached. Nothing happens if the token is known.</summary>
+    /// <summary>Remembers a result that another group has reached. A known token stays, and only takes over a doubt.</summary>
     public void Keep(KeptToken kept, long timestamp, long index)
     {
         var token = kept.Token.ToArray();
-        if (space.GetFull(Key(token)) is not null)
+        if (space.GetFull(Key(token)) is { } known)
+        {
+            // This group had the token before a restore, which has reviewed it only at its owner.
+            if (ReplyIn(kept.Record).Outcome is Outcome.Unknown)
+                Replace(Key(token), known, InDoubt);
             return;
+        }
+
         var age = AgeKey(Math.Max(0, timestamp - kept.Age), index);
         var record = NamesAges ? [.. kept.Record.Span[..ReplyLength(kept.Record)], .. age] : kept.Record.ToArray();
         space.Set(Key(token), record);
@@ -89,7 +110,7 @@ internal sealed class Tokens(StateSpace space)
     /// <inheritdoc cref="ApplyContext.ForgetTokens"/>
     public byte[]? Forget(byte[] from, byte[]? to, int limit)
     {
-        var rows = space.ScanFull(Key(from), to is null ? [StateSpace.TokenSpace + 1] : Key(to)).Take(limit).ToList();
+        var rows = space.ScanFull(Key(from), EndKey(to)).Take(limit).ToList();
         foreach (var (key, record) in rows)
         {
             byte[] token = key[1..], age = record[ReplyLength(record)..];
@@ -111,19 +132,23 @@ internal sealed class Tokens(StateSpace space)
     {
         var records = space.ScanFull(Key(from), [StateSpace.TokenSpace + 1]).Take(count + 1).ToList();
         foreach (var (key, record) in records.Take(count))
+            Replace(key, record, machine.WithoutData(ReplyIn(record)));
+        return records.Count > count ? records[count].Key[1..] : [];
+    }
+
+    /// <summary>Puts the writes after a revision in doubt, for some tokens of a range. Refusals stay.</summary>
+    /// <remarks>A doubt never ends, because a later backup has higher revisions and still lacks the write.</remarks>
+    /// <returns>Where to continue; empty when it has found no token.</returns>
+    public byte[] Doubt(byte[] from, byte[]? to, long saved, int count)
+    {
+        var records = space.ScanFull(Key(from), EndKey(to)).Take(count).ToList();
+        foreach (var (key, record) in records)
         {
-            var reader = new ByteReader(record);
-            var writer = new ByteWriter(record.Length);
-            writer.UInt128(reader.UInt128());
-            machine.WithoutData(Applied.Read(ref reader)).Write(writer);
-            writer.Raw(reader.Raw(reader.Remaining));
-            if (writer.Written.SequenceEqual(record))
-                continue;
-            space.Set(key, writer.ToArray());
-            Bytes += writer.Length - record.Length;
+            if (ReplyIn(record) is { Outcome: Outcome.Ok } reply && reply.Index > saved)
+                Replace(key, record, InDoubt);
         }
 
-        return records.Count > count ? records[count].Key[1..] : [];
+        return records.Count == 0 ? [] : [.. records[^1].Key.AsSpan(1), 0];
     }
 
     /// <summary>Loads the number of tokens and their size from <paramref name="record"/>, which <see cref="Encode"/> made. Without a record, it reads all tokens.</summary>
@@ -160,6 +185,24 @@ internal sealed class Tokens(StateSpace space)
         space.Set(Key(token), null);
     }
 
+    private void Replace(byte[] key, byte[] record, in Applied reply)
+    {
+        var writer = new ByteWriter(record.Length);
+        writer.Raw(record.AsSpan(..HashBytes));
+        reply.Write(writer);
+        writer.Raw(record.AsSpan(ReplyLength(record)));
+        if (writer.Written.SequenceEqual(record))
+            return;
+        space.Set(key, writer.ToArray());
+        Bytes += writer.Length - record.Length;
+    }
+
+    private static Applied ReplyIn(ReadOnlyMemory<byte> record)
+    {
+        var reader = new ByteReader(record[HashBytes..]);
+        return Applied.Read(ref reader);
+    }
+
     private static int ReplyLength(ReadOnlyMemory<byte> record)
     {
         var reader = new ByteReader(record);
@@ -172,6 +215,8 @@ internal sealed class Tokens(StateSpace space)
     private static int BytesOf(int token, int record) => 1 + token + record + 17 + token;
 
     private static byte[] Key(ReadOnlySpan<byte> token) => [StateSpace.TokenSpace, .. token];
+
+    private static byte[] EndKey(byte[]? token) => token is null ? [StateSpace.TokenSpace + 1] : Key(token);
 
     private static byte[] AgeKey(long timestamp, long index)
     {

@@ -61,6 +61,14 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
 
     public PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context) => new Subscriptions(context).Purge(cursor);
 
+    public string? WhyKept(ReadOnlySpan<byte> command, IStateReader state)
+    {
+        if (command is not [(byte)JournalRequest.DeleteEvents, ..] || state.Level < SixthLevel)
+            return null;
+        var holder = Subscriptions.In(state).Find(subscription => subscription.Count > 0)?.Subscriber.Projection;
+        return holder is null ? null : $"a projection holds deleted events, so first run 'actors projections drop-deleted {holder} --yes'";
+    }
+
     public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
     {
         var reader = new ByteReader(command.ToArray());

@@ -1,6 +1,7 @@
 using Actors.Hosting;
 using Actors.Hosting.Projections;
 using Actors.Persistence.Projections;
+using Actors.Replication.Operations;
 using Actors.Typed;
 using Akka.Coordination;
 using Akka.Persistence.Query;
@@ -35,6 +36,28 @@ public sealed class FullDiskProjectionTests : ProjectionNode
         Options = _ => { };
         await StartAsync();
         await UntilAsync(() => Model.QueryAsync(""), count => count == 5);
+    }
+
+    [Fact, Gate]
+    public async Task The_last_of_the_reserve_takes_no_deletion_while_a_projection_holds_deleted_events()
+    {
+        More = akka => akka.WithProjection<Counts>(Name, Source.All);
+        await StartAsync();
+        await SliceAsync(slice => slice.State is ProjectionState.Running);
+        await Admin.PauseAsync(Name);
+        await SliceAsync(slice => slice.State is ProjectionState.Paused);
+        await WriteAsync("a", 1, 5);
+        Options = options => options.DiskReserve = MoreThanAnyDisk;
+        await StartAsync();
+        var journal = await JournalAsync("a");
+        await journal.DeleteAsync("a", 1);
+
+        var refusal = await Assert.ThrowsAsync<OperationFailedException>(() => journal.DeleteAsync("a", 2));
+
+        Assert.True(refusal.IsDiskFull);
+        Assert.Contains($"drop-deleted {Name} --yes", refusal.Message, StringComparison.Ordinal);
+        await journal.DropKeptEventsAsync(Name);
+        await journal.DeleteAsync("a", 2);
     }
 
     /// <summary>The empty command asks for the number of events.</summary>

@@ -37,6 +37,9 @@ internal interface IKeepsDeletedData
     /// <param name="cursor">The <see cref="PurgeStep.Next"/> of the step before; empty at first.</param>
     /// <returns>Null when nothing is left that was deleted before the purge.</returns>
     PurgeStep? Purge(ReadOnlySpan<byte> cursor, ApplyContext context);
+
+    /// <summary>Says what would keep the data that this command deletes, and how to end that. Usually null.</summary>
+    string? WhyKept(ReadOnlySpan<byte> command, IStateReader state);
 }
 
 /// <summary>The entry that completed the last purge of a group. It is part of the state, so a replica that was away learns of it.</summary>

@@ -42,6 +42,10 @@ internal sealed class DataGrowth(IStateMachine machine, Applier applier)
         return step.Kind is not StepKind.Fire || TimerAddsData(step.Key);
     }
 
+    /// <inheritdoc cref="IKeepsDeletedData.WhyKept"/>
+    public string? WhyKept(in Request request) =>
+        request.Kind is RequestKind.Command ? (machine as IKeepsDeletedData)?.WhyKept(request.Payload.Span, applier.State) : null;
+
     private bool TimerAddsData(byte[] key)
     {
         try

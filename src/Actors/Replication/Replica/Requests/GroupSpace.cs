@@ -64,6 +64,9 @@ internal sealed class GroupSpace(ReplicaContext context, ReplicaStore store, Dat
             return null;
         }
 
+        // Such a deletion adds a little. Very many of them would take the rest of the reserve.
+        if (HasExhaustedMember && growth.WhyKept(request) is { } kept)
+            return $"{why}; {kept}";
         if (growth.IsMeasured)
             limit = LimitOf(request, why, addsData);
         var needsRoom = addsData && (HasExhaustedMember || growth.SurelyNeedsRoom(request));

@@ -24,7 +24,7 @@ public sealed class StoredRecordsTests
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
-                .. await KeptRangeAsync(),
+                .. await KeptRangeAsync(), .. await BatchPartsAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -94,6 +94,19 @@ public sealed class StoredRecordsTests
         await journal.DropKeptEventsAsync("other");
         var subscriptions = group.State.First().Value;
         return [.. Records("journal with a kept range", group), Line("journal with a kept range, subscriptions", subscriptions)];
+    }
+
+    private static async Task<IEnumerable<string>> BatchPartsAsync()
+    {
+        var group = new AppliedGroup(new EventCounter());
+        group.RaiseLevel(1);
+        var offsets = new OffsetsInGroup(group);
+        var fence = new SliceFence("totals", 0, 7);
+        var commands = new Wire.ByteWriter();
+        commands.Text("\"count\"");
+        await offsets.OpenAsync(fence);
+        await offsets.TryCommitAsync(fence, [new(1, "4", commands.Memory), new(1, "5", default)], isReplay: true);
+        return Records("projection in parts", group);
     }
 
     private static async Task<IEnumerable<string>> RecoveriesAsync()

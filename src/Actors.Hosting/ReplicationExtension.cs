@@ -31,6 +31,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     private readonly ConcurrentDictionary<string, string> _labels;
     private readonly TaskCompletionSource<string> _refusal = new();
     private readonly ConcurrentQueue<GroupSettings> _featureGroups = [];
+    private readonly RocksDbStore? _files;
 
     /// <exception cref="ConfigurationException">The system was started without replication, or listens on another address than its node's.</exception>
     public ReplicationExtension(ExtendedActorSystem system)
@@ -41,6 +42,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         if (!setup.HasValue)
             throw new ConfigurationException($"actor system '{system.Name}' has no replication: call WithReplication(...) in AddAkka(...)");
         var (store, incarnation) = setup.Value.Claim(system);
+        _files = store as RocksDbStore;
         IsNew = !store.Scan(Table.Meta, [], null).Any();
 
         Settings = setup.Value.Settings;
@@ -101,6 +103,9 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
 
     /// <summary>True when this node starts for the first time, with an empty store.</summary>
     public bool IsNew { get; }
+
+    /// <inheritdoc cref="RocksDbStore.SkippedTombstones"/>
+    public long SkippedTombstones => _files?.SkippedTombstones ?? 0;
 
     public ClusterNode Node { get; }
 

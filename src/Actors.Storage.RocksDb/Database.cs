@@ -29,6 +29,8 @@ internal sealed class Database : SafeHandle
 
     public override bool IsInvalid => handle == IntPtr.Zero;
 
+    public Tombstones Tombstones { get; } = new();
+
     public ColumnFamilyHandle this[Table table] => _tables[(int)table];
 
     public byte[]? Get(Table table, ReadOnlySpan<byte> key)

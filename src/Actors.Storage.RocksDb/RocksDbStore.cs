@@ -16,6 +16,7 @@ public sealed class RocksDbStore : IStore
     private readonly LogFiles? _files;  // null in a folder of format 3 or 4
     private readonly Reclaimer _reclaimer;
     private readonly SpaceKeeper _spaceKeeper;
+    private readonly Tombstones _tombstones;
     private readonly Lock _formatGate = new();
     private int _format;
     private volatile string? _failure;  // why a write failed; after that, all others are refused
@@ -42,6 +43,7 @@ public sealed class RocksDbStore : IStore
 
         var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: _files is null, memory, Volume.Space?.Reserve);
         Volume.CompactionBytes = tables.Database.CompactionBytes;
+        _tombstones = tables.Database.Tombstones;
         _reclaimer = new Reclaimer(tables);
         try
         {
@@ -149,6 +151,9 @@ public sealed class RocksDbStore : IStore
 
     /// <summary>The size of the write-ahead log in bytes. 0 in a folder of an earlier format, which has none of its own.</summary>
     internal long LogBytes => _files?.Bytes ?? 0;
+
+    /// <summary>How many deleted rows the scans of this run have walked over.</summary>
+    internal long SkippedTombstones => _tombstones.Skipped;
 
     internal Volume Volume { get; }
 

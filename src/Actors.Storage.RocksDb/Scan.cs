@@ -37,7 +37,9 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         if (to is not null)
             Native.Instance.rocksdb_readoptions_set_iterate_upper_bound(_options, Marshal.UnsafeAddrOfPinnedArrayElement(_to, 0), (nuint)_to.Length);
         SetHandle(Native.Instance.rocksdb_create_iterator_cf(database.DangerousGetHandle(), _options, database[table].Handle));
+        var skippedBefore = Tombstones.SkippedByThread;
         Native.Instance.rocksdb_iter_seek(handle, from, (nuint)from.Length);
+        CountTombstones(skippedBefore);
     }
 
     public override bool IsInvalid => handle == IntPtr.Zero;
@@ -63,7 +65,12 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         if (IsClosed)
             return false;
         if (_started)
+        {
+            var skippedBefore = Tombstones.SkippedByThread;
             Native.Instance.rocksdb_iter_next(handle);
+            CountTombstones(skippedBefore);
+        }
+
         _started = true;
         if (Native.Instance.rocksdb_iter_valid(handle) != 0)
         {
@@ -96,5 +103,12 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         _snapshot?.DangerousRelease();
         _database.DangerousRelease();
         return true;
+    }
+
+    private void CountTombstones(long skippedBefore)
+    {
+        var count = Tombstones.SkippedByThread - skippedBefore;
+        if (count > 0)
+            _database.Tombstones.OnSkipped(count);
     }
 }

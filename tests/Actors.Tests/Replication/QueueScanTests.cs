@@ -60,6 +60,23 @@ public sealed class QueueScanTests : IDisposable
         Assert.Empty(_space.Scan([2, .. Cells.BytesOf(number)], [2, .. Cells.BytesOf(number), 1]));
     });
 
+    [Fact]
+    public void A_look_ahead_does_not_read_the_rows_again_that_it_has_taken_from_a_queue()
+    {
+        const int Ahead = 500;
+        for (long number = 0; number < Ahead; number++)
+            _space.Put(Cells.BytesOf(number), []);
+        _store.Write(_space.TakeFlush(), sync: false);
+        _space.Flushed();
+        var overlay = _space.Overlay();
+
+        for (var taken = 0; taken < Ahead; taken++)
+            overlay.Delete(overlay.Scan([], null).First().Key);
+
+        Assert.Empty(overlay.Scan([], null));
+        Assert.InRange(_store.Steps, 0, 10 * Ahead);
+    }
+
     public void Dispose() => _store.Dispose();
 
     private void ShouldStayFlat(Action<long> operation)

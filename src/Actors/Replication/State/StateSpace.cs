@@ -82,6 +82,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     public INamesRows? Names { get; set; }
 
     /// <summary>A space that reads through to this one. It is never flushed, because this one gets the same changes later.</summary>
+    /// <remarks>So the overlay has seen each insertion of an entry first, and its own empty ranges stay true.</remarks>
     public StateSpace Overlay() => new(_store, keys) { _under = this, _lastBatch = new(), IsFlushing = true };
 
     /// <summary>Drops changes of an overlay that the space under it has by now. They go in batches, so a row needs no index.</summary>
@@ -191,7 +192,7 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         }
 
         var rows = Merged(range.ScanAround(holes, ScanUnder), keys, changes);
-        return IsOverlay ? rows : NotingEmptyStart(rows, range, _empty.Version);
+        return NotingEmptyStart(rows, range, _empty.Version);
     }
 
     /// <summary>The present state: a snapshot of the store, and a copy of the unwritten changes.</summary>

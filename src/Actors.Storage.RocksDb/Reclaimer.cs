@@ -10,6 +10,7 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly RocksDbTables _tables;
+    private readonly TombstoneCompactor _tombstones;
     private readonly CancellationTokenSource _end = new();
     private readonly Lock _gate = new();
     private Work _next = new();
@@ -17,9 +18,11 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
     private LoggedStore? _log;
     private bool _isStarted;
 
-    public Reclaimer(RocksDbTables tables)
+    public Reclaimer(RocksDbTables tables, Volume volume)
     {
         _tables = tables;
+        _tombstones = new TombstoneCompactor(tables.Database, volume);
+        tables.Database.Tombstones.Sampled += (from, to) => Add(work => work.Tombstones = (from, to));
         tables.LargeRangeDeleted += (from, to) => Add(work => work.Ranges.Add((Table.State, from, to)));
     }
 
@@ -108,6 +111,8 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
             _tables.Database.Compact(Table.Log, null, null);
         foreach (var (table, from, to) in work.Ranges)
             _tables.Database.Compact(table, from, to);
+        if (work.Tombstones is { } sample)
+            _tombstones.CompactIfDue(sample.From, sample.To);
     }
 
     private void Erase()
@@ -162,10 +167,12 @@ internal sealed class Reclaimer : IReclaimer, IDisposable
 
         public List<Action<string>> Erasures { get; } = [];
 
+        public (byte[] From, byte[]? To)? Tombstones { get; set; }
+
         public bool EmptiesLog { get; set; }
 
         public bool CompactsEntries { get; set; }
 
-        public bool IsEmpty => !CompactsEntries && Ranges.Count == 0 && Erasures.Count == 0;
+        public bool IsEmpty => !CompactsEntries && Ranges.Count == 0 && Erasures.Count == 0 && Tombstones is null;
     }
 }

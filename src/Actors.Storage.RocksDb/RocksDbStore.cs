@@ -44,7 +44,7 @@ public sealed class RocksDbStore : IStore
         var tables = new RocksDbTables(folder.FullPath, folder.Database, isLogged: _files is null, memory, Volume.Space?.Reserve);
         Volume.CompactionBytes = tables.Database.CompactionBytes;
         _tombstones = tables.Database.Tombstones;
-        _reclaimer = new Reclaimer(tables);
+        _reclaimer = new Reclaimer(tables, Volume);
         try
         {
             ManifestLength.Note(folder.Database);

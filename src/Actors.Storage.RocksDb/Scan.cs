@@ -11,7 +11,10 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
     private readonly StoreSnapshot? _snapshot;
     private readonly Func<RocksDbException, StoreFailedException> _failed;
     private readonly IntPtr _options;
+    private readonly Table _table;
     private readonly byte[] _to;        // pinned, because the native iterator reads it while it exists
+    private byte[] _position;           // where the last step began
+    private long _skipped;              // the tombstones of that step
     private bool _given;
     private bool _started;
 
@@ -22,6 +25,8 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         database.DangerousAddRef(ref counted);
         _database = database;
         _failed = failed;
+        _table = table;
+        _position = from;
         _options = Native.Instance.rocksdb_readoptions_create();
         if (snapshot is not null)
         {
@@ -39,7 +44,7 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         SetHandle(Native.Instance.rocksdb_create_iterator_cf(database.DangerousGetHandle(), _options, database[table].Handle));
         var skippedBefore = Tombstones.SkippedByThread;
         Native.Instance.rocksdb_iter_seek(handle, from, (nuint)from.Length);
-        CountTombstones(skippedBefore);
+        _skipped = Tombstones.SkippedByThread - skippedBefore;
     }
 
     public override bool IsInvalid => handle == IntPtr.Zero;
@@ -68,16 +73,19 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         {
             var skippedBefore = Tombstones.SkippedByThread;
             Native.Instance.rocksdb_iter_next(handle);
-            CountTombstones(skippedBefore);
+            _skipped = Tombstones.SkippedByThread - skippedBefore;
+            _position = Current.Key;
         }
 
         _started = true;
         if (Native.Instance.rocksdb_iter_valid(handle) != 0)
         {
             Current = new KeyValuePair<byte[], byte[]>(Native.Instance.rocksdb_iter_key(handle), Native.Instance.rocksdb_iter_value(handle));
+            CountTombstones(upTo: Current.Key);
             return true;
         }
 
+        CountTombstones(upTo: _to.Length > 0 ? _to : null);
         try
         {
             Native.Instance.rocksdb_iter_get_error(handle);     // an iterator also ends when it finds damage, so check for an error
@@ -105,10 +113,9 @@ internal sealed class Scan : SafeHandle, IEnumerable<KeyValuePair<byte[], byte[]
         return true;
     }
 
-    private void CountTombstones(long skippedBefore)
+    private void CountTombstones(byte[]? upTo)
     {
-        var count = Tombstones.SkippedByThread - skippedBefore;
-        if (count > 0)
-            _database.Tombstones.OnSkipped(count);
+        if (_skipped > 0)
+            _database.Tombstones.OnSkipped(_skipped, _table, _position, upTo);
     }
 }

@@ -10,10 +10,16 @@ internal sealed class Tombstones
 
     private const int CountsWithoutTimes = 2;
 
+    private const int SampleEvery = 1 << 16;
+
     [ThreadStatic]
     private static PerfContext? _context;
 
     private long _skipped;
+
+    /// <summary>Raised now and then with two keys of the state that have only tombstones between them. A null key is the end.</summary>
+    /// <remarks>The more work a range causes, the more often it is the sample.</remarks>
+    public event Action<byte[], byte[]?>? Sampled;
 
     /// <summary>RocksDB counts for each thread. So read this before and after a step, on the same thread.</summary>
     public static long SkippedByThread =>
@@ -21,7 +27,13 @@ internal sealed class Tombstones
 
     public long Skipped => Volatile.Read(ref _skipped);
 
-    public void OnSkipped(long count) => Interlocked.Add(ref _skipped, count);
+    public void OnSkipped(long count, Table table, byte[] from, byte[]? to)
+    {
+        var total = Interlocked.Add(ref _skipped, count);
+        var isSample = total % SampleEvery < count;
+        if (isSample && table is Table.State)
+            Sampled?.Invoke([.. from], to?.ToArray());
+    }
 
     private sealed class PerfContext
     {

@@ -14,6 +14,9 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
     /// <summary>A refusal begins so when its subject does not exist.</summary>
     public static readonly StoredRefusal Missing = new("there is no ", TextPosition.Start);
 
+    /// <summary>Null for seven days. Only the ageing test shortens it, because all replicas need the same time.</summary>
+    public TimeSpan? InvalidationsKept { get; init; }
+
     public byte HighestLevel => LostState.Level;
 
     public string RestoreWarning =>
@@ -76,7 +79,7 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
         ? Json.Read<ControlRequest>(bytes)
         : throw new CommandRejectedException("this group controls the delivery network and has no keys: see 'actors distribution'");
 
-    private static Change Apply(ControlRequest request, ApplyContext context)
+    private Change Apply(ControlRequest request, ApplyContext context)
     {
         var (state, revision) = (context.State, context.NextRevision());
         switch (request.Operation)
@@ -89,7 +92,8 @@ internal sealed class ControlMachine : IStateMachine, ILossAware, IBackupAware, 
                     state.Write($"configured/{request.Name}", empty.Id);
                 return Replace(context, empty, empty with { Current = Numbered(request.Edition!, empty, revision) });
             case ControlOperation.Invalidate:
-                return context.Append(new Change(revision, Invalidation: new Invalidation(Find(state, request.Name).Distribution!.Id, request.Targets)));
+                var invalidation = new Invalidation(Find(state, request.Name).Distribution!.Id, request.Targets);
+                return context.Append(new Change(revision, Invalidation: invalidation), InvalidationsKept);
             case ControlOperation.AddKey:
                 return state.Latest($"key {request.Key!.Id}") is not { } same || same.Key == request.Key.Suspended()
                     ? context.Append(new Change(revision, Key: request.Key))

@@ -17,7 +17,7 @@ internal static class ControlState
     private const string RevisionsKey = "revisions";
     private const int PageBytes = 48_000;
 
-    private static readonly long InvalidationsKeptMs = (long)TimeSpan.FromDays(7).TotalMilliseconds;
+    private static readonly TimeSpan InvalidationsKept = TimeSpan.FromDays(7);
 
     public static T? Read<T>(this IStateReader state, string key) => state.Get(Encoding.UTF8.GetBytes(key)) is { } bytes ? Json.Read<T>(bytes) : default;
 
@@ -35,11 +35,12 @@ internal static class ControlState
     public static long NextRevision(this ApplyContext context) => Math.Max(RevisionsOf(context.State).Last + 1, context.Timestamp.ToUnixTimeMilliseconds());
 
     /// <summary>Stores a change and tells the watchers.</summary>
-    public static Change Append(this ApplyContext context, Change change)
+    public static Change Append(this ApplyContext context, Change change, TimeSpan? invalidationsKept = null)
     {
         var (state, before) = (context.State, RevisionsOf(context.State));
         var revisions = before.Last == 0 ? new Revisions(change.Revision, change.Revision, change.Revision) : before with { Last = change.Revision };
-        foreach (var old in state.ReadAll<long>(Subjects + "invalidation ").Take(2).Where(revision => revision < change.Revision - InvalidationsKeptMs).ToList())
+        var firstKept = change.Revision - (long)(invalidationsKept ?? InvalidationsKept).TotalMilliseconds;
+        foreach (var old in state.ReadAll<long>(Subjects + "invalidation ").Take(2).Where(revision => revision < firstKept).ToList())
         {
             state.Remove(KeyOf(old));
             state.Remove(Subjects + new Change(old).Subject());

@@ -20,16 +20,31 @@ internal static class ApplicationRun
         where TOrder : ApplicationOrder
     {
         Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");        // with profiles, the runtime still compiles after the warm-up
-        order = order with { Folder = report.DataFolder, Ports = Site.FreePorts(3) };
+        var rows = await MeasureAsync<TOrder, List<string[]>>(
+            Machine.Loopback, command, order with { Folder = report.DataFolder }, cancellation);
+        Report.Table(title, ["subject", "figure"], rows);
+        report.Close(rows);
+    }
+
+    /// <summary>Starts the three processes, and returns the result of the first.</summary>
+    public static async Task<TResult> MeasureAsync<TOrder, TResult>(
+        Machine machine, string command, TOrder order, CancellationToken cancellation) where TOrder : ApplicationOrder
+    {
+        order = order with { Ports = Ports.Free(3) };
         using ServerProcess second = Replica(2), third = Replica(3);
         second.Start();
         third.Start();
-        var rows = await ChildProgram.RunAsync<TOrder, List<string[]>>(Machine.Loopback, command, order, cancellation);
-        Report.Table(title, ["subject", "figure"], rows);
-        report.Close(rows);
+        try
+        {
+            return await ChildProgram.RunAsync<TOrder, TResult>(machine, command, order, cancellation);
+        }
+        catch (BenchmarkException) when (Array.Find([second, third], node => node.HasExited) is { } ended)
+        {
+            throw new BenchmarkException($"{ended.Name} exited: {ended.Tail}");
+        }
 
-        ServerProcess Replica(int node) =>
-            new($"n{node}", [.. ChildProgram.CommandLine, command, JsonSerializer.Serialize(order with { Node = node })]);
+        ServerProcess Replica(int node) => new(
+            $"n{node}", machine.CommandLine([.. ChildProgram.CommandLine, command, JsonSerializer.Serialize(order with { Node = node })]));
     }
 
     /// <summary>Starts the node of this process. It returns only on node 1.</summary>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
+using Actors.Benchmarks.Ageing;
 using Actors.Benchmarks.Backlogs;
 using Actors.Benchmarks.Backups;
 using Actors.Benchmarks.Broadcast;
@@ -59,6 +60,7 @@ internal static class Program
             ProjectionCommand(args),
             CatchUpCommand(args),
             GrowthCommand(args),
+            AgeingCommand(args),
             BacklogCommand(args),
             OnceCommand(args),
             BytesCommand(args),
@@ -75,6 +77,7 @@ internal static class Program
             Hidden<GrowthOrder, GrowthResult>(GrowthNode.Command, GrowthNode.RunAsync),
             Hidden<JournalOrder, bool>(VisitApplication.Command, VisitApplication.RunAsync),
             Hidden<JournalBackupOrder, long>(JournalBackup.Command, JournalBackup.WriteAsync),
+            Hidden<AgeingOrder, AgeingResult>(AgeingApplication.Command, AgeingApplication.RunAsync),
             Hidden<BacklogOrder, List<string[]>>(BacklogApplication.Command, BacklogApplication.RunAsync),
             Hidden<OnceOrder, List<string[]>>(OnceApplication.Command, OnceApplication.RunAsync),
             Hidden<BytesOrder, BytesResult>(BytesRun.Command, BytesRun.CountAsync),
@@ -472,6 +475,26 @@ internal static class Program
         var times = Number("--times", "How many times the server is started after each kind of stop", 3);
         return Run(new Command("start", "Time from the start of a server with a large state to its first answers") { gigabytes, times }, args,
             (parsed, report, cancellation) => StartRun.RunAsync(new StartRun.Options(parsed.GetRequiredValue(gigabytes), parsed.GetRequiredValue(times)), report, cancellation));
+    }
+
+    private static Command AgeingCommand(string[] args)
+    {
+        const string Description = "Work, memory and disk while data of a constant size turns over. It fails unless they level off";
+        var subjects = new Option<string>("--subjects")
+        {
+            Description = "What turns over, separated by commas",
+            DefaultValueFactory = _ => string.Join(',', Subject.Names),
+        };
+        var turnovers = Number("--turnovers", "How often the live data is replaced", 50, least: 10);
+        var seconds = Number("--seconds", "Each retention and each turnover in seconds. The live data grows with it", 1);
+        var together = Number("--together", "How many subjects run at the same time, each on its own three nodes", 2);
+        return Run(new Command("ageing", Description) { subjects, turnovers, seconds, together }, args, (parsed, report, cancellation) =>
+            AgeingRun.RunAsync(
+                [
+                    .. from name in parsed.GetRequiredValue(subjects).Split(',')
+                       select new AgeingOrder(name, parsed.GetRequiredValue(turnovers), parsed.GetRequiredValue(seconds)),
+                ],
+                parsed.GetRequiredValue(together), report, cancellation));
     }
 
     private static Command BacklogCommand(string[] args)

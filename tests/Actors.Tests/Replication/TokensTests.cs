@@ -63,6 +63,20 @@ public sealed class TokensTests
     }
 
     [Fact]
+    public void A_replica_that_keeps_running_expires_the_same_tokens_as_one_that_restarts_before_each_step() =>
+        Gen.Select(Gen.Int[0, 9], Gen.Int[0, 100], Gen.Bool).Array[0, 200].Sample(steps =>
+        {
+            var (running, restarting) = (NewSpace(), NewSpace());
+            var tokens = new Tokens(running);
+            foreach (var (index, step) in steps.Index())
+            {
+                Take(step, index, tokens, running);
+                Take(step, index, new Tokens(restarting), restarting);
+                Assert.Equal(KeysIn(restarting), KeysIn(running));
+            }
+        }, iter: 30);
+
+    [Fact]
     public void The_counted_tokens_and_bytes_always_agree_with_the_state() =>
         Gen.Select(Gen.Byte.Array[1, 128], Gen.Byte.Array[0, 50], Gen.Int[0, 30]).Array[0, 30].Sample(commands =>
         {
@@ -83,4 +97,36 @@ public sealed class TokensTests
             Assert.Equal((counted.Count, counted.Bytes), (tokens.Count, tokens.Bytes));
             Assert.Equal((counted.Count, counted.Bytes), (stored.Count, stored.Bytes));
         });
+
+    private static StateSpace NewSpace()
+    {
+        var space = new StateSpace(new InMemoryStore(), Keys.State(0)) { LibraryLevel = GroupLevel.Newest };
+        _ = new Applier(new BacklogTests.Diary(), space, eventsKept: 1);      // only tokens of a typed class can be forgotten early
+        return space;
+    }
+
+    private static List<string> KeysIn(StateSpace space) =>
+        [.. space.ScanFull([], [byte.MaxValue]).Select(row => Convert.ToHexString(row.Key))];
+
+    private static void Take((int Kind, int Age, bool IsUndone) step, int index, Tokens tokens, StateSpace space)
+    {
+        var now = 100 + index;
+        byte[] token = [(byte)index];
+        tokens.Expire(deadline: now - 80);
+        if (step.Kind > 1)
+        {
+            tokens.Store(token, "c"u8, Reply, index, now);
+            return;
+        }
+
+        space.Begin();
+        if (step.Kind == 0)
+            tokens.Keep(new KeptToken(token, new byte[33], step.Age), now, index);
+        else
+            tokens.Forget([(byte)step.Age], null, limit: 2);
+        if (step.IsUndone)
+            space.Undo();
+        else
+            space.Commit();
+    }
 }

@@ -154,7 +154,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
     }
 
     /// <summary>Sets a value by its full key. Null removes it.</summary>
-    public void Set(byte[] key, byte[]? value)
+    /// <param name="removedBytes">The length of the removed value, if the caller has it. That saves a read of the store.</param>
+    public void Set(byte[] key, byte[]? value, int? removedBytes = null)
     {
         if (value is null)
             _empty.OnDeleted(key);
@@ -167,8 +168,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
             return;
         }
 
-        if (value is null && !IsOverlay && GetFull(key) is { } removed)
-            DeletedBytes += key.Length + removed.Length;
+        if (value is null && !IsOverlay && (removedBytes ?? GetFull(key)?.Length) is { } removed)
+            DeletedBytes += key.Length + removed;
         var was = _changes.Set(key, value, out var old);
         if (!was && value is not null && key.AsSpan().SequenceEqual(_lastRead.Key))
             _changes.OverwrittenBytes += _lastRead.Bytes;       // keys that take turns may never repeat within a small batch

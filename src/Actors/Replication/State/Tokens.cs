@@ -20,6 +20,8 @@ internal sealed class Tokens(StateSpace space)
     /// <summary>A record begins with the hash of its command.</summary>
     private const int HashBytes = 16;
 
+    private const int ReadAhead = 64;
+
     /// <summary>The answer to a repetition of a write that a restored backup may lack.</summary>
     public static readonly StoredRefusal MayBeUndone = new(
         "a restore may have undone the write with this idempotency token: read the data, and use a new token if the write is missing",
@@ -28,6 +30,9 @@ internal sealed class Tokens(StateSpace space)
     /// <summary>Takes the place of the reply. The text is not stored, so that the record does not grow.</summary>
     private static readonly Applied InDoubt = new(Outcome.Unknown, default, 0, "");
 
+    /// <summary>The first rows of the ages, so that a command needs no scan. Each other change among these rows empties it.</summary>
+    private readonly Queue<KeyValuePair<byte[], byte[]>> _oldest = new();
+
     /// <summary>The number of tokens that are remembered.</summary>
     public long Count { get; private set; }
 
@@ -35,7 +40,7 @@ internal sealed class Tokens(StateSpace space)
     public long Bytes { get; private set; }
 
     /// <summary>The log time at which the oldest token was used. Only valid when there is a token.</summary>
-    public long OldestFrom => BinaryPrimitives.ReadInt64BigEndian(space.ScanFull([StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]).First().Key.AsSpan(1));
+    public long OldestFrom => TimeOf(space.ScanFull([StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]).First().Key);
 
     /// <summary>True when a record ends with the key of its age, so that the deletion of a shard key finds both rows.</summary>
     private bool NamesAges => space is { LibraryLevel: >= GroupLevel.ShardKeyDeletions, Backlog.Rows.MayHaveEffects: true };
@@ -81,6 +86,7 @@ internal sealed class Tokens(StateSpace space)
             return;
         }
 
+        _oldest.Clear();
         var age = AgeKey(Math.Max(0, timestamp - kept.Age), index);
         var record = NamesAges ? [.. kept.Record.Span[..ReplyLength(kept.Record)], .. age] : kept.Record.ToArray();
         space.Set(Key(token), record);
@@ -96,20 +102,21 @@ internal sealed class Tokens(StateSpace space)
     public static IEnumerable<(byte[] Key, KeptToken Token)> After(StateSpace space, byte[] after, long timestamp)
     {
         foreach (var (key, token) in space.ScanFull(after.Length > 0 ? [.. after, 0] : [StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]))
-            yield return (key, new KeptToken(token, space.GetFull(Key(token))!, Math.Max(0, timestamp - BinaryPrimitives.ReadInt64BigEndian(key.AsSpan(1)))));
+            yield return (key, new KeptToken(token, space.GetFull(Key(token))!, Math.Max(0, timestamp - TimeOf(key))));
     }
 
     /// <summary>Forgets tokens older than <paramref name="deadline"/> (log time). It removes at most two in each call, so that no entry takes long.</summary>
+    /// <remarks>Call it outside of a command, because it remembers rows that an undone command would change.</remarks>
     public void Expire(long deadline)
     {
-        // Keys are compared as unsigned bytes, so a negative deadline would come last.
-        var expired = space.ScanFull([StateSpace.TokenAgeSpace], AgeKey(Math.Max(deadline, 0), 0)).Take(2).ToList();
-        expired.ForEach(Remove);
+        for (var removed = 0; removed < 2 && TryPeekOldest(out var age) && TimeOf(age.Key) < deadline; removed++)
+            Remove(_oldest.Dequeue());
     }
 
     /// <inheritdoc cref="ApplyContext.ForgetTokens"/>
     public byte[]? Forget(byte[] from, byte[]? to, int limit)
     {
+        _oldest.Clear();
         var rows = space.ScanFull(Key(from), EndKey(to)).Take(limit).ToList();
         foreach (var (key, record) in rows)
         {
@@ -176,13 +183,28 @@ internal sealed class Tokens(StateSpace space)
         return writer.ToArray();
     }
 
+    private static long TimeOf(byte[] ageKey) => BinaryPrimitives.ReadInt64BigEndian(ageKey.AsSpan(1));
+
+    // A new token comes after all others, because the time and the index of a log only grow.
+    private bool TryPeekOldest(out KeyValuePair<byte[], byte[]> age)
+    {
+        if (_oldest.Count == 0)
+        {
+            foreach (var row in space.ScanFull([StateSpace.TokenAgeSpace], [StateSpace.TokenAgeSpace + 1]).Take(ReadAhead))
+                _oldest.Enqueue(row);
+        }
+
+        return _oldest.TryPeek(out age);
+    }
+
     private void Remove(KeyValuePair<byte[], byte[]> age)
     {
         var token = age.Value;
+        var recordBytes = space.GetFull(Key(token))!.Length;
         Count--;
-        Bytes -= BytesOf(token.Length, space.GetFull(Key(token))!.Length);
-        space.Set(age.Key, null);
-        space.Set(Key(token), null);
+        Bytes -= BytesOf(token.Length, recordBytes);
+        space.Set(age.Key, null, token.Length);
+        space.Set(Key(token), null, recordBytes);
     }
 
     private void Replace(byte[] key, byte[] record, in Applied reply)

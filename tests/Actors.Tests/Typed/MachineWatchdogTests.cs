@@ -56,6 +56,18 @@ public sealed class MachineWatchdogTests
     }
 
     [Fact]
+    public void A_hang_on_one_replica_is_a_warning_although_its_group_serves()
+    {
+        using var cluster = BuggyMachine.Begin();
+        var report = cluster.Await(cluster["n1"].Admin.ExamineAsync(BuggyMachine.Group));
+        var replica = report.Replicas.First(each => each.Group == BuggyMachine.Group);
+
+        var hung = replica with { Conditions = ReplicaCondition.CallHangs, Fault = "it hangs" };
+
+        Assert.Equal($"desk is out of service on {hung.Node}: it hangs", Assert.Single((report with { Replicas = [hung] }).Warnings));
+    }
+
+    [Fact]
     public void A_replica_that_is_in_another_call_at_each_tick_does_not_hang()
     {
         var watchdog = new MachineWatchdog();

@@ -82,7 +82,8 @@ public sealed class MeasuredGrowthTests : DeskStory
 
     private void ShouldBeRefused(string name, string command) => Assert.True(RefusalOf(Client(name).SubmitAsync(command)).IsDiskFull);
 
-    private long LastIndexOf(string name) => Cluster.Await(Admin.StatusAsync(Cluster.GroupOf(name, "o1"))).Max(replica => replica.LastIndex);
+    private long LastIndexOf(string name) =>
+        Cluster.Await(Admin.StatusAsync(Cluster.GroupOf(name, "o1"))).Max(replica => replica.LastIndex);
 
     /// <summary>Each reply has the keys and the number of ticks.</summary>
     private sealed class Shelf(bool runsOnce) : MessagingStateMachine<string, string>

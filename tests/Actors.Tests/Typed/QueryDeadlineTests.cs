@@ -59,7 +59,7 @@ public sealed class QueryDeadlineTests : DeskStory
 
         var refusal = RefusalOf(Client("desk").QueryAsync("depth"));
 
-        Assert.Contains(nameof(InsufficientExecutionStackException), refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("end its recursion", refusal.Message, StringComparison.Ordinal);
     }
 
     // A simulation has no thread that could keep a busy leader in its place.

@@ -23,7 +23,7 @@ public sealed class SlowBatchTests : DeskStory
     {
         Begin(_ => SettingsOf(() => new Billing(Compute, runsOnce)));
         Submit(target, "many-cheap");
-        Cluster.Wait(10);
+        Cluster.Wait(3);
         var epoch = EpochOf(target);
 
         Submit(source, kind);
@@ -63,7 +63,8 @@ public sealed class SlowBatchTests : DeskStory
         Cluster.Simulation.World.Block(InvoiceTime.Ticks);
     }
 
-    private ReplicaStatus LeaderOf(string name) => Cluster.Await(Admin.StatusAsync(Cluster.GroupOf(name, "o1"))).Single(ReplicaStatus.Leads);
+    private ReplicaStatus LeaderOf(string name) =>
+        Cluster.Await(Admin.StatusAsync(Cluster.GroupOf(name, "o1"))).Single(ReplicaStatus.Leads);
 
     private long EpochOf(string name) => LeaderOf(name).Epoch.Value;
 

@@ -30,13 +30,19 @@ public sealed record ClusterReport(
     /// <summary>The group that survives the fewest failures; null while none has begun. Among equals, system groups come last.</summary>
     public GroupHealth? Weakest => Groups.MinBy(group => (group.Survives, ReservedGroups.Contains(group.Group), group.Group));
 
-    /// <summary>Lines about slow, filling and damaged disks, and about members that writes do not wait for.</summary>
-    public IReadOnlyList<string> Warnings => [.. DiskAdvice.For(Replicas), .. TrailingLines()];
+    /// <summary>Lines about slow, filling and damaged disks, members that writes do not wait for, and calls that hang.</summary>
+    public IReadOnlyList<string> Warnings => [.. DiskAdvice.For(Replicas), .. TrailingLines(), .. MachineFaultLines()];
 
     internal IReadOnlyList<TransferProgress> Transfers { get; init; } = [];
 
     /// <summary>The groups that can do without all their members with a damaged or hanging disk.</summary>
     internal IReadOnlySet<GroupId> WithEnoughGoodDisks { get; init; } = new HashSet<GroupId>();
+
+    // A query hangs only the replica that has run it, so its group need not be stuck.
+    private IEnumerable<string> MachineFaultLines() =>
+        from replica in Replicas
+        where replica.HasAny(ReplicaCondition.MachineFault) && !Troubles.Any(trouble => trouble.Group == replica.Group)
+        select $"{replica.Group} is out of service on {replica.Node}: {replica.Fault}";
 
     private IEnumerable<string> TrailingLines() =>
         from replicas in Replicas.GroupBy(replica => replica.Group)

@@ -12,7 +12,7 @@ internal static class DiskAdvice
     /// <summary>With any of these, a member may stop when those with good disks are enough.</summary>
     public const ReplicaCondition Bad = Halted | ReplicaCondition.DiskDamaged | ReplicaCondition.DiskFull | ReplicaCondition.DiskSlow;
 
-    public const string MakeSpace = "enlarge the volume, or delete data with 'actors delete'";
+    public const string MakeSpace = "enlarge the volume, or delete data in your application or with 'actors delete'";
 
     /// <summary>The share of a volume above its reserve at which the alarm <c>ActorsDiskFills</c> fires too.</summary>
     private const double LowShare = 0.15;

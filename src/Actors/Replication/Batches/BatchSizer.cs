@@ -28,19 +28,27 @@ internal sealed class BatchSizer(IStateMachine machine, Applier applier, IClock 
     /// <summary>Clients and heartbeats wait so long for a batch, and then for the end of its running call.</summary>
     public static readonly TimeSpan TimeBudget = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The next calls may be slower than the last ones. So the limit grows by this factor, and falls by it in a quiet second.</summary>
+    /// <summary>The next calls may be slower than the last ones. So the limit grows only by this factor, and falls by it each second.</summary>
     private const int Growth = 4;
+
+    /// <summary>After such a pause, the last batches say nothing about the next one.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
     private readonly bool _hasApplicationCode = StateGuard.HasApplicationCode(machine);
     private int _provenCalls = Growth;
     private TimeSpan _provenAt;
+    private TimeSpan _appliedAt;
 
     private int Limit
     {
         get
         {
-            var quietSeconds = Math.Floor((clock.Elapsed - _provenAt).TotalSeconds);
-            return Math.Max(Math.Min(_provenCalls, Growth), (int)(_provenCalls / Math.Pow(Growth, quietSeconds)));
+            var now = clock.Elapsed;
+            var first = Math.Min(_provenCalls, Growth);
+            if (now - _appliedAt > LongestPause)
+                return first;
+            var unprovenSeconds = Math.Floor((now - _provenAt).TotalSeconds);
+            return Math.Max(first, (int)(_provenCalls / Math.Pow(Growth, unprovenSeconds)));
         }
     }
 
@@ -72,11 +80,12 @@ internal sealed class BatchSizer(IStateMachine machine, Applier applier, IClock 
         var fitting = took > TimeSpan.Zero ? calls * (TimeBudget / took) : double.MaxValue;
         var proven = (int)Math.Clamp(fitting, 1, calls * Growth);
         var limit = Limit;
+        _appliedAt = clock.Elapsed;
         var wasTooSmallToTell = proven < limit && fitting >= limit;
         if (wasTooSmallToTell)
             return;
         _provenCalls = proven;
-        _provenAt = clock.Elapsed;
+        _provenAt = _appliedAt;
     }
 
     private static List<BatchPart> StepsOf(Operation steps)

@@ -19,8 +19,8 @@ internal sealed class QueryRunner(Applier applier, IClock clock, TimeSpan longes
     /// <summary>Raised before each query.</summary>
     public event Action? Begins;
 
-    /// <summary>True when the last query has run until its deadline.</summary>
-    public bool WasOverdue => _deadline.WasMissed;
+    /// <summary>True when the last query had to be ended.</summary>
+    public bool WasOverdue => _deadline.Overrun is not QueryOverrun.None;
 
     /// <param name="through">See <see cref="Applier.Query"/>.</param>
     public Applied Run(in Request read, IStateReader? through = null)
@@ -36,13 +36,16 @@ internal sealed class QueryRunner(Applier applier, IClock clock, TimeSpan longes
 
         Begins?.Invoke();
         var answer = guard is not null && applier.OnceFrom > 0 ? guard.Query(read.Payload, through) : applier.Query(read.Payload, through);
-        if (!_deadline.WasMissed)
+        if (!WasOverdue)
             return answer;
 
         var setting = timeout == longest ? "actors.call-timeout" : "the time-out of the request";
-        var line = $"the query has run for {limit.TotalSeconds:0.#} s without an end: let it read less, or raise {setting}";
+        var line = _deadline.Overrun is QueryOverrun.Stack
+            ? "the query has nearly filled the stack: end its recursion, also when the data has a cycle"
+            : $"the query has run for {limit.TotalSeconds:0.#} s without an end: let it read less, or raise {setting}";
         var refusal = new Applied(Outcome.Failed, default, applier.Revision, line);
-        _overdue = new OverdueQuery(read.Payload.ToArray(), limit, clock.Elapsed + limit, refusal);
+        var end = clock.Elapsed;
+        _overdue = new OverdueQuery(read.Payload.ToArray(), limit, Until: end + (end - start), refusal);
         return refusal;
     }
 

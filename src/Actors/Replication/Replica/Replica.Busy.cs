@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace Actors.Replication;
 
-/// <summary>Keeps a replica in its place during a slow query or batch, and while it computes, installs or flushes a recorded change.</summary>
+/// <summary>Keeps a replica in its place during a slow query or batch, and while it computes, installs or flushes a change.</summary>
 /// <remarks>A command runs before its entry is sent. If that ended the leadership, the command would depose each leader in turn.</remarks>
 internal abstract partial class Replica
 {

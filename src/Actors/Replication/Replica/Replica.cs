@@ -382,7 +382,7 @@ internal abstract partial class Replica
     {
         if (machine is not IMayRunOnce { RunsOnce: true })
             return null;
-        return new LookAhead(_applier, _log, _settings.StateMachine, guard, _environment.Clock) { StateReached = _environment.StateReached };
+        return new(_applier, _log, _settings.StateMachine, guard, _environment.Clock) { StateReached = _environment.StateReached };
     }
 
     private CallMonitor MonitorCalls(IStateMachine machine)

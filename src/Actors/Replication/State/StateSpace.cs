@@ -203,7 +203,8 @@ internal sealed class StateSpace(IStore store, StateKeys keys) : IStateSpace
         IEnumerable<KeyValuePair<byte[], byte[]?>> latest = [];
         foreach (var batch in batches)
             latest = latest.Where(older => !batch.TryGet(older.Key, out _)).Concat(batch.All);
-        return new(_store.SnapshotOfState(), keys, [.. latest]) { Cleared = [.. batches.SelectMany(batch => batch.Cleared)], Names = Names };
+        KeyRange[] cleared = [.. batches.SelectMany(batch => batch.Cleared)];
+        return new(_store.SnapshotOfState(), keys, [.. latest]) { Cleared = cleared, Names = Names };
     }
 
     /// <summary>The batches that the store may lack, oldest first.</summary>

@@ -140,6 +140,7 @@ internal sealed class AgeingApplication(ActorSystem system, AgeingOrder order, S
     /// <summary>The live rows of all groups, and the files of the backups.</summary>
     private async Task<long> StateBytesAsync()
     {
+        await subject.DrainAsync();
         var checks = await Task.WhenAll((await GroupsAsync()).Select(group => _admin.VerifyAsync(group, cancellation)));
         if (Array.Find(checks, check => !check.Agree) is { } different)
             throw new BenchmarkException($"the replicas of {different.Replicas[0].Group} differ");
@@ -168,11 +169,19 @@ internal sealed class AgeingApplication(ActorSystem system, AgeingOrder order, S
     {
         const string Copy = "copy";
         var backups = _admin.Backups!;
-        var saved = await _admin.BackupAsync(backups, new BackupOptions { Selection = part }, null, cancellation);
+        await subject.DrainAsync();
+        var saved = await Wait.ForAsync("rows that should go by themselves have not gone", [], BackUpAtRestAsync, cancellation);
         await _admin.RestoreAsync(backups, new RestoreOptions { Selection = part, Backup = saved.Id, As = Copy }, null, cancellation);
         var copy = await _admin.BackupAsync(backups, new BackupOptions { Selection = part with { Name = Copy } }, null, cancellation);
         if (saved.Keys == 0 || copy.Keys != saved.Keys)
             throw new BenchmarkException($"a restore has {copy.Keys} keys, and its backup {saved.Keys}");
+
+        // Other rows would go in the copy too, before they are counted.
+        async Task<BackupSummary?> BackUpAtRestAsync()
+        {
+            var backup = await _admin.BackupAsync(backups, new BackupOptions { Selection = part }, null, cancellation);
+            return backup.Keys > subject.RowsAtRest ? null : backup;
+        }
     }
 
     /// <summary>A backup takes the primary's state. The call fails unless both have the same hash afterwards.</summary>

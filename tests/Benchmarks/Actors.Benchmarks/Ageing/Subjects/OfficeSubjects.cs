@@ -27,11 +27,11 @@ internal sealed class TokenSubject : OfficeSubject
 /// <summary>Each operation lets one item arrive later, at one of a hundred shard keys.</summary>
 internal abstract class ArrivalSubject : OfficeSubject
 {
-    private const int Targets = 100;
+    protected const int Targets = 100;
 
     private long _sent;
 
-    public override async Task FinishAsync()
+    public override async Task DrainAsync()
     {
         var count = new OfficeCommand(OfficeAction.Count);
         var arrived = 0L;
@@ -65,6 +65,8 @@ internal sealed class TimerSubject : ArrivalSubject
 internal sealed class ChannelSubject : ArrivalSubject
 {
     public override bool ExpiresByTime => true;
+
+    public override long? RowsAtRest => Targets;
 
     protected override int Weight => 4;
 

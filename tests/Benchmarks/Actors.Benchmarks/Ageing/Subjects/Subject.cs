@@ -56,6 +56,9 @@ internal abstract class Subject
     /// <summary>Where a backup has the items. Null when backups leave them out.</summary>
     public virtual BackupSelection? Saved => new(BackupScope.Keyspace, Part);
 
+    /// <summary>How many rows stay when the items have gone by themselves. Null when they stay until the next operations.</summary>
+    public virtual long? RowsAtRest => null;
+
     /// <summary>A group of the cluster itself that has the items. The status leaves such groups out.</summary>
     public virtual GroupId? SystemGroup => null;
 
@@ -107,8 +110,11 @@ internal abstract class Subject
     public Task BurstAsync() => Task.WhenAll(
         [Task.Delay(Retention / Bursts), .. Enumerable.Range(0, Live / Bursts).Select(_ => OperateAsync(_operations++))]);
 
+    /// <summary>Waits for the items that are under way. Their number depends on the speed of the machine.</summary>
+    public virtual Task DrainAsync() => Task.CompletedTask;
+
     /// <summary>Checks what the operations could not check themselves.</summary>
-    public virtual Task FinishAsync() => Task.CompletedTask;
+    public virtual Task FinishAsync() => DrainAsync();
 
     protected static void Require(bool holds, string otherwise)
     {

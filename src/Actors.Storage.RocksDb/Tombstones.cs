@@ -13,7 +13,7 @@ internal sealed class Tombstones
     private const int SampleEvery = 1 << 16;
 
     [ThreadStatic]
-    private static PerfContext? _context;
+    private static PerfContext? Context;
 
     private long _skipped;
 
@@ -23,7 +23,7 @@ internal sealed class Tombstones
 
     /// <summary>RocksDB counts for each thread. So read this before and after a step, on the same thread.</summary>
     public static long SkippedByThread =>
-        (long)Native.Instance.rocksdb_perfcontext_metric((_context ??= new PerfContext()).Handle, DeleteSkippedCount);
+        (long)Native.Instance.rocksdb_perfcontext_metric((Context ??= new PerfContext()).Handle, DeleteSkippedCount);
 
     public long Skipped => Volatile.Read(ref _skipped);
 

@@ -241,7 +241,7 @@ internal enum RequestKind : byte
 internal readonly record struct Request(RequestKind Kind, long Sequence, ReadOnlyMemory<byte> Token, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>How long the client of a read waits. It travels in place of the token, which 0.2.0 ignores and leaves empty.</summary>
-    public TimeSpan ReadTimeout =>
+    internal TimeSpan ReadTimeout =>
         Token.Length == sizeof(int) ? TimeSpan.FromMilliseconds(BitConverter.ToInt32(Token.Span)) : ClientSettings.DefaultTimeout;
 
     public static byte[] TokenOfRead(TimeSpan timeout) => BitConverter.GetBytes((int)Math.Min(timeout.TotalMilliseconds, int.MaxValue));

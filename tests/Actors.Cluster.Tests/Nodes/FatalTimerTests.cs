@@ -48,7 +48,10 @@ public sealed class FatalTimerTests(ITestOutputHelper output) : IDisposable
         await _cluster.SuperviseAsync(until: blame);
         await blame;
 
-        await _cluster.AwaitHealthAsync(1, 2, 3);
+        // A third node may have begun the query before the blame, and still hangs.
+        var settled = _cluster.UntilAsync("verify --all", result => result.ExitCode == 0);
+        await _cluster.SuperviseAsync(until: settled);
+        await settled;
         Assert.Equal("2", (await http.SendAsync(HttpMethod.Post, "/count")).Body);
     });
 

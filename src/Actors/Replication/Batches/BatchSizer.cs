@@ -28,7 +28,7 @@ internal sealed class BatchSizer(IStateMachine machine, Applier applier, IClock 
     /// <summary>Clients and heartbeats wait so long for a batch, and then for the end of its running call.</summary>
     public static readonly TimeSpan TimeBudget = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The next calls may be slower than the last ones. So the limit grows only by this factor, and falls by it each second.</summary>
+    /// <summary>The next calls may be slower. So the limit grows only by this factor, and falls by it each second.</summary>
     private const int Growth = 4;
 
     /// <summary>After such a pause, the last batches say nothing about the next one.</summary>

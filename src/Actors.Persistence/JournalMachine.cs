@@ -48,12 +48,12 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
 
     private static readonly SnapshotRange Any = new(0, long.MaxValue, DateTime.MinValue, DateTime.MaxValue);
 
-    private readonly Attendance _attendance = new();
+    private readonly HeartbeatTable _heartbeats = new();
 
     public byte HighestLevel => SixthLevel;
 
     public bool AddsData(ReadOnlySpan<byte> command) => (JournalRequest)command[0] is not
-        (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.Motion
+        (JournalRequest.DeleteEvents or JournalRequest.DeleteSnapshots or JournalRequest.Found or JournalRequest.ChangeRoster
             or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents);
 
     /// <summary>Projections subscribe to an empty journal too, and must not keep a backup out of it.</summary>
@@ -91,7 +91,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
             case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
             case JournalRequest.Mark: SkipMarks.Apply(ref reader, context, answer); break;
-            case JournalRequest.Motion when context.State.Level >= FourthLevel: Roster.Apply(Motion.Read(ref reader), context); break;
+            case JournalRequest.ChangeRoster when context.State.Level >= FourthLevel: Roster.Apply(RosterCommand.Read(ref reader), context); break;
             case JournalRequest.Subscribe when context.State.Level >= FifthLevel:
                 answer.Bool(new Subscriptions(context).Subscribe(ref reader));
                 break;
@@ -101,7 +101,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.DropKeptEvents when context.State.Level >= SixthLevel:
                 answer.Bool(new Subscriptions(context).Drop(reader.Text()));
                 break;
-            case JournalRequest.Motion or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents:
+            case JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents:
             case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents or JournalRequest.ListHolders:
                 throw new CommandRejectedException($"{request:D} is not a command of this version");
             default: throw new CommandRejectedException($"{request} is not a command of this version");
@@ -131,7 +131,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.ReadGroups:
                 ReadLayout(state, answer);
                 if (reader.Remaining > 0 && state.Level >= FourthLevel)
-                    _attendance.Answer(RosterQuery.Read(ref reader), state).Write(answer);
+                    _heartbeats.Answer(RosterQuery.Read(ref reader), state).Write(answer);
                 break;
             case JournalRequest.ListIds: Listings.Ids(ref reader, state, answer); break;
             case JournalRequest.ListSnapshots: Listings.Snapshots(ref reader, state, answer); break;

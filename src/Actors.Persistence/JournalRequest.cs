@@ -29,7 +29,7 @@ internal enum JournalRequest : byte
     WriteMany = 10,
 
     /// <summary>Changes the roster of fast failover. From the fourth level on.</summary>
-    Motion = 11,
+    ChangeRoster = 11,
 
     /// <summary>Begins or renews one of the <see cref="Subscriptions"/>. This and the next command need the fifth level.</summary>
     Subscribe = 12,

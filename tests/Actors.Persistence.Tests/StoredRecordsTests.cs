@@ -137,9 +137,9 @@ public sealed class StoredRecordsTests
         var group = new AppliedGroup(new JournalMachine());
         group.RaiseLevel(JournalMachine.FourthLevel);
         var terms = new Terms(1, new TimeSpan(2), new TimeSpan(3), ["b"]);
-        await group.SubmitAsync(new Motion(Verb.Announce, "a", "a") { Terms = terms, Members = ["a"] }.ToCommand());
-        await group.SubmitAsync(new Motion(Verb.Resign, "b", "b").ToCommand());
-        var query = new RosterQuery(Key: 1, Answers: 2, Version: 0, new AttendanceMark(3, 0)).ToArray();
+        await group.SubmitAsync(new RosterCommand(RosterAction.Announce, "a", "a") { Terms = terms, Members = ["a"] }.ToCommand());
+        await group.SubmitAsync(new RosterCommand(RosterAction.Resign, "b", "b").ToCommand());
+        var query = new RosterQuery(Key: 1, Answers: 2, Version: 0, new HeartbeatMark(3, 0)).ToArray();
         var answer = await group.QueryAsync(query);
 
         return [.. Records("roster", group), Line("roster, query", query), Line("roster, answer", answer.Payload.Span)];

@@ -22,7 +22,7 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
     private volatile ImmutableDictionary<string, Member> _members = ImmutableDictionary<string, Member>.Empty;
     private volatile Dictionary<string, SeenMember> _all = [];
 
-    /// <summary>See <see cref="Warden.OnDropped"/>.</summary>
+    /// <summary>See <see cref="LeaseRenewer.OnDropped"/>.</summary>
     public event Action<string, bool, bool>? Dropped;
 
     public event Action<object>? Published;

@@ -6,7 +6,7 @@ using Akka.Remote;
 namespace Actors.Persistence.Failover;
 
 /// <summary>Carries the roster's verdicts out in Akka. Each member does so, because any of them may die next.</summary>
-internal sealed class Evictions(ActorSystem system, AkkaMembers members, Haste haste, ILoggingAdapter log)
+internal sealed class Evictions(ActorSystem system, AkkaMembers members, GossipAccelerator accelerator, ILoggingAdapter log)
 {
     private readonly HashSet<string> _downed = [];
 
@@ -29,7 +29,7 @@ internal sealed class Evictions(ActorSystem system, AkkaMembers members, Haste h
             // Akka removes only a member that is also unreachable. This event says so without a wait for the failure detector.
             Cluster.Get(system).Down(member.Address);
             system.EventStream.Publish(new QuarantinedEvent(member.Address, member.UniqueAddress.Uid));
-            haste.Begin();
+            accelerator.Begin();
         }
     }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Actors.Persistence.Failover;
 
 /// <summary>Says why entities or singletons pause, or why a failover would be slow.</summary>
-internal sealed class FailoverHealth(Warden warden, Gates gates, IMembers members, ILoggingAdapter log)
+internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers members, ILoggingAdapter log)
 {
     /// <summary>A start or a failover takes less, and needs no warning.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(10);
@@ -17,8 +17,8 @@ internal sealed class FailoverHealth(Warden warden, Gates gates, IMembers member
     {
         var data = new Dictionary<string, object>
         {
-            ["lease"] = warden.Pace.Lease.TotalSeconds,
-            ["timeout"] = warden.Pace.Timeout.TotalSeconds,
+            ["lease"] = renewer.Times.Lease.TotalSeconds,
+            ["timeout"] = renewer.Times.Timeout.TotalSeconds,
             ["evictions"] = evictions,
         };
         return Trouble() is { } trouble ? HealthCheckResult.Degraded(trouble, data: data) : HealthCheckResult.Healthy(data: data);
@@ -44,7 +44,7 @@ internal sealed class FailoverHealth(Warden warden, Gates gates, IMembers member
     {
         if (!gates.Singletons.IsOpen)
             return $"{(gates.Entities.IsOpen ? "singletons" : "entities and singletons")} pause: {WhyPaused()}";
-        if (warden.Roster is null)
+        if (renewer.Roster is null)
             return "failovers are slow until all nodes of the journal run this version, and have been up together";
         var lacking = members.All.FirstOrDefault(member => !member.Value.HasCall).Key;
         return lacking is null ? null : $"failovers are slow until all members call WithFastFailover(): {lacking} does not";
@@ -52,13 +52,13 @@ internal sealed class FailoverHealth(Warden warden, Gates gates, IMembers member
 
     private string WhyPaused()
     {
-        if (warden.HasEnded)
+        if (renewer.HasEnded)
             return "this member stops";
-        if (!warden.HasAnswer || SystemClock.Instance.Elapsed - warden.Pace.AnsweredAt > warden.Pace.Lease)
+        if (!renewer.HasAnswer || SystemClock.Instance.Elapsed - renewer.Times.AnsweredAt > renewer.Times.Lease)
             return "the journal's first group does not answer";
         if (!members.All.TryGetValue(members.Self, out var self) || self.IsJoining)
             return "this member has not joined its Akka cluster";
-        if (warden.Strangers.FirstOrDefault() is { } stranger)
+        if (renewer.Strangers.FirstOrDefault() is { } stranger)
             return $"{stranger} uses this journal from another Akka cluster: stop one cluster, or name their actor systems differently";
         return gates.Entities.IsOpen ? "a downed member may still work" : "the journal's first group is too slow, or takes no writes";
     }

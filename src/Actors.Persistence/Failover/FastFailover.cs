@@ -14,7 +14,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>Runs the <see cref="Warden"/> of an actor system. It has its own thread, because the application may fill the pool.</summary>
+/// <summary>Runs the <see cref="LeaseRenewer"/> of an actor system. It has its own thread, because the application may fill the pool.</summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Late events still set it.")]
 internal sealed class FastFailover : IExtension
 {
@@ -26,8 +26,8 @@ internal sealed class FastFailover : IExtension
     private readonly SeparateClient _reader, _writer;       // in one client, a read would wait for a write
     private readonly PortProbes _probes;
     private readonly AkkaMembers _members;
-    private readonly Warden _warden;
-    private readonly Haste _haste;
+    private readonly LeaseRenewer _renewer;
+    private readonly GossipAccelerator _accelerator;
     private readonly Evictions _evictions;
     private readonly FailoverHealth _health;
     private readonly AutoResetEvent _wake = new(false);
@@ -43,13 +43,13 @@ internal sealed class FastFailover : IExtension
         var journal = PersistenceGroups.Of(system).DefaultJournal;
         _probes = new PortProbes(node.Jobs, Matters, () => _wake.Set());
         _members = new AkkaMembers(system, journal, _probes);
-        _warden = new Warden(_members, gates, SystemClock.Instance, timeout);
-        _reader = node.SeparateClientOf(journal, "roster", _warden.Pace.Client);
-        _writer = node.SeparateClientOf(journal, "motions", _warden.Pace.Client);
-        _haste = new Haste(system, node.Jobs);
-        _evictions = new Evictions(system, _members, _haste, _log);
-        _health = new FailoverHealth(_warden, gates, _members, _log);
-        if (!Haste.IsPossible)
+        _renewer = new LeaseRenewer(_members, gates, SystemClock.Instance, timeout);
+        _reader = node.SeparateClientOf(journal, "roster", _renewer.Times.Client);
+        _writer = node.SeparateClientOf(journal, "motions", _renewer.Times.Client);
+        _accelerator = new GossipAccelerator(system, node.Jobs);
+        _evictions = new Evictions(system, _members, _accelerator, _log);
+        _health = new FailoverHealth(_renewer, gates, _members, _log);
+        if (!GossipAccelerator.IsPossible)
             _log.Warning("failovers take some seconds longer with this version of Akka: update Actors.Persistence");
 
         _members.Dropped += OnDropped;
@@ -64,22 +64,22 @@ internal sealed class FastFailover : IExtension
 
     private bool IsStopping => CoordinatedShutdown.Get(_system).ShutdownReason is not null;
 
-    private TimeSpan Outage => SystemClock.Instance.Elapsed - _warden.Pace.AnsweredAt;
+    private TimeSpan Outage => SystemClock.Instance.Elapsed - _renewer.Times.AnsweredAt;
 
-    private bool IsCutOff => Outage > _warden.Pace.CalmTimeout;
+    private bool IsCutOff => Outage > _renewer.Times.CalmTimeout;
 
-    private bool IsOver => _warden.HasEnded || _cluster.IsTerminated;
+    private bool IsOver => _renewer.HasEnded || _cluster.IsTerminated;
 
     public static FastFailover Of(ActorSystem system) => system.WithExtension<FastFailover, Id>();
 
-    private bool Matters(Address address) => _members.All.Keys.Concat(_warden.Strangers).Select(AkkaMembers.AddressOf).Contains(address);
+    private bool Matters(Address address) => _members.All.Keys.Concat(_renewer.Strangers).Select(AkkaMembers.AddressOf).Contains(address);
 
     private void OnDropped(string run, bool hasCall, bool isOrderly)
     {
         if (run == _members.Self)
-            _warden.End();
+            _renewer.End();
         else
-            _warden.OnDropped(run, hasCall, isOrderly);
+            _renewer.OnDropped(run, hasCall, isOrderly);
     }
 
     private void OnPublished(object news)
@@ -87,7 +87,7 @@ internal sealed class FastFailover : IExtension
         if (news is ThisActorSystemQuarantinedEvent quarantine && Matters(quarantine.RemoteAddress))
             _isQuarantined = true;
         else if (news is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down })
-            _haste.Begin();
+            _accelerator.Begin();
         _wake.Set();
     }
 
@@ -95,7 +95,7 @@ internal sealed class FastFailover : IExtension
     {
         try
         {
-            for (; !IsOver; _wake.WaitOne(_warden.Pause))
+            for (; !IsOver; _wake.WaitOne(_renewer.Pause))
                 Read();
             Leave("this member is evicted, and stops now: start it again");
         }
@@ -107,8 +107,8 @@ internal sealed class FastFailover : IExtension
 
     private void Read()
     {
-        var read = _reader.ReadAsync(_warden.Ask(), Pace.LongestLease);
-        while (!read.Wait(Pace.Interval) && !IsOver)
+        var read = _reader.ReadAsync(_renewer.Ask(), AdaptiveTimeout.LongestLease);
+        while (!read.Wait(AdaptiveTimeout.Interval) && !IsOver)
         {
             _reader.Tick();
             Review();
@@ -126,19 +126,19 @@ internal sealed class FastFailover : IExtension
     private void OnAnswer(ReadOnlyMemory<byte> answer)
     {
         _isQuarantined = false;
-        foreach (var motion in _warden.OnAnswer(answer))
+        foreach (var command in _renewer.OnAnswer(answer))
         {
-            _log.Debug("{0} {1}", motion.Verb, motion.Of);
-            _writer.SubmitAsync(motion.ToCommand(), Pace.LongestLease).ContinueWith(_ => _wake.Set(), TaskScheduler.Default);
+            _log.Debug("{0} {1}", command.Action, command.Of);
+            _writer.SubmitAsync(command.ToCommand(), AdaptiveTimeout.LongestLease).ContinueWith(_ => _wake.Set(), TaskScheduler.Default);
         }
 
-        if (IsOver || _warden.Roster is not { } roster || _members.All.Count == 0)
+        if (IsOver || _renewer.Roster is not { } roster || _members.All.Count == 0)
             return;
         _evictions.CarryOut(roster);
 
         // No failing connection tells of the runs from before a stop of the whole cluster.
         var known = _strangers;
-        _strangers = [.. _warden.Strangers];
+        _strangers = [.. _renewer.Strangers];
         foreach (var run in _strangers.Except(known))
             _probes.Start(AkkaMembers.AddressOf(run));
     }
@@ -147,19 +147,19 @@ internal sealed class FastFailover : IExtension
     {
         // A quarantine keeps an evicted member from reading its verdict. And an orderly stop would wait for entities that pause.
         if (IsCutOff && (_isQuarantined || IsStopping))
-            _warden.End();
+            _renewer.End();
         if (IsOver)
             return;
-        ((RosterDowning)_cluster.DowningProvider).RunResolver(!_warden.RosterDecides);
-        if (_warden.RosterDecides && Outage > Judge.TimeoutsOfBrokenLink * _warden.Pace.CalmTimeout)
-            _evictions.AdmitRestartedNodes(_warden.Roster);
+        ((RosterDowning)_cluster.DowningProvider).RunResolver(!_renewer.RosterDecides);
+        if (_renewer.RosterDecides && Outage > EvictionPolicy.TimeoutsOfBrokenLink * _renewer.Times.CalmTimeout)
+            _evictions.AdmitRestartedNodes(_renewer.Roster);
         _health.LogChanges();
     }
 
     // Akka has quarantined an evicted member, so its replicas are of no use to the others. Only a restart brings them back.
     private void Leave(string why)
     {
-        _warden.End();
+        _renewer.End();
         if (_hasResigned || _cluster.IsTerminated)
             return;
         if (!IsStopping)
@@ -172,8 +172,8 @@ internal sealed class FastFailover : IExtension
     private async Task<Done> ResignAsync()
     {
         _hasResigned = true;
-        var resignation = _warden.End();
-        if (!IsCutOff && _warden.Roster is { } roster && roster.VerdictOn(_members.Self) is null)
+        var resignation = _renewer.End();
+        if (!IsCutOff && _renewer.Roster is { } roster && roster.VerdictOn(_members.Self) is null)
             await _writer.SubmitAsync(resignation.ToCommand(), StopLimit).ConfigureAwait(false);
         return Done.Instance;
     }

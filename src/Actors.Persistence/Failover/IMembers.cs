@@ -5,7 +5,7 @@ namespace Actors.Persistence.Failover;
 /// <param name="IsJoining">True while other members may not know it yet.</param>
 internal readonly record struct SeenMember(bool HasCall, bool IsJoining);
 
-/// <summary>What a <see cref="Warden"/> knows of its Akka cluster.</summary>
+/// <summary>What a <see cref="LeaseRenewer"/> knows of its Akka cluster.</summary>
 internal interface IMembers
 {
     string Self { get; }

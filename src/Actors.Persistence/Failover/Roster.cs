@@ -5,7 +5,7 @@ namespace Actors.Persistence.Failover;
 
 /// <summary>A run that has no verdict yet.</summary>
 /// <param name="Suspicion">The version of the roster in which its renewals stopped, or 0.</param>
-internal sealed record RosterRow(Terms Terms, long Suspicion = 0, bool IsCondemned = false)
+internal sealed record RosterRow(Terms Terms, long Suspicion = 0, bool IsRevoked = false)
 {
     public static readonly RosterRow None = new(Terms.Unknown);
 
@@ -50,13 +50,13 @@ internal sealed class Roster
         return roster;
     }
 
-    public static void Apply(Motion motion, ApplyContext context)
+    public static void Apply(RosterCommand command, ApplyContext context)
     {
-        if (motion is { Verb: Verb.Condemn, Basis: > 0 } && motion.Basis != VersionOf(context.State.Annex))
+        if (command is { Action: RosterAction.Revoke, Basis: > 0 } && command.Basis != VersionOf(context.State.Annex))
             return;
         var roster = Next(context);
-        var mayLackLeases = roster.LostAt > 0 && context.Timestamp.UtcTicks - roster.LostAt <= Pace.WaitFor(Pace.LongestLease).Ticks;
-        if (!mayLackLeases && roster.TryApply(motion))
+        var mayLackLeases = roster.LostAt > 0 && context.Timestamp.UtcTicks - roster.LostAt <= AdaptiveTimeout.WaitFor(AdaptiveTimeout.LongestLease).Ticks;
+        if (!mayLackLeases && roster.TryApply(command))
             roster.Save(context.State);
     }
 
@@ -86,27 +86,27 @@ internal sealed class Roster
         return roster;
     }
 
-    private bool TryApply(Motion motion)
+    private bool TryApply(RosterCommand command)
     {
-        var row = RowOf(motion.Of);
-        var hasNoVoice = VerdictOn(motion.By) is not null || (RowOf(motion.By).IsCondemned && motion.Verb is not Verb.Resign);
-        if (hasNoVoice || VerdictOn(motion.Of) is not null)
+        var row = RowOf(command.Of);
+        var hasNoVoice = VerdictOn(command.By) is not null || (RowOf(command.By).IsRevoked && command.Action is not RosterAction.Resign);
+        if (hasNoVoice || VerdictOn(command.Of) is not null)
             return false;
-        switch (motion.Verb)
+        switch (command.Action)
         {
-            case Verb.Announce when Accepts(motion, row):
-                _rows[motion.Of] = new RosterRow(motion.Terms);
+            case RosterAction.Announce when Accepts(command, row):
+                _rows[command.Of] = new RosterRow(command.Terms);
                 return true;
-            case Verb.Suspect when row.Suspicion == 0:
-                _rows[motion.Of] = row with { Suspicion = Version };
+            case RosterAction.Suspect when row.Suspicion == 0:
+                _rows[command.Of] = row with { Suspicion = Version };
                 return true;
-            case Verb.Condemn when !row.IsCondemned:
-                _rows[motion.Of] = row with { Suspicion = row.Suspicion > 0 ? row.Suspicion : Version, IsCondemned = true };
+            case RosterAction.Revoke when !row.IsRevoked:
+                _rows[command.Of] = row with { Suspicion = row.Suspicion > 0 ? row.Suspicion : Version, IsRevoked = true };
                 return true;
-            case Verb.Evict when row.Suspicion == motion.Basis:
-            case Verb.Resign:
-                _rows.Remove(motion.Of);
-                _verdicts.Add(new Verdict(motion.Of, IsOrderly: motion.Verb is Verb.Resign && !row.IsCondemned));
+            case RosterAction.Evict when row.Suspicion == command.Basis:
+            case RosterAction.Resign:
+                _rows.Remove(command.Of);
+                _verdicts.Add(new Verdict(command.Of, IsOrderly: command.Action is RosterAction.Resign && !row.IsRevoked));
                 _verdicts.RemoveRange(0, Math.Max(0, _verdicts.Count - KeptVerdicts));
                 return true;
             default:
@@ -114,7 +114,7 @@ internal sealed class Roster
         }
     }
 
-    private bool Accepts(Motion announcement, RosterRow row)
+    private bool Accepts(RosterCommand announcement, RosterRow row)
     {
         if (!row.IsEnrolled)        // a second Akka cluster must get no leases
             return !EnrolledBeside(announcement.By).Except(announcement.Members).Any();
@@ -132,7 +132,7 @@ internal sealed class Roster
         {
             row.Terms.Write(writer);
             writer.Int64(row.Suspicion);
-            writer.Bool(row.IsCondemned);
+            writer.Bool(row.IsRevoked);
         }
 
         Runs.Write(writer, _verdicts.ConvertAll(verdict => verdict.Run));

@@ -30,12 +30,12 @@ public sealed class FailoverSwarmTests
     [Fact, Gate]
     public Task A_calm_cluster_writes_nothing_and_no_lease_lapses() => Story((simulation, roster) =>
     {
-        var version = roster[Fifth].Warden.Roster!.Version;
+        var version = roster[Fifth].Renewer.Roster!.Version;
         simulation.Always("All Serve", roster.AllServe);
 
         simulation.RunFor(30 * Second);
 
-        Assert.Equal(version, roster[Fifth].Warden.Roster!.Version);
+        Assert.Equal(version, roster[Fifth].Renewer.Roster!.Version);
     });
 
     [Theory, Gate]
@@ -117,7 +117,7 @@ public sealed class FailoverSwarmTests
 
         simulation.RunFor(45 * Second);
 
-        Assert.True(roster[Fifth].Warden.Pace.Lease > Pace.ShortestLease);
+        Assert.True(roster[Fifth].Renewer.Times.Lease > AdaptiveTimeout.ShortestLease);
     });
 
     private static SwarmRun Run(long seed) => FailoverSwarm.Swarm.Run(seed, new SwarmOptions(), null, new SimulationOptions());

@@ -16,7 +16,7 @@ public sealed class FastFailoverTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public void This_version_of_Akka_has_the_ticks_that_hasten_a_failover() => Assert.True(Haste.IsPossible);
+    public void This_version_of_Akka_has_the_ticks_that_acceleratorn_a_failover() => Assert.True(GossipAccelerator.IsPossible);
 
     [Fact, Gate]
     public async Task An_entity_answers_on_one_node_and_again_after_a_restart()

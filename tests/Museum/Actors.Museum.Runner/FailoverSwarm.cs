@@ -18,8 +18,8 @@ internal sealed class FailoverSwarm
     {
         (_simulation, _roster, _random) = (simulation, new SimRoster(simulation), simulation.RandomFor("swarm"));
         var first = SimRoster.Nodes[0];
-        simulation.Sometimes("a living member was evicted", () => _roster[first].Warden.HasEnded);
-        simulation.Sometimes("a lease grew", () => _roster[first].Warden.Pace.Lease > Pace.ShortestLease);
+        simulation.Sometimes("a living member was evicted", () => _roster[first].Renewer.HasEnded);
+        simulation.Sometimes("a lease grew", () => _roster[first].Renewer.Times.Lease > AdaptiveTimeout.ShortestLease);
         simulation.Sometimes("only singletons paused", () => _roster[first] is { HasLease: true, Gates.Singletons.IsOpen: false });
     }
 

@@ -8,7 +8,7 @@ using Actors.TestKit;
 
 namespace Actors.Museum;
 
-/// <summary>Five simulated members with the shipped wardens. The first three hold the journal.</summary>
+/// <summary>Five simulated members with the shipped renewers. The first three hold the journal.</summary>
 /// <remarks>Akka.Cluster is a model: its members see a join or a removal at once, but the removed member never does.</remarks>
 internal sealed class SimRoster
 {
@@ -20,7 +20,7 @@ internal sealed class SimRoster
     private readonly Simulation _simulation;
     private readonly Dictionary<NodeId, SimRun> _runs = [];     // the latest of each node
     private readonly Dictionary<string, SeenMember> _cluster = [];
-    private readonly Dictionary<(NodeId Port, NodeId Judge), TimeSpan> _forged = [];     // until when a port seems to refuse
+    private readonly Dictionary<(NodeId Port, NodeId EvictionPolicy), TimeSpan> _forged = [];     // until when a port seems to refuse
 
     public SimRoster(Simulation simulation)
     {
@@ -44,7 +44,7 @@ internal sealed class SimRoster
 
     public SimRun this[NodeId node] => _runs[node];
 
-    public bool AllServe() => _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Warden.Roster is not null);
+    public bool AllServe() => _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Renewer.Roster is not null);
 
     public void ForgeRefusals(NodeId node, NodeId[] judges, TimeSpan duration) =>
         Array.ForEach(judges, judge => _forged[(node, judge)] = _simulation.Now + duration);
@@ -72,7 +72,7 @@ internal sealed class SimRoster
         _runs.Values.FirstOrDefault(each => each.Self == run)?.All = new Dictionary<string, SeenMember>(_cluster);
         _cluster.Remove(run);
         foreach (var member in Members())
-            member.Warden.OnDropped(run, hasCall: true);
+            member.Renewer.OnDropped(run, hasCall: true);
     }
 
     private IEnumerable<SimRun> Members() => _runs.Values.Where(run => run.IsAlive && _cluster.ContainsKey(run.Self));
@@ -116,15 +116,15 @@ internal sealed class SimRoster
 
     private async Task KeepLeaseAsync(SimRun run, ClusterNode node, SimNodeContext context)
     {
-        var (warden, time) = (run.Warden, new SimTime(context));
-        var reader = node.SeparateClientOf(Journal, "roster", warden.Pace.Client);
-        var writer = node.SeparateClientOf(Journal, "motions", warden.Pace.Client);
-        for (; !warden.HasEnded; await Task.Delay(warden.Pause, time).ConfigureAwait(false))
+        var (renewer, time) = (run.Renewer, new SimTime(context));
+        var reader = node.SeparateClientOf(Journal, "roster", renewer.Times.Client);
+        var writer = node.SeparateClientOf(Journal, "motions", renewer.Times.Client);
+        for (; !renewer.HasEnded; await Task.Delay(renewer.Pause, time).ConfigureAwait(false))
         {
-            var reply = await reader.ReadAsync(warden.Ask(), Pace.LongestLease).ConfigureAwait(false);
-            foreach (var motion in reply.Outcome is Outcome.Ok ? warden.OnAnswer(reply.Payload) : [])
-                _ = writer.SubmitAsync(motion.ToCommand(), Pace.LongestLease);
-            foreach (var verdict in warden.Roster?.Verdicts ?? [])
+            var reply = await reader.ReadAsync(renewer.Ask(), AdaptiveTimeout.LongestLease).ConfigureAwait(false);
+            foreach (var command in reply.Outcome is Outcome.Ok ? renewer.OnAnswer(reply.Payload) : [])
+                _ = writer.SubmitAsync(command.ToCommand(), AdaptiveTimeout.LongestLease);
+            foreach (var verdict in renewer.Roster?.Verdicts ?? [])
                 Remove(verdict.Run);
         }
 
@@ -146,14 +146,14 @@ internal sealed class SimRoster
         public SimRun(SimRoster roster, SimNodeContext context)
         {
             (_roster, _context, Self, Gates) = (roster, context, $"{context.Id}#{context.Life}", new Gates(context.Clock));
-            Warden = new Warden(this, Gates, context.Clock, Timeout);
+            Renewer = new LeaseRenewer(this, Gates, context.Clock, Timeout);
         }
 
         public string Self { get; }
 
         public Gates Gates { get; }
 
-        public Warden Warden { get; }
+        public LeaseRenewer Renewer { get; }
 
         public required IReadOnlyDictionary<string, SeenMember> All { get; set; }
 

@@ -3,7 +3,7 @@ using Actors.Timing;
 namespace Actors.Persistence.Failover;
 
 /// <summary>Keeps the lease of one member, and decides what the member moves. Its owner does the reads and submits. Thread-safe.</summary>
-internal sealed class Warden
+internal sealed class LeaseRenewer
 {
     private static readonly TimeSpan TrialInterval = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(1);
@@ -11,24 +11,24 @@ internal sealed class Warden
     private readonly IMembers _members;
     private readonly Gates _gates;
     private readonly IClock _clock;
-    private readonly Judge _judge;
+    private readonly EvictionPolicy _policy;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (bool HasCall, TimeSpan At)> _dropped = [];
-    private readonly HashSet<(Verb Verb, string Of)> _moved = [];
-    private TimeSpan _movedSince;
+    private readonly HashSet<(RosterAction Action, string Of)> _sent = [];
+    private TimeSpan _sentSince;
     private RosterQuery _query;
     private TimeSpan _askedAt;
     private Terms? _terms;      // the last ones that were sent
 
-    public Warden(IMembers members, Gates gates, IClock clock, TimeSpan timeout)
+    public LeaseRenewer(IMembers members, Gates gates, IClock clock, TimeSpan timeout)
     {
         (_members, _gates, _clock) = (members, gates, clock);
-        Pace = new Pace(clock, timeout);
-        _judge = new Judge(members, Pace);
+        Times = new AdaptiveTimeout(clock, timeout);
+        _policy = new EvictionPolicy(members, Times);
         _query = new RosterQuery(RosterQuery.KeyOf(Self), Answers: 0, Version: -1, Since: default);
     }
 
-    public Pace Pace { get; }
+    public AdaptiveTimeout Times { get; }
 
     /// <summary>Null before the first answer, and while the journal's level has no roster.</summary>
     public Roster? Roster { get; private set; }
@@ -49,12 +49,15 @@ internal sealed class Warden
     {
         get
         {
-            var awaitsVerdict = Pace.Lease == Pace.ShortestLease && _judge.HasSuspect;
-            return new TimeSpan(Math.Max(0, (_askedAt + (awaitsVerdict ? TrialInterval : Pace.Interval) - _clock.Elapsed).Ticks));
+            var awaitsVerdict = Times.Lease == AdaptiveTimeout.ShortestLease && _policy.HasSuspect;
+            return new TimeSpan(Math.Max(0, (_askedAt + (awaitsVerdict ? TrialInterval : AdaptiveTimeout.Interval) - _clock.Elapsed).Ticks));
         }
     }
 
     private string Self => _members.Self;
+
+    /// <summary>Null when this member has not watched the run. Ask right after the answer that has brought the verdict.</summary>
+    public EvictionCause? CauseOf(string run) => _policy.CauseOf(run);
 
     /// <summary>The next query. It needs a barrier, so that all members ask one replica. Only one may be under way.</summary>
     public byte[] Ask()
@@ -64,27 +67,27 @@ internal sealed class Warden
     }
 
     /// <summary>Takes the answer to the last query, and returns the commands to submit.</summary>
-    public List<Motion> OnAnswer(ReadOnlyMemory<byte> reply)
+    public List<RosterCommand> OnAnswer(ReadOnlyMemory<byte> reply)
     {
         lock (_lock)
         {
-            var passed = Pace.OnAnswer(_askedAt, _clock.Elapsed);
+            var passed = Times.OnAnswer(_askedAt, _clock.Elapsed);
             var answer = RosterAnswer.Read(reply);
             Learn(answer);
             if (HasEnded)
                 return [];
             if (Roster is not { } roster)
             {
-                OpenGates(Pace.Lease);
+                OpenGates(Times.Lease);
                 return [];
             }
 
-            _judge.Observe(roster, Judged(roster), answer!.Present, _askedAt, passed);
-            List<Motion> motions = Renew(roster.RowOf(Self)) is { } announcement ? [announcement] : [];
-            var uncondemned = DroppedHolders().Where(run => !roster.RowOf(run).IsCondemned);
-            motions.AddRange(uncondemned.Select(run => new Motion(Verb.Condemn, Self, run)));
-            motions.AddRange(_judge.Motions(roster));
-            return motions.FindAll(motion => _moved.Add((motion.Verb, motion.Of)));
+            _policy.Observe(roster, Judged(roster), answer!.Present, _askedAt, passed);
+            List<RosterCommand> commands = Renew(roster.RowOf(Self)) is { } announcement ? [announcement] : [];
+            var unrevoked = DroppedHolders().Where(run => !roster.RowOf(run).IsRevoked);
+            commands.AddRange(unrevoked.Select(run => new RosterCommand(RosterAction.Revoke, Self, run)));
+            commands.AddRange(_policy.Commands(roster));
+            return commands.FindAll(command => _sent.Add((command.Action, command.Of)));
         }
     }
 
@@ -102,26 +105,26 @@ internal sealed class Warden
         }
     }
 
-    /// <summary>Gives up the lease for ever. The motion spares the others their wait.</summary>
-    public Motion End()
+    /// <summary>Gives up the lease for ever. The command spares the others their wait.</summary>
+    public RosterCommand End()
     {
         lock (_lock)
         {
             HasEnded = true;
             _gates.Close();
-            return new Motion(Verb.Resign, Self, Self);
+            return new RosterCommand(RosterAction.Resign, Self, Self);
         }
     }
 
     private void Learn(RosterAnswer? answer)
     {
-        var (before, now) = (Roster, Pace.AnsweredAt);
+        var (before, now) = (Roster, Times.AnsweredAt);
         Roster = answer is null ? null : answer.Roster is { } stored ? Roster.Read(stored) : before;
         _query = new RosterQuery(_query.Key, _query.Answers + 1, Roster?.Version ?? -1, answer?.Mark ?? default);
-        if (Roster != before || now - _movedSince > RepeatAfter)
+        if (Roster != before || now - _sentSince > RepeatAfter)
         {
-            _moved.Clear();
-            _movedSince = now;
+            _sent.Clear();
+            _sentSince = now;
         }
 
         foreach (var (run, drop) in _dropped)
@@ -140,7 +143,7 @@ internal sealed class Warden
     {
         var row = roster.RowOf(Self);
         var hasVanished = !row.IsEnrolled && before?.LostAt == roster.LostAt && before.RowOf(Self).IsEnrolled;
-        return hasVanished || row.IsCondemned || roster.VerdictOn(Self) is not null;
+        return hasVanished || row.IsRevoked || roster.VerdictOn(Self) is not null;
     }
 
     private IEnumerable<string> DroppedHolders() => _dropped.Where(drop => drop.Value.HasCall).Select(drop => drop.Key);
@@ -151,7 +154,7 @@ internal sealed class Warden
         .Union(RosterDecides ? _members.All.Keys : [])
         .Where(run => run != Self && roster.VerdictOn(run) is null);
 
-    private Motion? Renew(RosterRow row)
+    private RosterCommand? Renew(RosterRow row)
     {
         if (!row.IsEnrolled)
         {
@@ -165,14 +168,14 @@ internal sealed class Warden
 
         // Only one change of the terms is under way. It may commit at any time, so the shorter of the two leases counts.
         var terms = _terms!;
-        var hasChanged = (terms.Lease, terms.Timeout) != (Pace.Lease, Pace.Timeout) || !terms.Misses.SequenceEqual(_judge.Misses);
+        var hasChanged = (terms.Lease, terms.Timeout) != (Times.Lease, Times.Timeout) || !terms.Misses.SequenceEqual(_policy.Misses);
         if (hasChanged && terms.Number == row.Terms.Number)
-            _terms = terms = new Terms(terms.Number + 1, Pace.Lease, Pace.Timeout, _judge.Misses);
+            _terms = terms = new Terms(terms.Number + 1, Times.Lease, Times.Timeout, _policy.Misses);
         OpenGates(terms.Lease < row.Terms.Lease ? terms.Lease : row.Terms.Lease);
         return terms.Number == row.Terms.Number ? null : Announcement();
     }
 
-    private Motion Announcement() => new(Verb.Announce, Self, Self) { Terms = _terms ??= new Terms(1, Pace.Lease, Pace.Timeout, []) };
+    private RosterCommand Announcement() => new(RosterAction.Announce, Self, Self) { Terms = _terms ??= new Terms(1, Times.Lease, Times.Timeout, []) };
 
     // The coordinators of sharding are singletons. While they pause, no shard of a run that may still work gets a second home.
     private void OpenGates(TimeSpan lease)

@@ -2,8 +2,8 @@ using Actors.Wire;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>What a <see cref="Motion"/> does. The numbers are in logs, so they stay.</summary>
-internal enum Verb : byte
+/// <summary>What a <see cref="RosterCommand"/> does. The numbers are in logs, so they stay.</summary>
+internal enum RosterAction : byte
 {
     /// <summary>Enrols the sender, stores its terms, and lifts a suspicion of it.</summary>
     Announce = 1,
@@ -12,7 +12,7 @@ internal enum Verb : byte
     Suspect = 2,
 
     /// <summary>Stops the renewals of a run for ever.</summary>
-    Condemn = 3,
+    Revoke = 3,
 
     /// <summary>The verdict. The sender has waited for the end of the lease.</summary>
     Evict = 4,
@@ -24,15 +24,15 @@ internal enum Verb : byte
 /// <summary>A command of the roster. A run is one start of one member, named by its address and Akka's uid.</summary>
 /// <param name="By">The run that sends it.</param>
 /// <param name="Of">The run that it is about.</param>
-/// <param name="Basis">For a verdict, the suspicion that must still stand. For a condemnation, the version of the roster, or 0.</param>
-internal sealed record Motion(Verb Verb, string By, string Of, long Basis = 0)
+/// <param name="Basis">For a verdict, the suspicion that must still stand. For a revocation, the version of the roster, or 0.</param>
+internal sealed record RosterCommand(RosterAction Action, string By, string Of, long Basis = 0)
 {
     public Terms Terms { get; init; } = Terms.Unknown;
 
     /// <summary>For an announcement, the runs in the sender's Akka cluster.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];
 
-    public static Motion Read(ref ByteReader reader) => new((Verb)reader.Byte(), reader.Text(), reader.Text(), reader.Int64())
+    public static RosterCommand Read(ref ByteReader reader) => new((RosterAction)reader.Byte(), reader.Text(), reader.Text(), reader.Int64())
     {
         Terms = Terms.Read(ref reader),
         Members = Runs.Read(ref reader),
@@ -41,8 +41,8 @@ internal sealed record Motion(Verb Verb, string By, string Of, long Basis = 0)
     public byte[] ToCommand()
     {
         var writer = new ByteWriter();
-        writer.Byte((byte)JournalRequest.Motion);
-        writer.Byte((byte)Verb);
+        writer.Byte((byte)JournalRequest.ChangeRoster);
+        writer.Byte((byte)Action);
         writer.Text(By);
         writer.Text(Of);
         writer.Int64(Basis);
@@ -58,7 +58,7 @@ internal sealed record Motion(Verb Verb, string By, string Of, long Basis = 0)
 internal sealed record Terms(long Number, TimeSpan Lease, TimeSpan Timeout, IReadOnlyList<string> Misses)
 {
     /// <summary>A run that has not enrolled may have a lease from before the journal had a roster.</summary>
-    public static readonly Terms Unknown = new(0, Pace.LongestLease, TimeSpan.Zero, []);
+    public static readonly Terms Unknown = new(0, AdaptiveTimeout.LongestLease, TimeSpan.Zero, []);
 
     public static Terms Read(ref ByteReader reader) =>
         new(reader.Int64(), new TimeSpan(reader.Int64()), new TimeSpan(reader.Int64()), Runs.Read(ref reader));

@@ -5,7 +5,7 @@ namespace Actors.Persistence.Failover;
 
 /// <summary>The lease and the time-out that suit this member now. Both grow while the machine is busy or the journal is far away.</summary>
 /// <param name="calmTimeout">The application's setting.</param>
-internal sealed class Pace(IClock clock, TimeSpan calmTimeout)
+internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
 {
     public const int MaxStretch = 10;
 

@@ -7,18 +7,18 @@ namespace Actors.Persistence.Failover;
 /// This knowledge is not replicated. It decides only when a member is suspected, and safety does not depend on that. Unlike Akka's
 /// heartbeats, the reads never wait behind the application's messages.
 /// </remarks>
-internal sealed class Attendance
+internal sealed class HeartbeatTable
 {
     private const int MaxRuns = 1_024;
 
     private readonly Dictionary<long, (long Answers, long Read)> _last = [];
-    private AttendanceMark _mark;
+    private HeartbeatMark _mark;
 
     public RosterAnswer Answer(RosterQuery query, IStateReader state)
     {
         if (_last.Count >= MaxRuns)     // most of them have ended
             _last.Clear();
-        _mark = _last.Count == 0 ? new AttendanceMark(query.Key ^ query.Answers, 1) : _mark with { Reads = _mark.Reads + 1 };
+        _mark = _last.Count == 0 ? new HeartbeatMark(query.Key ^ query.Answers, 1) : _mark with { Reads = _mark.Reads + 1 };
 
         // Behind a one-way cut, a member keeps asking, but gets no lease. It must count as silent.
         if (!_last.TryGetValue(query.Key, out var last) || query.Answers > last.Answers)

@@ -4,8 +4,8 @@ using Actors.Timing;
 
 namespace Actors.Persistence.Tests;
 
-/// <summary>One warden and the journal's state machine, step by step.</summary>
-public sealed class WardenTests
+/// <summary>One renewer and the journal's state machine, step by step.</summary>
+public sealed class LeaseRenewerTests
 {
     private const string Self = "akka.tcp://shop@a:1#1", Other = "akka.tcp://shop@b:1#2";
 
@@ -13,13 +13,13 @@ public sealed class WardenTests
 
     private readonly Surroundings _world = new();
     private readonly Gates _gates;
-    private readonly Warden _warden;
+    private readonly LeaseRenewer _renewer;
     private AppliedGroup _journal = JournalAt(JournalMachine.FourthLevel);
 
-    public WardenTests()
+    public LeaseRenewerTests()
     {
         _gates = new Gates(_world);
-        _warden = new Warden(_world, _gates, _world, 3 * Second);
+        _renewer = new LeaseRenewer(_world, _gates, _world, 3 * Second);
     }
 
     [Fact]
@@ -27,14 +27,14 @@ public sealed class WardenTests
     {
         _journal = JournalAt(JournalMachine.ThirdLevel);
         await RunAsync(Second);
-        _warden.OnDropped(Other, hasCall: true, isOrderly: true);
-        Assert.Equal((true, false), (_gates.Singletons.IsOpen, _warden.RosterDecides));
+        _renewer.OnDropped(Other, hasCall: true, isOrderly: true);
+        Assert.Equal((true, false), (_gates.Singletons.IsOpen, _renewer.RosterDecides));
         Assert.Contains("11 is not a command of this version", (await EnrolAsync(Other)).Error);
 
         _journal.RaiseLevel(JournalMachine.FourthLevel);
         await RunAsync(Second);
 
-        Assert.Equal((true, true), (_gates.Singletons.IsOpen, _warden.RosterDecides));
+        Assert.Equal((true, true), (_gates.Singletons.IsOpen, _renewer.RosterDecides));
         Assert.Empty(_journal.State);       // so a backup can still be restored
     }
 
@@ -43,10 +43,10 @@ public sealed class WardenTests
     {
         _world.Members[Other] = new SeenMember(HasCall: false, IsJoining: false);
         await RunAsync(60 * Second);
-        Assert.False(_warden.RosterDecides);
-        Assert.Empty(_warden.Roster!.Verdicts);
+        Assert.False(_renewer.RosterDecides);
+        Assert.Empty(_renewer.Roster!.Verdicts);
 
-        _warden.OnDropped(Other, hasCall: false);
+        _renewer.OnDropped(Other, hasCall: false);
         _world.Members.Remove(Other);
         await RunAsync(_world.Margin - Second);
         Assert.Equal((true, false), (_gates.Entities.IsOpen, _gates.Singletons.IsOpen));
@@ -89,12 +89,12 @@ public sealed class WardenTests
     {
         await RunAsync(Second);
         foreach (var run in Enumerable.Range(10, 100).Select(uid => $"akka.tcp://shop@c:1#{uid}").Prepend(Self))
-            await _journal.SubmitAsync(new Motion(Verb.Resign, run, run).ToCommand());
+            await _journal.SubmitAsync(new RosterCommand(RosterAction.Resign, run, run).ToCommand());
 
         await RunAsync(Second);
 
-        Assert.Null(_warden.Roster!.VerdictOn(Self));
-        Assert.Equal((true, false), (_warden.HasEnded, _gates.Entities.IsOpen));
+        Assert.Null(_renewer.Roster!.VerdictOn(Self));
+        Assert.Equal((true, false), (_renewer.HasEnded, _gates.Entities.IsOpen));
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class WardenTests
         await RunAsync(Second);
         _journal = JournalAt(JournalMachine.FourthLevel);
         _journal.AcceptLoss();
-        _journal.Step = Second;     // the warden repeats its announcement about that often
+        _journal.Step = Second;     // the renewer repeats its announcement about that often
 
         await RunAsync(4 * Second);
         Assert.False(_gates.Entities.IsOpen);
@@ -116,25 +116,25 @@ public sealed class WardenTests
     public async Task A_member_shortens_its_own_lease_before_its_judges_can_learn_of_that()
     {
         await RunAsync(10 * Second, delay: Second);
-        Assert.Equal(Pace.LongestLease, _warden.Roster!.RowOf(Self).Terms.Lease);
-        while (_warden.Pace.Lease > Pace.ShortestLease)
-            await RunAsync(Pace.Interval);
+        Assert.Equal(AdaptiveTimeout.LongestLease, _renewer.Roster!.RowOf(Self).Terms.Lease);
+        while (_renewer.Times.Lease > AdaptiveTimeout.ShortestLease)
+            await RunAsync(AdaptiveTimeout.Interval);
 
-        _world.Elapsed += Pace.ShortestLease;
+        _world.Elapsed += AdaptiveTimeout.ShortestLease;
 
         Assert.False(_gates.Entities.IsOpen);
     }
 
     [Fact]
-    public async Task No_motion_that_is_cut_short_changes_the_roster()
+    public async Task No_command_that_is_cut_short_changes_the_roster()
     {
-        var command = new Motion(Verb.Resign, Other, Other) { Members = [Self] }.ToCommand();
+        var command = new RosterCommand(RosterAction.Resign, Other, Other) { Members = [Self] }.ToCommand();
         for (var length = 1; length < command.Length; length++)
             Assert.Equal(Outcome.Failed, (await _journal.SubmitAsync(command.AsMemory(0, length))).Outcome);
 
         await RunAsync(Second);
 
-        Assert.Empty(_warden.Roster!.Verdicts);
+        Assert.Empty(_renewer.Roster!.Verdicts);
     }
 
     private static AppliedGroup JournalAt(int level)
@@ -145,16 +145,16 @@ public sealed class WardenTests
     }
 
     private Task<GroupReply> EnrolAsync(string run) =>
-        _journal.SubmitAsync(new Motion(Verb.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []) }.ToCommand());
+        _journal.SubmitAsync(new RosterCommand(RosterAction.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []) }.ToCommand());
 
     private async Task RunAsync(TimeSpan duration, TimeSpan delay = default)
     {
-        for (var end = _world.Elapsed + duration; _world.Elapsed < end; _world.Elapsed += Pace.Interval)
+        for (var end = _world.Elapsed + duration; _world.Elapsed < end; _world.Elapsed += AdaptiveTimeout.Interval)
         {
-            var reply = await _journal.QueryAsync(_warden.Ask());
+            var reply = await _journal.QueryAsync(_renewer.Ask());
             _world.Elapsed += delay;
-            foreach (var motion in _warden.OnAnswer(reply.EnsureSuccess().Payload))
-                (await _journal.SubmitAsync(motion.ToCommand())).EnsureSuccess();
+            foreach (var command in _renewer.OnAnswer(reply.EnsureSuccess().Payload))
+                (await _journal.SubmitAsync(command.ToCommand())).EnsureSuccess();
         }
     }
 

@@ -10,7 +10,7 @@ namespace Actors.Persistence.Failover;
 /// Short intervals in the settings would cost processor time at rest, congest a busy cluster, and hurry the orderly hand-overs too.
 /// Akka's ticks are not public. If a later Akka lacks one, a failover takes some seconds longer, and is as safe.
 /// </remarks>
-internal sealed class Haste
+internal sealed class GossipAccelerator
 {
     private const int Ticks = 50;
 
@@ -26,7 +26,7 @@ internal sealed class Haste
     private readonly Action _start;
     private int _tick;
 
-    public Haste(ExtendedActorSystem system, Jobs jobs) => (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
+    public GossipAccelerator(ExtendedActorSystem system, Jobs jobs) => (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
 
     public static bool IsPossible => Gossip is not null && LeaderActions is not null && Retry is not null;
 

@@ -18,6 +18,9 @@ internal interface IHostedNode
     /// <summary>Null on a node without the root, such as a client node.</summary>
     ProjectionRoster? Projections => null;
 
+    /// <summary>True when a node with a disk starts for the first time.</summary>
+    bool IsNew => false;
+
     static IHostedNode Of(ActorSystem system) =>
         system.Settings.Setup.Get<ClientSetup>().HasValue ? ClientExtension.Of(system) : ReplicationExtension.Of(system);
 

@@ -71,7 +71,10 @@ internal sealed class ClusterFounding
     public JoinQuestion Ask(string cluster, TimeSpan now)
     {
         var isItsTurn = _isNew ? _place == 0 : now - _start >= _place * Turn;
-        return new JoinQuestion(_self, now, cluster.Length == 0 && isItsTurn && _place < _nodes.Count && VotesFor(_self, now));
+
+        // Fast failover may hold a founding back. The founder keeps its votes meanwhile, so that no second one arises.
+        var isCandidate = cluster.Length == 0 && (_hasFounded || (isItsTurn && _place < _nodes.Count && VotesFor(_self, now)));
+        return new JoinQuestion(_self, now, isCandidate);
     }
 
     /// <summary>This node's answer to a question.</summary>

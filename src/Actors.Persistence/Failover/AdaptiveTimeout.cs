@@ -3,7 +3,7 @@ using Actors.Timing;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>The lease and the time-out that suit this member now. Both grow while the machine is busy or the journal is far away.</summary>
+/// <summary>The lease and the timeout that suit this member now. They follow its pauses, its load and its distance from the journal.</summary>
 /// <param name="calmTimeout">The application's setting.</param>
 internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
 {
@@ -17,31 +17,64 @@ internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
     /// <summary>Other versions rely on it, so it must not grow.</summary>
     public static readonly TimeSpan LongestLease = MaxStretch * ShortestLease;
 
+    public static readonly TimeSpan DebuggerTimeout = TimeSpan.FromHours(1);
+
     /// <summary>Each of two clocks may be wrong by 1 %.</summary>
     private const double MaxDrift = 0.021;
 
     /// <summary>A change of the journal's primary delays so many reads. They are no sign of load.</summary>
     private const int ExcusedDelays = 2;
 
+    private const int TimeoutPerPause = 2;
+    private const int TimeoutPerDelay = 5;
+
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan LongestTick = 2 * Interval;
 
-    private readonly List<(TimeSpan At, TimeSpan Length)> _delays = [];
-    private TimeSpan _waryUntil = TimeSpan.MinValue;
-    private int _stretch = 1;
+    private readonly List<(TimeSpan At, TimeSpan Length)> _delays = [], _pauses = [];
+    private TimeSpan _tickedAt = clock.Elapsed;
+    private TimeSpan _starvation;       // grows while the process lacks processor time, and shrinks afterwards
+    private TimeSpan _usualDelay;
 
-    public TimeSpan CalmTimeout => calmTimeout;
+    public TimeSpan CalmTimeout { get; } = calmTimeout;
 
-    public TimeSpan Lease => _stretch * ShortestLease;
+    /// <summary>A thread pool that takes no work for so long counts as blocked.</summary>
+    public TimeSpan BlockedAfter => 2 * CalmTimeout / 3;
 
-    public TimeSpan Timeout => (AnsweredAt < _waryUntil ? MaxStretch : _stretch) * calmTimeout;
+    public TimeSpan Lease { get; private set; } = ShortestLease;
+
+    public TimeSpan Timeout { get; private set; } = calmTimeout;
 
     public TimeSpan AnsweredAt { get; private set; } = clock.Elapsed;
 
-    /// <summary>With the usual backoff, a member would find a new primary seconds after its judges.</summary>
+    /// <summary>The further time for members that have not read since the last answer. It follows the wait for that answer.</summary>
+    /// <remarks>After an outage, the members find the journal again at different times. TCP's backoff grows with the outage.</remarks>
+    public TimeSpan Grace { get; private set; }
+
+    /// <summary>With the usual backoff, a member would find a new primary seconds after the others.</summary>
     public ClientSettings Client => new() { MaxRetransmit = () => 0.4 * Lease };
 
-    /// <summary>How long a judge must wait, by its own clock, until a lease is over.</summary>
+    /// <summary>How long another member must wait, by its own clock, until a lease is over.</summary>
     public static TimeSpan WaitFor(TimeSpan lease) => Timing.Lease.PromiseFor(lease, MaxDrift);
+
+    /// <summary>Notes that the process runs. Returns the time since the last call, without a pause of the process.</summary>
+    public TimeSpan OnTick(bool hasDebugger)
+    {
+        var now = clock.Elapsed;
+        var gap = now - _tickedAt;
+        _tickedAt = now;
+        Remember(_pauses, now, gap, above: LongestTick);
+        _starvation = Clamp(_starvation + (clock is IKnowsLoad { IsStarved: true } ? gap : -gap), TimeSpan.Zero, Memory);
+
+        // A starved process may pause for long without a warning. The square leaves a short burst of load almost without effect.
+        var forLoad = CalmTimeout * (1 + ((MaxStretch - 1) * Math.Pow(_starvation / Memory, 2)));
+        var forPauses = TimeoutPerPause * Longest(_pauses, skip: 0);
+        var wanted = Clamp(new[] { forLoad, forPauses, TimeoutPerDelay * _usualDelay }.Max(), CalmTimeout, MaxStretch * CalmTimeout);
+
+        // Each change costs an entry in the log, so the timeout moves in steps.
+        Timeout = hasDebugger ? DebuggerTimeout : CalmTimeout * Math.Round(3 * wanted / CalmTimeout) / 3;
+        return Clamp(gap, TimeSpan.Zero, LongestTick);
+    }
 
     /// <summary>Returns the time since the last answer that counts as the silence of others.</summary>
     /// <remarks>A long wait counts only in part, because the others may have waited for the journal too.</remarks>
@@ -49,16 +82,22 @@ internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
     {
         var gap = now - AnsweredAt;
         AnsweredAt = now;
-
-        // After an outage, the members find the journal again at different times.
-        if (gap > calmTimeout || clock is IKnowsLoad { IsStarved: true })
-            _waryUntil = now + Memory;
-        var delay = new TimeSpan(Math.Max((now - askedAt).Ticks, (gap - Interval).Ticks));
-        _delays.RemoveAll(earlier => now - earlier.At > Memory);
-        if (delay > Interval)
-            _delays.Add((now, delay));
-        var usual = _delays.Select(each => each.Length).OrderDescending().ElementAtOrDefault(ExcusedDelays);
-        _stretch = (usual / Interval) switch { <= 1 => 1, <= 2 => 2, <= 4 => 4, _ => MaxStretch };
-        return gap < calmTimeout / 3 ? gap : calmTimeout / 3;
+        Grace = Clamp((2 * gap) - CalmTimeout, TimeSpan.Zero, (MaxStretch - 1) * CalmTimeout);
+        Remember(_delays, now, new TimeSpan(Math.Max((now - askedAt).Ticks, (gap - Interval).Ticks)), above: Interval);
+        _usualDelay = Longest(_delays, skip: ExcusedDelays);
+        Lease = Math.Clamp(Math.Ceiling(_usualDelay / Interval), 1, MaxStretch) * ShortestLease;
+        return Clamp(gap, TimeSpan.Zero, CalmTimeout / 3);
     }
+
+    private static void Remember(List<(TimeSpan At, TimeSpan Length)> seen, TimeSpan now, TimeSpan length, TimeSpan above)
+    {
+        seen.RemoveAll(earlier => now - earlier.At > Memory);
+        if (length > above)
+            seen.Add((now, length));
+    }
+
+    private static TimeSpan Longest(List<(TimeSpan At, TimeSpan Length)> seen, int skip) =>
+        seen.Select(each => each.Length).OrderDescending().ElementAtOrDefault(skip);
+
+    private static TimeSpan Clamp(TimeSpan time, TimeSpan min, TimeSpan max) => new(Math.Clamp(time.Ticks, min.Ticks, max.Ticks));
 }

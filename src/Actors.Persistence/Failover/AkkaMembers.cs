@@ -37,15 +37,9 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
 
     public TimeSpan Margin => ((RosterDowning)_cluster.DowningProvider).Resolver.DownRemovalMargin;
 
-    public bool HoldsJournal
-    {
-        get
-        {
-            if (IHostedNode.Of(system) is not ReplicationExtension host || host.Node.Root?.Local.HoldersOf(journal) is not { } holders)
-                return false;
-            return 2 * _members.Values.Select(member => host.Peers.NodeAt(member.Address)).Intersect(holders).Count() > holders.Count;
-        }
-    }
+    public ReplicaPlacement Placement { get; } = new(() => IHostedNode.Of(system).Node.Metadata);
+
+    public bool HoldsJournal => Placement.HaveQuorum(journal, All.Keys);
 
     public static Address AddressOf(string run) => Address.Parse(run[..run.LastIndexOf('#')]);
 

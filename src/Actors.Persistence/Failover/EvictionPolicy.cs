@@ -1,113 +1,109 @@
+using Actors.Membership;
+
 namespace Actors.Persistence.Failover;
 
-/// <summary>Watches the other runs for one member, and moves suspicions and verdicts.</summary>
-/// <remarks>
-/// A read that is sent after a suspicion has committed sees it, and gives no lease. The judge also sees it only after the commit. So one
-/// lease later, the suspect has none. Its answer and the verdict are in one log, and only the first of them counts.
-/// </remarks>
+/// <summary>Decides for one member which other runs must go: the silent ones, and living ones that keep the others from working.</summary>
 internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
 {
-    /// <summary>Akka's heartbeats wait behind the application's messages, so a link counts as broken only after many time-outs.</summary>
-    public const int TimeoutsOfBrokenLink = 8;
+    /// <summary>A member may be evicted so many timeouts after it has reported a blocked pool.</summary>
+    private const int TimeoutsOfBlockedPool = 4;
 
-    private Dictionary<string, Watch> _watches = [];
+    private readonly Dictionary<string, TimeSpan> _blockedAt = [];      // when each run has lately reported a blocked pool
+    private Dictionary<string, MemberWatch> _watches = [];
     private Dictionary<string, EvictionCause> _causes = [];
     private TimeSpan _askedAt;
 
-    /// <summary>See <see cref="Terms.Misses"/>.</summary>
-    public IReadOnlyList<string> Misses => [.. MissedFor(TimeoutsOfBrokenLink / 2).Order(StringComparer.Ordinal)];
+    public IReadOnlyDictionary<string, MemberWatch> Watches => _watches;
 
-    public bool HasSuspect => _watches.Values.Any(watch => watch.Suspicion > 0);
+    /// <summary>See <see cref="Terms.Misses"/>.</summary>
+    public IEnumerable<string> Misses => _watches.Where(watch => watch.Value.IsMissed).Select(watch => watch.Key);
+
+    public bool HasSuspect => _watches.Values.Any(watch => watch.IsSuspected);
+
+    /// <summary>The runs of another Akka cluster that have kept reading the roster for long.</summary>
+    public IEnumerable<string> LivingStrangers =>
+        _watches.Where(watch => watch.Value.HasBrokenLink && !members.All.ContainsKey(watch.Key)).Select(watch => watch.Key);
+
+    private TimeSpan BlockedTimeout => TimeoutsOfBlockedPool * times.CalmTimeout;
 
     public EvictionCause? CauseOf(string run) => _causes.GetValueOrDefault(run);
+
+    public void NoteRefusals()
+    {
+        foreach (var watch in _watches.Values)
+            watch.NoteRefusal();
+    }
 
     /// <summary>Notes one answer of the roster.</summary>
     /// <param name="runs">The runs to watch from now on.</param>
     /// <param name="passed">See <see cref="AdaptiveTimeout.OnAnswer"/>.</param>
     public void Observe(Roster roster, IEnumerable<string> runs, long[]? present, TimeSpan askedAt, TimeSpan passed)
     {
-        _causes = _watches.Where(watch => roster.VerdictOn(watch.Key) is not null)
-            .ToDictionary(watch => watch.Key, watch => CauseOf(watch.Key, watch.Value));
-        _watches = runs.ToDictionary(run => run, run => _watches.GetValueOrDefault(run) ?? new Watch(RosterQuery.KeyOf(run)));
-        foreach (var (run, watch) in _watches)
-        {
-            var row = roster.RowOf(run);
-            var wanted = row.IsEnrolled ? row.Terms.Timeout : AdaptiveTimeout.MaxStretch * times.CalmTimeout;      // a start is slow
-            watch.Timeout = wanted > times.Timeout ? wanted : times.Timeout;
-            if (present is null)
-                watch.Silence = passed;
-            else if (present.Contains(watch.Key))
-                (watch.Silence, watch.AliveAt) = (TimeSpan.Zero, _askedAt);
-            else
-                watch.Silence += passed;
-            var isMissed = !members.All.ContainsKey(run) || members.IsUnheard(run);
-            watch.Missed = isMissed && watch.Silence < times.CalmTimeout ? watch.Missed + passed : TimeSpan.Zero;
-            if (row.Suspicion != watch.Suspicion)
-                (watch.Suspicion, watch.SuspectedAt) = (row.Suspicion, times.AnsweredAt);
-        }
-
+        _causes = _watches.Where(watch => roster.VerdictOn(watch.Key) is not null).ToDictionary(watch => watch.Key, watch => watch.Value.Cause);
+        _watches = runs.ToDictionary(run => run, run => _watches.GetValueOrDefault(run) ?? new MemberWatch(run, members, times));
+        foreach (var watch in _watches.Values)
+            watch.Observe(roster, present, _askedAt, passed);
         _askedAt = askedAt;
+
+        foreach (var run in roster.EnrolledBeside(members.Self).Where(roster.IsBlocked))
+            _blockedAt[run] = times.AnsweredAt;
+        foreach (var (run, at) in _blockedAt)
+        {
+            if (times.AnsweredAt - at > BlockedTimeout || !roster.RowOf(run).IsEnrolled)
+                _blockedAt.Remove(run);
+        }
     }
 
     public IEnumerable<RosterCommand> Commands(Roster roster)
     {
+        if (members.All.Count == 0)     // a process that has not joined would take all others for strangers
+            yield break;
         foreach (var (run, watch) in _watches)
         {
-            var row = roster.RowOf(run);
-            var isGone = row.IsRevoked || members.RefusesSince(run) > watch.AliveAt;
-            var patience = isGone ? TimeSpan.Zero : watch.Timeout - watch.Silence;
-            var isLeaseOver = times.AnsweredAt - watch.SuspectedAt > AdaptiveTimeout.WaitFor(row.Terms.Lease);
-            if (row.Suspicion == 0 && patience <= row.Terms.Lease && patience < watch.Timeout / 2)
-                yield return new RosterCommand(RosterAction.Suspect, members.Self, run);
-            else if (row.Suspicion > 0 && patience <= TimeSpan.Zero && isLeaseOver)
-                yield return new RosterCommand(RosterAction.Evict, members.Self, run, row.Suspicion);
+            if (watch.CommandFor(roster.RowOf(run)) is { } command)
+                yield return command;
         }
 
-        // After a crash of the journal's nodes, a client node may live on in their old Akka cluster. It would keep the new one out.
-        var missed = MissedFor(TimeoutsOfBrokenLink).ToList();
-        var loser = missed.Count == 0 ? null
-            : roster.RowOf(members.Self).IsEnrolled ? WorstLinked(roster)
-            : missed.Find(run => !members.All.ContainsKey(run) && !roster.RowOf(run).IsRevoked && members.HoldsJournal);
-        if (loser is not null)
+        // The version lets only one of two different choices count, so that no group loses two nodes at once.
+        if ((roster.RowOf(members.Self).IsEnrolled ? Troublemaker(roster) : Leftover(roster)) is { } loser)
             yield return new RosterCommand(RosterAction.Revoke, members.Self, loser, roster.Version);
     }
 
-    private EvictionCause CauseOf(string run, Watch watch) =>
-        new(members.RefusesSince(run) is null ? EvictionReason.Silent : EvictionReason.Ended, times.AnsweredAt - watch.Silence);
+    /// <summary>A group that would have no quorum without the run's node; usually null.</summary>
+    /// <remarks>An evicted process must restart. Akka has quarantined a stranger already, so its replicas help nobody.</remarks>
+    public GroupId? GroupThatNeeds(string run, Roster roster) => members.All.ContainsKey(run)
+        ? members.Placement.GroupThatNeeds(run, others: members.All.Keys.Where(other => other != run && IsSound(other, roster)))
+        : null;
 
-    private IEnumerable<string> MissedFor(int timeouts) =>
-        _watches.Where(watch => watch.Value.Missed > timeouts * watch.Value.Timeout).Select(watch => watch.Key);
-
-    // Akka admits and removes nobody while a link is broken. So the run with most broken links must go, and of equals the youngest.
-    private string? WorstLinked(Roster roster)
+    private bool IsSound(string run, Roster roster)
     {
-        if (_watches.Keys.Any(run => roster.RowOf(run).IsRevoked))
-            return null;
-        var runs = roster.EnrolledBeside(members.Self).Union(_watches.Keys).ToList();
-        return runs.Where(run => BrokenLinksOf(run) > 0).OrderBy(BrokenLinksOf).LastOrDefault();
-
-        int BrokenLinksOf(string run) => runs.Count(other => Lacks(run, other) || Lacks(other, run));
-
-        bool Lacks(string run, string other) => roster.RowOf(run).Terms.Misses.Contains(other);
+        var isSilent = _watches.TryGetValue(run, out var watch) && watch.Silence >= times.CalmTimeout / 2;
+        return roster.RowOf(run) is { IsEnrolled: true, Suspicion: 0 } && !isSilent && !roster.IsBlocked(run);
     }
 
-    private sealed class Watch(long key)
+    // After a crash of the journal's nodes, a client node may live on in their old Akka cluster. It would keep the new one out.
+    private string? Leftover(Roster roster) => LivingStrangers.FirstOrDefault(run => !roster.RowOf(run).IsRevoked && members.HoldsJournal);
+
+    private string? Troublemaker(Roster roster)
     {
-        public long Key => key;
+        var runs = roster.EnrolledBeside(members.Self).Union(_watches.Keys).ToList();
+        if (runs.Exists(run => roster.RowOf(run).IsRevoked))
+            return null;
+        var spare = runs.Where(run => GroupThatNeeds(run, roster) is null);
 
-        public TimeSpan Timeout { get; set; }
+        // If most pools are blocked, the load is the cause. An eviction would give the others even more of it.
+        var hasLongBlock = _watches.Values.Any(watch => watch.Blocked > BlockedTimeout) && 2 * _blockedAt.Count <= runs.Count;
+        if (hasLongBlock && spare.LastOrDefault(run => _watches.GetValueOrDefault(run)?.Blocked > BlockedTimeout) is { } blocked)
+            return blocked;
+        return _watches.Values.Any(watch => watch.HasBrokenLink) ? WorstLinked(spare, [.. roster.BrokenLinks], runs) : null;
+    }
 
-        /// <summary>How long the run has not read the roster.</summary>
-        public TimeSpan Silence { get; set; }
+    // Akka admits and removes nobody while a link is broken. In a tie, a member without replicas goes first, and then the youngest.
+    private string? WorstLinked(IEnumerable<string> spare, List<BrokenLink> links, List<string> runs)
+    {
+        links.RemoveAll(link => !runs.Contains(link.One) || !runs.Contains(link.Other));
+        return spare.Where(run => LinksOf(run) > 0).OrderBy(LinksOf).ThenByDescending(members.Placement.HasReplicas).LastOrDefault();
 
-        /// <summary>The run has read after this time, so an earlier refusal of its port was false.</summary>
-        public TimeSpan AliveAt { get; set; } = TimeSpan.MinValue;
-
-        /// <summary>How long the run has read the roster without being heard in Akka.</summary>
-        public TimeSpan Missed { get; set; }
-
-        public long Suspicion { get; set; }
-
-        public TimeSpan SuspectedAt { get; set; }
+        int LinksOf(string run) => links.Count(link => link.Has(run));
     }
 }

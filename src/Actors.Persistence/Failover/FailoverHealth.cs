@@ -4,14 +4,19 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>Says why entities or singletons pause, or why a failover would be slow.</summary>
-internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers members, ILoggingAdapter log)
+/// <summary>Says why entities or singletons pause, which members have trouble, or why a failover would be slow.</summary>
+internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers members, JoinGuard joinGuard, ILoggingAdapter log)
 {
     /// <summary>A start or a failover takes less, and needs no warning.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(10);
 
     private TimeSpan _wellAt = SystemClock.Instance.Elapsed;
     private string? _warned;
+
+    /// <summary>True while this process gets no lease, although other members do. Requests should go to those.</summary>
+    private bool IsShutOut => !gates.Entities.IsOpen && (members.All.Count == 0 ? joinGuard.IsStuck : LivingStranger is not null);
+
+    private string? LivingStranger => renewer.Peers(JoinPolicy.DeadAfter, onlyHeard: true).Find(run => !members.All.ContainsKey(run));
 
     public HealthCheckResult Check(long evictions)
     {
@@ -21,7 +26,9 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
             ["timeout"] = renewer.Times.Timeout.TotalSeconds,
             ["evictions"] = evictions,
         };
-        return Trouble() is { } trouble ? HealthCheckResult.Degraded(trouble, data: data) : HealthCheckResult.Healthy(data: data);
+        return Trouble() is { } trouble
+            ? new HealthCheckResult(IsShutOut ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble, data: data)
+            : HealthCheckResult.Healthy(data: data);
     }
 
     public void LogChanges()
@@ -44,22 +51,38 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
     {
         if (!gates.Singletons.IsOpen)
             return $"{(gates.Entities.IsOpen ? "singletons" : "entities and singletons")} pause: {WhyPaused()}";
-        if (renewer.Roster is null)
+        if (renewer.Roster is not { } roster)
             return "failovers are slow until all nodes of the journal run this version, and have been up together";
+        if (members.All.Keys.FirstOrDefault(roster.IsBlocked) is { } blocked)
+            return $"the thread pool of {NameOf(blocked)} is blocked, so its entities do not answer{WhyStay(blocked)}";
+        if (roster.BrokenLinks.Where(link => members.All.ContainsKey(link.One)).ToList() is [var (one, other), ..])
+            return $"the link between {NameOf(one)} and {NameOf(other)} is broken{WhyStay(one, other)}";
         var lacking = members.All.FirstOrDefault(member => !member.Value.HasCall).Key;
         return lacking is null ? null : $"failovers are slow until all members call WithFastFailover(): {lacking} does not";
     }
+
+    private string WhyStay(params string[] runs)
+    {
+        var needs = Array.ConvertAll(runs, run => renewer.GroupThatNeeds(run) is { } group ? $"group {group} needs {NameOf(run)}" : null);
+        return needs.Contains(null) ? "" : $", and nobody is evicted, because {string.Join(" and ", needs)}";
+    }
+
+    private string NameOf(string run) => members.Placement.NameOf(run);
 
     private string WhyPaused()
     {
         if (renewer.HasEnded)
             return "this member stops";
+        if (joinGuard.Obstacle is { } obstacle)
+            return $"this process waits to join the Akka cluster, because {obstacle}";
         if (!renewer.HasAnswer || SystemClock.Instance.Elapsed - renewer.Times.AnsweredAt > renewer.Times.Lease)
             return "the journal's first group does not answer";
         if (!members.All.TryGetValue(members.Self, out var self) || self.IsJoining)
             return "this member has not joined its Akka cluster";
-        if (renewer.Strangers.FirstOrDefault() is { } stranger)
-            return $"{stranger} uses this journal from another Akka cluster: stop one cluster, or name their actor systems differently";
+        if (LivingStranger is { } stranger)
+            return $"{NameOf(stranger)} uses this journal from another Akka cluster: different applications need different system names";
+        if (renewer.Strangers.FirstOrDefault() is { } former)
+            return $"an earlier process of {NameOf(former)} may still have a lease";
         return gates.Entities.IsOpen ? "a downed member may still work" : "the journal's first group is too slow, or takes no writes";
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using Actors.Clustering;
 using Actors.Hosting;
@@ -18,6 +19,9 @@ namespace Actors.Persistence.Failover;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Late events still set it.")]
 internal sealed class FastFailover : IExtension
 {
+    /// <summary>After so many timeouts without a quorum, restarted nodes are admitted at the cost of the unreachable ones.</summary>
+    private const int TimeoutsOfOutage = 8;
+
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1);
 
     private readonly ExtendedActorSystem _system;
@@ -30,6 +34,7 @@ internal sealed class FastFailover : IExtension
     private readonly GossipAccelerator _accelerator;
     private readonly Evictions _evictions;
     private readonly FailoverHealth _health;
+    private readonly PoolProbe _pool = new();
     private readonly AutoResetEvent _wake = new(false);
     private HashSet<string> _strangers = [];
     private volatile bool _isQuarantined;       // since the last answer
@@ -48,19 +53,25 @@ internal sealed class FastFailover : IExtension
         _writer = node.SeparateClientOf(journal, "motions", _renewer.Times.Client);
         _accelerator = new GossipAccelerator(system, node.Jobs);
         _evictions = new Evictions(system, _members, _accelerator, _log);
-        _health = new FailoverHealth(_renewer, gates, _members, _log);
-        if (!GossipAccelerator.IsPossible)
+        var joinPolicy = new JoinPolicy(_renewer, _members, SystemClock.Instance, IHostedNode.Of(system).IsNew);
+        var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
+        _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _log);
+        if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible)
             _log.Warning("failovers take some seconds longer with this version of Akka: update Actors.Persistence");
 
         _members.Dropped += OnDropped;
         _members.Published += OnPublished;
         _members.Subscribe();
+        node.Jobs.Start("join the Akka cluster", joinGuard.RunAsync);
         ProcessorWaits.Watch();
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterExitingDone, "resign", ResignAsync);
         new Thread(Run) { IsBackground = true, Name = "fast failover" }.Start();
     }
 
     public HealthCheckResult Health => _health.Check(_evictions.Count);
+
+    /// <summary>A pause of all members leaves each of them ready, because no other one could serve either.</summary>
+    public HealthCheckResult Readiness => Health is { Status: HealthStatus.Unhealthy } shutOut ? shutOut : HealthCheckResult.Healthy();
 
     private bool IsStopping => CoordinatedShutdown.Get(_system).ShutdownReason is not null;
 
@@ -97,7 +108,9 @@ internal sealed class FastFailover : IExtension
         {
             for (; !IsOver; _wake.WaitOne(_renewer.Pause))
                 Read();
-            Leave("this member is evicted, and stops now: start it again");
+            Leave(_renewer.YieldedTo is { } other
+                ? $"{_members.Placement.NameOf(other)} uses this journal from another Akka cluster: start this member again, and it joins that"
+                : "this member is evicted, and stops now: start it again");
         }
         catch (Exception e)
         {
@@ -145,13 +158,15 @@ internal sealed class FastFailover : IExtension
 
     private void Review()
     {
+        _renewer.Tick(_pool.Waits(), Debugger.IsAttached);
+
         // A quarantine keeps an evicted member from reading its verdict. And an orderly stop would wait for entities that pause.
         if (IsCutOff && (_isQuarantined || IsStopping))
             _renewer.End();
         if (IsOver)
             return;
         ((RosterDowning)_cluster.DowningProvider).RunResolver(!_renewer.RosterDecides);
-        if (_renewer.RosterDecides && Outage > EvictionPolicy.TimeoutsOfBrokenLink * _renewer.Times.CalmTimeout)
+        if (_renewer.RosterDecides && Outage > TimeoutsOfOutage * _renewer.Times.CalmTimeout)
             _evictions.AdmitRestartedNodes(_renewer.Roster);
         _health.LogChanges();
     }
@@ -162,6 +177,8 @@ internal sealed class FastFailover : IExtension
         _renewer.End();
         if (_hasResigned || _cluster.IsTerminated)
             return;
+        if (!IsStopping && _renewer.IsPoolBlocked)      // each step of an orderly stop needs the pool
+            Environment.FailFast("this member is evicted while its thread pool is blocked: start it again");
         if (!IsStopping)
             _log.Error("{0}", why);
         _cluster.Down(_cluster.SelfAddress);

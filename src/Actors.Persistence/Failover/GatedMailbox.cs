@@ -12,7 +12,7 @@ internal sealed class GatedMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
 {
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
-        GatedQueue.For(owner, system) ?? (IMessageQueue)new UnboundedMessageQueue();
+        GatedQueue.For(owner, system) ?? HeldJoins.QueueFor(owner, system) ?? new UnboundedMessageQueue();
 }
 
 /// <summary>Replaces the mailbox of actors with a stash, such as persistent ones.</summary>

@@ -16,6 +16,8 @@ internal interface IMembers
     /// <summary>How long a downed member without a lease may still work after its removal.</summary>
     TimeSpan Margin { get; }
 
+    ReplicaPlacement Placement { get; }
+
     /// <summary>True when this member knows that most nodes of the journal are in its Akka cluster.</summary>
     bool HoldsJournal { get; }
 

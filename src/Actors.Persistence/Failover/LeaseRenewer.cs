@@ -1,8 +1,9 @@
+using Actors.Membership;
 using Actors.Timing;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>Keeps the lease of one member, and decides what the member moves. Its owner does the reads and submits. Thread-safe.</summary>
+/// <summary>Keeps the lease of one member, and says what it must submit. Its owner does the reads and submits. Thread-safe.</summary>
 internal sealed class LeaseRenewer
 {
     private static readonly TimeSpan TrialInterval = TimeSpan.FromMilliseconds(40);
@@ -18,6 +19,7 @@ internal sealed class LeaseRenewer
     private TimeSpan _sentSince;
     private RosterQuery _query;
     private TimeSpan _askedAt;
+    private TimeSpan _poolWait;
     private Terms? _terms;      // the last ones that were sent
 
     public LeaseRenewer(IMembers members, Gates gates, IClock clock, TimeSpan timeout)
@@ -37,6 +39,11 @@ internal sealed class LeaseRenewer
 
     /// <summary>True when this member has given up its lease for ever.</summary>
     public bool HasEnded { get; private set; }
+
+    /// <summary>The living run whose Akka cluster this member must join after a restart; usually null.</summary>
+    public string? YieldedTo { get; private set; }
+
+    public bool IsPoolBlocked => _poolWait >= Times.BlockedAfter;
 
     /// <summary>False while the application's resolver must decide. The two would otherwise end different sides of a partition.</summary>
     public bool RosterDecides => (Roster is not null || !HasAnswer) && _members.All.Values.All(member => member.HasCall);
@@ -58,6 +65,41 @@ internal sealed class LeaseRenewer
 
     /// <summary>Null when this member has not watched the run. Ask right after the answer that has brought the verdict.</summary>
     public EvictionCause? CauseOf(string run) => _policy.CauseOf(run);
+
+    /// <inheritdoc cref="EvictionPolicy.GroupThatNeeds"/>
+    public GroupId? GroupThatNeeds(string run)
+    {
+        lock (_lock)
+            return Roster is null ? null : _policy.GroupThatNeeds(run, Roster);
+    }
+
+    /// <summary>The enrolled runs at other addresses that may still get a lease, and have been silent for less than a time.</summary>
+    /// <param name="onlyHeard">Leaves out those that have not read since this process has begun to watch them.</param>
+    public List<string> Peers(TimeSpan silence, bool onlyHeard)
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. from run in Roster?.EnrolledBeside(Self) ?? []
+                   where Runs.EndpointOf(run) != Runs.EndpointOf(Self) && !Roster!.RowOf(run).IsRevoked
+                   where _policy.Watches.TryGetValue(run, out var watch) && watch.Silence < silence && (watch.HasRead || !onlyHeard)
+                   select run,
+            ];
+        }
+    }
+
+    /// <summary>Call it about once in each interval, also while a read waits. A longer gap counts as a pause of the process.</summary>
+    /// <param name="poolWaits">True while work has waited for the thread pool since the last call.</param>
+    public void Tick(bool poolWaits, bool hasDebugger)
+    {
+        lock (_lock)
+        {
+            var passed = Times.OnTick(hasDebugger);
+            _poolWait = poolWaits ? _poolWait + passed : TimeSpan.Zero;
+            _policy.NoteRefusals();
+        }
+    }
 
     /// <summary>The next query. It needs a barrier, so that all members ask one replica. Only one may be under way.</summary>
     public byte[] Ask()
@@ -82,7 +124,9 @@ internal sealed class LeaseRenewer
                 return [];
             }
 
-            _policy.Observe(roster, Judged(roster), answer!.Present, _askedAt, passed);
+            _policy.Observe(roster, Watched(roster), answer!.Present, _askedAt, passed);
+            if (YieldsToOtherCluster(roster))
+                return [];
             List<RosterCommand> commands = Renew(roster.RowOf(Self)) is { } announcement ? [announcement] : [];
             var unrevoked = DroppedHolders().Where(run => !roster.RowOf(run).IsRevoked);
             commands.AddRange(unrevoked.Select(run => new RosterCommand(RosterAction.Revoke, Self, run)));
@@ -148,8 +192,17 @@ internal sealed class LeaseRenewer
 
     private IEnumerable<string> DroppedHolders() => _dropped.Where(drop => drop.Value.HasCall).Select(drop => drop.Key);
 
-    // A process that has not joined would take all others for strangers.
-    private IEnumerable<string> Judged(Roster roster) => _members.All.Count == 0 ? [] : Strangers
+    // An actor system cannot change its cluster. Only the side with the journal's nodes may stay, and evict the other.
+    private bool YieldsToOtherCluster(Roster roster)
+    {
+        if (roster.RowOf(Self).IsEnrolled || _policy.LivingStrangers.FirstOrDefault() is not { } stranger || _members.HoldsJournal)
+            return false;
+        YieldedTo = stranger;
+        End();
+        return true;
+    }
+
+    private IEnumerable<string> Watched(Roster roster) => Strangers
         .Union(DroppedHolders())
         .Union(RosterDecides ? _members.All.Keys : [])
         .Where(run => run != Self && roster.VerdictOn(run) is null);
@@ -168,9 +221,10 @@ internal sealed class LeaseRenewer
 
         // Only one change of the terms is under way. It may commit at any time, so the shorter of the two leases counts.
         var terms = _terms!;
-        var hasChanged = (terms.Lease, terms.Timeout) != (Times.Lease, Times.Timeout) || !terms.Misses.SequenceEqual(_policy.Misses);
+        List<string> misses = [.. _policy.Misses.Concat(IsPoolBlocked ? [Self] : []).Order(StringComparer.Ordinal)];
+        var hasChanged = (terms.Lease, terms.Timeout) != (Times.Lease, Times.Timeout) || !terms.Misses.SequenceEqual(misses);
         if (hasChanged && terms.Number == row.Terms.Number)
-            _terms = terms = new Terms(terms.Number + 1, Times.Lease, Times.Timeout, _policy.Misses);
+            _terms = terms = new Terms(terms.Number + 1, Times.Lease, Times.Timeout, misses);
         OpenGates(terms.Lease < row.Terms.Lease ? terms.Lease : row.Terms.Lease);
         return terms.Number == row.Terms.Number ? null : Announcement();
     }

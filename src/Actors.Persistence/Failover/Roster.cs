@@ -16,6 +16,14 @@ internal sealed record RosterRow(Terms Terms, long Suspicion = 0, bool IsRevoked
 /// <param name="IsOrderly">True when it has stopped by its own choice.</param>
 internal sealed record Verdict(string Run, bool IsOrderly);
 
+/// <summary>Two runs of which at least one does not hear the other. They are in ordinal order.</summary>
+internal readonly record struct BrokenLink(string One, string Other)
+{
+    public static BrokenLink Between(string one, string other) => string.CompareOrdinal(one, other) < 0 ? new(one, other) : new(other, one);
+
+    public bool Has(string run) => run == One || run == Other;
+}
+
 /// <summary>The runs that may have entities and singletons. It is a part of the journal's first group, and shares its quorum.</summary>
 /// <remarks>It is the annex of the state, because the runs mean nothing in a backup. A calm cluster writes nothing.</remarks>
 internal sealed class Roster
@@ -34,6 +42,11 @@ internal sealed class Roster
     public IReadOnlyDictionary<string, RosterRow> Rows => _rows;
 
     public IReadOnlyList<Verdict> Verdicts => _verdicts;
+
+    public IEnumerable<BrokenLink> BrokenLinks => _rows
+        .SelectMany(row => row.Value.Terms.Misses.Select(other => BrokenLink.Between(row.Key, other)))
+        .Where(link => link.One != link.Other && VerdictOn(link.One) is null && VerdictOn(link.Other) is null)
+        .Distinct();
 
     public static long VersionOf(byte[]? stored) => stored is null ? 0 : new ByteReader(stored).Int64();
 
@@ -69,6 +82,9 @@ internal sealed class Roster
     }
 
     public RosterRow RowOf(string run) => _rows.GetValueOrDefault(run, RosterRow.None);
+
+    /// <summary>True while the run reports that its thread pool takes no work.</summary>
+    public bool IsBlocked(string run) => RowOf(run).Terms.Misses.Contains(run);
 
     public Verdict? VerdictOn(string run) => _verdicts.Find(verdict => verdict.Run == run);
 

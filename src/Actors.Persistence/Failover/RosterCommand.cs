@@ -52,9 +52,11 @@ internal sealed record RosterCommand(RosterAction Action, string By, string Of, 
     }
 }
 
-/// <summary>What a member tells its judges. So a member on a busy machine gets more time from those on calm ones too.</summary>
+/// <summary>What a member tells the others. So a member on a busy machine gets more time from those on calm ones too.</summary>
 /// <param name="Number">Grows with each change, so that a late announcement changes nothing. It is 0 before the enrolment.</param>
-/// <param name="Misses">The runs that read the roster, but that this member has not heard in Akka for long.</param>
+/// <param name="Misses">
+/// The runs that read the roster, but that this member has not heard in Akka for long. It names itself while its thread pool is blocked.
+/// </param>
 internal sealed record Terms(long Number, TimeSpan Lease, TimeSpan Timeout, IReadOnlyList<string> Misses)
 {
     /// <summary>A run that has not enrolled may have a lease from before the journal had a roster.</summary>
@@ -74,6 +76,9 @@ internal sealed record Terms(long Number, TimeSpan Lease, TimeSpan Timeout, IRea
 
 internal static class Runs
 {
+    /// <summary>The host and the port, which all runs of a node share.</summary>
+    public static string EndpointOf(string run) => run[(run.IndexOf('@', StringComparison.Ordinal) + 1)..run.LastIndexOf('#')];
+
     public static string[] Read(ref ByteReader reader) => ByteReader.Array(ref reader, sizeof(int), (ref ByteReader item) => item.Text());
 
     public static void Write(ByteWriter writer, IReadOnlyList<string> runs)

@@ -112,6 +112,9 @@ internal sealed class ClusterNode : IGroupHost
     /// <summary>The client of a group that this node has, or that a node without replicas knows only by its name.</summary>
     public GroupHandle Connect(GroupId group) => _parts.Disk is null ? ClientOf(group) : Replication.Find(group);
 
+    /// <summary>This node's copy of the metadata group. It is empty in a cluster without that group.</summary>
+    public RootCopy Metadata => Root?.Local.Copy ?? Clients?.Metadata ?? RootCopy.Empty;
+
     /// <summary>The client of any group, also of one that is not in the settings of this node.</summary>
     public GroupHandle ClientOf(GroupId group) => HandleOf(() => group);
 

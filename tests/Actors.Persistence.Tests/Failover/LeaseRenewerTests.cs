@@ -1,3 +1,4 @@
+using Actors.Clustering;
 using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.Timing;
@@ -81,7 +82,7 @@ public sealed class LeaseRenewerTests
             await RunAsync(Second);
         }
 
-        Assert.Equal(holdsJournal, _gates.Singletons.IsOpen);
+        Assert.Equal((holdsJournal, holdsJournal ? null : Other), (_gates.Singletons.IsOpen, _renewer.YieldedTo));
     }
 
     [Fact]
@@ -113,9 +114,9 @@ public sealed class LeaseRenewerTests
     }
 
     [Fact]
-    public async Task A_member_shortens_its_own_lease_before_its_judges_can_learn_of_that()
+    public async Task A_member_shortens_its_own_lease_before_the_others_can_learn_of_that()
     {
-        await RunAsync(10 * Second, delay: Second);
+        await RunAsync(15 * Second, delay: 2 * Second);
         Assert.Equal(AdaptiveTimeout.LongestLease, _renewer.Roster!.RowOf(Self).Terms.Lease);
         while (_renewer.Times.Lease > AdaptiveTimeout.ShortestLease)
             await RunAsync(AdaptiveTimeout.Interval);
@@ -165,6 +166,8 @@ public sealed class LeaseRenewerTests
         public IReadOnlyDictionary<string, SeenMember> All => Members;
 
         public TimeSpan Margin => 7 * Second;
+
+        public ReplicaPlacement Placement { get; } = new(() => RootCopy.Empty);
 
         public bool HoldsJournal { get; set; }
 

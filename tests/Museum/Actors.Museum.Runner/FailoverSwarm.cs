@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
 
@@ -14,24 +15,26 @@ internal sealed class FailoverSwarm
     private readonly SimRoster _roster;
     private readonly SeededRandom _random;
 
-    private FailoverSwarm(Simulation simulation)
+    private FailoverSwarm(SimRoster roster)
     {
-        (_simulation, _roster, _random) = (simulation, new SimRoster(simulation), simulation.RandomFor("swarm"));
-        var first = SimRoster.Nodes[0];
+        var simulation = roster.Simulation;
+        (_simulation, _roster, _random) = (simulation, roster, simulation.RandomFor("swarm"));
+        var first = SimRoster.Members[0];
         simulation.Sometimes("a living member was evicted", () => _roster[first].Renewer.HasEnded);
         simulation.Sometimes("a lease grew", () => _roster[first].Renewer.Times.Lease > AdaptiveTimeout.ShortestLease);
         simulation.Sometimes("only singletons paused", () => _roster[first] is { HasLease: true, Gates.Singletons.IsOpen: false });
+        simulation.Sometimes("a broken link cost a member its place", () => _roster.Reasons.ContainsValue(EvictionReason.BrokenLink));
     }
 
     public static Swarm Swarm { get; } = new("failover", Run) { HasMembers = false };
 
     private static SwarmRun Run(long seed, SwarmOptions options, FaultPlan? plan, SimulationOptions trace)
     {
-        using var simulation = new Simulation(seed, new SimGroupOptions().Apply(trace));
-        var swarm = new FailoverSwarm(simulation);
+        using var roster = new SimRoster(seed, trace);
+        var (simulation, swarm) = (roster.Simulation, new FailoverSwarm(roster));
         var kinds = Enum.GetValues<FaultKind>()     // a lease needs a clock that goes on
             .Where(kind => kind is < FaultKind.HandOver and not (FaultKind.Suspend or FaultKind.Wipe or FaultKind.BitRot));
-        var mix = new FaultMix { Nodes = SimRoster.Nodes, Duration = Duration, Kinds = [.. kinds] };
+        var mix = new FaultMix { Nodes = SimRoster.Members, Duration = Duration, Kinds = [.. kinds] };
         plan ??= options.Change(mix.Draw(simulation.RandomFor("plan")));
         try
         {
@@ -55,7 +58,7 @@ internal sealed class FailoverSwarm
             _simulation.Execute(plan);
         for (var end = _simulation.Now + Duration; _simulation.Now < end; _simulation.RunFor(Second + UpTo(2)))
         {
-            var node = _simulation.Node(_random.Chance(0.3) ? _roster.Primary : SimRoster.Nodes[_random.Next(SimRoster.Nodes.Length)]);
+            var node = _simulation.Node(_random.Chance(0.3) ? _roster.Primary : SimRoster.Members[_random.Next(SimRoster.Members.Length)]);
             if (plan is null)
                 Disturb(node);
             else if (node is { IsUp: true, IsPaused: false })
@@ -63,7 +66,6 @@ internal sealed class FailoverSwarm
         }
 
         _simulation.Heal();
-        _simulation.After(Limit / 2, _roster.RestartOrphans);
         _simulation.RunUntil(_roster.AllServe, Limit);
     }
 
@@ -72,7 +74,7 @@ internal sealed class FailoverSwarm
         switch (_random.Next(8))
         {
             case 0:
-                foreach (var each in SimRoster.Nodes)
+                foreach (var each in SimRoster.Members)
                     _simulation.After((4 * Second) + UpTo(5), _simulation.Network.Isolate(each).End);
                 _simulation.RunFor(9 * Second);
                 break;
@@ -81,8 +83,13 @@ internal sealed class FailoverSwarm
                 _simulation.RunFor(5 * Second);
                 break;
             case 2 or 3:
-                _roster.ForgeRefusals(node.Id, SimRoster.Nodes, 3 * Second);
+                _roster.ForgeRefusals(node.Id, SimRoster.Members, 3 * Second);
                 _simulation.RunFor(3 * Second);
+                break;
+            case 4:
+                BlockPool(node, 8 * Second);
+                _simulation.After(8 * Second, _simulation.Network.CutOneWay(SimRoster.Clients[0], SimRoster.Clients[1]).End);
+                _simulation.RunFor(9 * Second);
                 break;
             default:
                 node.Pause(2 * Second);
@@ -93,30 +100,60 @@ internal sealed class FailoverSwarm
 
     private void Strike(SimNode node)
     {
-        switch (_random.Next(8))
+        switch (_random.Next(11))
         {
             case 0 or 1:
                 SlowDown(node);
-                _simulation.After(UpTo(5), () => _roster.Remove(_roster[node.Id].Self));
+                _simulation.After(UpTo(5), () => _roster.Down(node.Id));
                 break;
             case 2:
-                _roster.Remove(_roster[node.Id].Self);
+                _roster.Down(node.Id);
                 _simulation.After(UpTo(4), _simulation.Network.Isolate(node.Id).End);
                 break;
             case 3:
                 _roster.Loners.Add(node.Id);
                 _roster.Restart(node.Id);
                 _simulation.RunFor(UpTo(4));
-                _roster.Restart(node.Id);
+                if (_random.Chance(0.7))
+                    _roster.Restart(node.Id);
+                break;
+            case 4 or 5:
+                BreakLinks(_random.Chance(0.5) ? _roster.Backups : [node.Id]);
+                break;
+            case 6:
+                BlockPool(node, UpTo(25));
                 break;
             default:
                 // The verdict of a slow judge races with the suspect's answer.
-                var judge = _simulation.Nodes[_random.Next(SimRoster.Nodes.Length)];
-                _roster.ForgeRefusals(node.Id, _random.Chance(0.3) ? SimRoster.Nodes : [judge.Id], Second + UpTo(3));
+                var judge = _simulation.Nodes[_random.Next(SimRoster.Members.Length)];
+                _roster.ForgeRefusals(node.Id, _random.Chance(0.3) ? SimRoster.Members : [judge.Id], Second + UpTo(3));
                 node.Pause((Second / 2) + UpTo(1));
                 _simulation.After(UpTo(1), () => SlowDown(judge));
                 break;
         }
+    }
+
+    private void BreakLinks(NodeId[] these)
+    {
+        var (duration, isOneWay) = ((10 * Second) + UpTo(15), _random.Chance(0.5));
+        var those = SimRoster.Members.Except([.. these, _roster.Primary]).Where(_ => _random.Chance(0.5)).ToList();
+        foreach (var (one, other) in these.SelectMany(_ => those, (one, other) => (one, other)))
+        {
+            _simulation.After(duration, _simulation.Network.CutOneWay(one, other).End);
+            if (!isOneWay)
+                _simulation.After(duration, _simulation.Network.CutOneWay(other, one).End);
+        }
+
+        // Each further fault would end some of these links.
+        if (_random.Chance(0.5))
+            _simulation.RunFor(duration);
+    }
+
+    private void BlockPool(SimNode node, TimeSpan duration)
+    {
+        var run = _roster[node.Id];
+        run.IsPoolBlocked = true;
+        _simulation.After(duration, () => run.IsPoolBlocked = false);
     }
 
     private void SlowDown(SimNode node)
@@ -126,7 +163,7 @@ internal sealed class FailoverSwarm
 
         void Set(LinkFaults? faults)
         {
-            foreach (var other in SimRoster.Nodes.Where(other => other != node.Id))
+            foreach (var other in SimRoster.Members.Where(other => other != node.Id))
             {
                 _simulation.Network.SetFaults(node.Id, other, faults);
                 _simulation.Network.SetFaults(other, node.Id, faults);

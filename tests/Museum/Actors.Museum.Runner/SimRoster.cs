@@ -5,77 +5,124 @@ using Actors.Persistence;
 using Actors.Persistence.Failover;
 using Actors.Replication;
 using Actors.TestKit;
+using Actors.Wire;
 
 namespace Actors.Museum;
 
-/// <summary>Five simulated members with the shipped renewers. The first three hold the journal.</summary>
+/// <summary>Nine simulated members: five nodes and four client nodes. The first three hold the journal, and the last three a group.</summary>
 /// <remarks>Akka.Cluster is a model: its members see a join or a removal at once, but the removed member never does.</remarks>
-internal sealed class SimRoster
+internal sealed class SimRoster : IDisposable
 {
-    public static readonly NodeId[] Nodes = [new("n1"), new("n2"), new("n3"), new("n4"), new("n5")];
+    public static readonly NodeId[] Nodes = SimSettings.Names(5), Clients = [new("c1"), new("c2"), new("c3"), new("c4")];
+    public static readonly NodeId[] Members = [.. Nodes, .. Clients];
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    public static readonly GroupId Journal = new("persistence");
 
-    private static readonly GroupId Journal = new("persistence");
+    /// <summary>A node may stop after an eviction was decided, and before that is committed.</summary>
+    private static readonly TimeSpan Noticed = AdaptiveTimeout.LongestLease + Timeout;
 
-    private readonly Simulation _simulation;
+    private readonly SimCluster _cluster;
     private readonly Dictionary<NodeId, SimRun> _runs = [];     // the latest of each node
-    private readonly Dictionary<string, SeenMember> _cluster = [];
-    private readonly Dictionary<(NodeId Port, NodeId EvictionPolicy), TimeSpan> _forged = [];     // until when a port seems to refuse
+    private readonly Dictionary<string, SeenMember> _first = [];
+    private readonly Dictionary<(NodeId Port, NodeId Prober), TimeSpan> _forged = [];     // until when a port seems to refuse
+    private readonly HashSet<string> _revoked = [];
+    private string? _lostQuorum;
 
-    public SimRoster(Simulation simulation)
+    public SimRoster(long seed, SimulationOptions? options = null)
     {
-        _simulation = simulation;
-        simulation.World.FailsOnDivergence = true;
-        simulation.Network.ReplicaName = _ => ReplicationNode.Name;
-        simulation.Always("An Evicted Member Has No Lease", WhoIsEvictedWithLease);
-        simulation.Always("No Successor Beside A Lease", WhoHasSuccessorBesideLease);
+        var journal = new GroupSettings { Id = Journal, InitialMembers = Nodes[..3], StateMachine = () => new JournalMachine() };
+        var settings = SimSettings.Of(Nodes.Length).WithMembers("orders", Nodes[2..]) with { Parts = SimSettings.WithPatientRoot };
+        _cluster = new SimCluster(seed, settings, options);
+        _cluster.Started += (member, context) => Start(member.Node, context);
+        Simulation.World.FailsOnDivergence = true;
+        Simulation.Always("An Evicted Member Has No Lease", WhoIsEvictedWithLease);
+        Simulation.Always("No Successor Beside A Lease", WhoHasSuccessorBesideLease);
+        Simulation.Always("No Eviction Takes A Quorum", () => _lostQuorum);
         foreach (var node in Nodes)
-            simulation.AddNode(node.Value, Start);
+        {
+            var watched = journal with { StateMachine = () => new Watched(this, node) };
+            _cluster.Add(node.Value, settings with { Groups = [.. settings.Groups, watched] });
+        }
+
+        foreach (var name in Clients)
+            _ = new SimClientNode(_cluster, name.Value, () => Nodes.Select(node => node.Value), (client, at) => Start(client.Node, at));
     }
+
+    public Simulation Simulation => _cluster.Simulation;
 
     /// <summary>The runs with a committed verdict.</summary>
     public HashSet<string> Evicted { get; } = [];
 
-    /// <summary>The nodes that found an Akka cluster of their own at their next start.</summary>
+    /// <summary>Why each run was evicted, as the first member has seen it.</summary>
+    public Dictionary<string, EvictionReason> Reasons { get; } = [];
+
+    /// <summary>The nodes that found an Akka cluster of their own at their next start, whatever the join policy says.</summary>
     public HashSet<NodeId> Loners { get; } = [];
 
     /// <summary>The node that has last answered a read.</summary>
     public NodeId Primary { get; private set; }
 
+    public NodeId[] Backups => [.. Nodes[..3].Where(node => node != Primary)];
+
     public SimRun this[NodeId node] => _runs[node];
 
-    public bool AllServe() => _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Renewer.Roster is not null);
+    public bool AllServe() =>
+        _runs.Count == Members.Length && _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Renewer.Roster is not null);
 
-    public void ForgeRefusals(NodeId node, NodeId[] judges, TimeSpan duration) =>
-        Array.ForEach(judges, judge => _forged[(node, judge)] = _simulation.Now + duration);
+    public void ForgeRefusals(NodeId node, NodeId[] probers, TimeSpan duration) =>
+        Array.ForEach(probers, prober => _forged[(node, prober)] = Simulation.Now + duration);
+
+    public bool SeemsToRefuse(NodeId node, NodeId prober) => Simulation.Now < _forged.GetValueOrDefault((node, prober));
 
     public void Restart(NodeId id)
     {
-        var node = _simulation.Node(id);
+        var node = Simulation.Node(id);
         if (node.IsUp)
             node.Crash();
         node.Restart();
     }
 
-    /// <summary>Restarts each removed run that no member has known, as an operator must. Such a run is a second Akka cluster.</summary>
-    public void RestartOrphans()
+    /// <summary>The runs through which another one can join. A removed run is left only when its cluster has no living member.</summary>
+    public List<SimRun> Seeds()
     {
-        foreach (var node in Nodes.Where(node => !this[node].All.Keys.Any(_cluster.ContainsKey)).ToList())
-            Restart(node);
+        var joined = _runs.Values.Where(run => run.IsAlive && !run.Renewer.HasEnded && run.Cluster.Count > 0).ToList();
+        return joined.FindAll(run => !run.IsRemoved || !joined.Exists(other => !other.IsRemoved && run.All.ContainsKey(other.Self)));
     }
 
-    /// <summary>Akka downs and removes a member, with or without a verdict.</summary>
-    public void Remove(string run)
+    public void Join(SimRun run, Dictionary<string, SeenMember> cluster)
     {
-        if (!_cluster.ContainsKey(run))
+        foreach (var earlier in cluster.Keys.Where(member => SimRun.NodeOf(member) == SimRun.NodeOf(run.Self)).ToList())
+            Remove(earlier, cluster);
+        cluster[run.Self] = new SeenMember(HasCall: true, IsJoining: false);
+        run.Cluster = cluster;
+    }
+
+    /// <summary>Akka downs and removes the latest run of a node without a verdict.</summary>
+    public void Down(NodeId node) => Remove(this[node].Self, this[node].Cluster);
+
+    public void Remove(string run, Dictionary<string, SeenMember> cluster, EvictionCause? cause = null)
+    {
+        if (cause is not null)
+            Reasons.TryAdd(run, cause.Reason);
+        if (!cluster.ContainsKey(run))
             return;
-        _runs.Values.FirstOrDefault(each => each.Self == run)?.All = new Dictionary<string, SeenMember>(_cluster);
-        _cluster.Remove(run);
-        foreach (var member in Members())
+        if (this[SimRun.NodeOf(run)] is var removed && removed.Self == run && removed.Cluster == cluster)
+            (removed.Cluster, removed.IsRemoved) = (new Dictionary<string, SeenMember>(cluster), true);
+        cluster.Remove(run);
+        foreach (var member in _runs.Values.Where(each => each.IsAlive && each.Cluster == cluster))
             member.Renewer.OnDropped(run, hasCall: true);
     }
 
-    private IEnumerable<SimRun> Members() => _runs.Values.Where(run => run.IsAlive && _cluster.ContainsKey(run.Self));
+    public void Dispose() => _cluster.Dispose();
+
+    private void Start(ClusterNode node, SimNodeContext context)
+    {
+        var isFirst = !_runs.ContainsKey(context.Id);
+        var run = _runs[context.Id] = new SimRun(this, node, context);
+        if (isFirst || Loners.Remove(context.Id))
+            Join(run, isFirst ? _first : []);
+        run.Start();
+    }
 
     private string? WhoIsEvictedWithLease()
     {
@@ -92,101 +139,35 @@ internal sealed class SimRoster
     {
         foreach (var run in _runs.Values)
         {
-            if (ReferenceEquals(run.All, _cluster) || !run.HasLease)
-                continue;
-            if (Members().FirstOrDefault(each => each.Gates.Singletons.IsOpen) is { } other)
-                return $"{run.Self} has a lease, while the coordinator on {other.Self} can give its shards away";
+            foreach (var other in _runs.Values)
+            {
+                var isOutside = other.Cluster != run.Cluster && !other.All.ContainsKey(run.Self);
+                if (isOutside && run.HasLease && other.IsAlive && other.Gates.Singletons.IsOpen && !other.IsRemoved)
+                    return $"{run.Self} has a lease, while the coordinator on {other.Self} can give its shards away";
+            }
         }
 
         return null;
     }
 
-    private void Start(SimNodeContext context)
+    // Only a revocation by choice names a version of the roster. The others follow a downing, which has ended the member anyway.
+    private void OnApplied(RosterCommand command, Roster roster)
     {
-        var journal = new GroupSettings { Id = Journal, InitialMembers = Nodes[..3], StateMachine = () => new Watched(this, context.Id) };
-        var node = SimGroup.Run(_simulation, context, Nodes, [journal.Validated()], GroupLevel.Newest);
-        SimParts.PassHints(context, node);
-        if (_runs.TryGetValue(context.Id, out var earlier))
-            Remove(earlier.Self);
-        var members = Loners.Remove(context.Id) ? [] : _cluster;
-        var run = _runs[context.Id] = new SimRun(this, context) { All = members };
-        members[run.Self] = new SeenMember(HasCall: true, IsJoining: false);
-        node.Jobs.Start("keep the lease", _ => KeepLeaseAsync(run, node, context));
+        Evicted.UnionWith(roster.Verdicts.Select(verdict => verdict.Run));
+        if (!roster.RowOf(command.Of).IsRevoked || !_revoked.Add(command.Of) || command.Basis == 0)
+            return;
+        var (victim, chooser) = (this[SimRun.NodeOf(command.Of)], this[SimRun.NodeOf(command.By)]);
+        if (victim.Self != command.Of || !victim.IsAlive || victim.Cluster != chooser.Cluster)
+            return;
+        var lost = _cluster.Root.Groups.Values
+            .FirstOrDefault(group => group.Nodes.Contains(SimRun.NodeOf(victim.Self)) && 2 * group.Nodes.Count(Counts) <= group.Nodes.Count);
+        _lostQuorum ??= lost is null ? null : $"{command.By} evicts {command.Of}, although {lost.Group} needs it";
+
+        bool Counts(NodeId node) =>
+            this[node] is var run && !_revoked.Contains(run.Self) && !Evicted.Contains(run.Self) && Simulation.Now - run.RanAt < Noticed;
     }
 
-    private async Task KeepLeaseAsync(SimRun run, ClusterNode node, SimNodeContext context)
-    {
-        var (renewer, time) = (run.Renewer, new SimTime(context));
-        var reader = node.SeparateClientOf(Journal, "roster", renewer.Times.Client);
-        var writer = node.SeparateClientOf(Journal, "motions", renewer.Times.Client);
-        for (; !renewer.HasEnded; await Task.Delay(renewer.Pause, time).ConfigureAwait(false))
-        {
-            var reply = await reader.ReadAsync(renewer.Ask(), AdaptiveTimeout.LongestLease).ConfigureAwait(false);
-            foreach (var command in reply.Outcome is Outcome.Ok ? renewer.OnAnswer(reply.Payload) : [])
-                _ = writer.SubmitAsync(command.ToCommand(), AdaptiveTimeout.LongestLease);
-            foreach (var verdict in renewer.Roster?.Verdicts ?? [])
-                Remove(verdict.Run);
-        }
-
-        // A service manager starts an evicted process again.
-        _simulation.After(TimeSpan.FromSeconds(1), () =>
-        {
-            if (run.IsAlive)
-                Restart(context.Id);
-        });
-    }
-
-    /// <summary>One start of a member.</summary>
-    internal sealed class SimRun : IMembers
-    {
-        private readonly SimRoster _roster;
-        private readonly SimNodeContext _context;
-        private readonly Dictionary<string, TimeSpan> _refusals = [];
-
-        public SimRun(SimRoster roster, SimNodeContext context)
-        {
-            (_roster, _context, Self, Gates) = (roster, context, $"{context.Id}#{context.Life}", new Gates(context.Clock));
-            Renewer = new LeaseRenewer(this, Gates, context.Clock, Timeout);
-        }
-
-        public string Self { get; }
-
-        public Gates Gates { get; }
-
-        public LeaseRenewer Renewer { get; }
-
-        public required IReadOnlyDictionary<string, SeenMember> All { get; set; }
-
-        public TimeSpan Margin => TimeSpan.FromSeconds(7);
-
-        public bool HoldsJournal => All.Keys.Select(NodeOf).Intersect(Nodes[..3]).Count() > 1;
-
-        public bool IsAlive => _context.Node.CurrentLife?.Number == _context.Life;
-
-        public bool HasLease => IsAlive && Gates.Entities.IsOpen;
-
-        public bool IsUnheard(string run) => !Reaches(NodeOf(run));
-
-        public TimeSpan? RefusesSince(string run)
-        {
-            var node = NodeOf(run);
-            var isDead = _roster[node].Self != run || !_roster[node].IsAlive;
-            if ((isDead && Reaches(node)) || _roster._simulation.Now < _roster._forged.GetValueOrDefault((node, _context.Id)))
-                return _refusals[run] = _refusals.GetValueOrDefault(run, _context.Clock.Elapsed);
-            _refusals.Remove(run);
-            return null;
-        }
-
-        private static NodeId NodeOf(string run) => new(run.Split('#')[0]);
-
-        private bool Reaches(NodeId node)
-        {
-            var network = _roster._simulation.Network;
-            return node == _context.Id || (network.Connects(node, _context.Id) && network.Connects(_context.Id, node));
-        }
-    }
-
-    /// <summary>The journal, which tells of a verdict as soon as any replica applies it.</summary>
+    /// <summary>The journal, which tells of a change of the roster as soon as any replica applies it.</summary>
     private sealed class Watched(SimRoster roster, NodeId node) : IStateMachine
     {
         private readonly JournalMachine _journal = new();
@@ -196,7 +177,9 @@ internal sealed class SimRoster
         public void Apply(ReadOnlySpan<byte> command, ApplyContext context, IBufferWriter<byte> reply)
         {
             _journal.Apply(command, context, reply);
-            roster.Evicted.UnionWith(Roster.Read(context.State.Annex).Verdicts.Select(verdict => verdict.Run));
+            var reader = new ByteReader(command.ToArray());
+            if ((JournalRequest)reader.Byte() is JournalRequest.ChangeRoster)
+                roster.OnApplied(RosterCommand.Read(ref reader), Roster.Read(context.State.Annex));
         }
 
         public void Query(ReadOnlySpan<byte> query, IStateReader state, IBufferWriter<byte> reply)

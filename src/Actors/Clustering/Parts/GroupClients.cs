@@ -17,6 +17,9 @@ internal sealed class GroupClients(NodeParts parts)
     /// <summary>The present nodes.</summary>
     public IReadOnlyList<NodeId> Nodes => _view?.Nodes ?? parts.Nodes;
 
+    /// <summary>Null with a fixed list of nodes.</summary>
+    public RootCopy? Metadata => _view?.Copy;
+
     /// <summary>The groups that have been used, in order.</summary>
     public IEnumerable<GroupId> Used => _clients.Keys.Order();
 

@@ -29,11 +29,12 @@ internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
     private const int TimeoutPerDelay = 5;
 
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan FullStarvation = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LongestTick = 2 * Interval;
 
     private readonly List<(TimeSpan At, TimeSpan Length)> _delays = [], _pauses = [];
     private TimeSpan _tickedAt = clock.Elapsed;
-    private TimeSpan _starvation;       // grows while the process lacks processor time, and shrinks afterwards
+    private double _starvation;     // grows to 1 while the process lacks processor time, and shrinks to 0 afterwards
     private TimeSpan _usualDelay;
 
     public TimeSpan CalmTimeout { get; } = calmTimeout;
@@ -64,10 +65,10 @@ internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
         var gap = now - _tickedAt;
         _tickedAt = now;
         Remember(_pauses, now, gap, above: LongestTick);
-        _starvation = Clamp(_starvation + (clock is IKnowsLoad { IsStarved: true } ? gap : -gap), TimeSpan.Zero, Memory);
+        _starvation = Math.Clamp(_starvation + (clock is IKnowsLoad { IsStarved: true } ? gap / FullStarvation : -gap / Memory), 0, 1);
 
-        // A starved process may pause for long without a warning. The square leaves a short burst of load almost without effect.
-        var forLoad = CalmTimeout * (1 + ((MaxStretch - 1) * Math.Pow(_starvation / Memory, 2)));
+        // A starved process may pause for long without a warning. With the square, the start of a neighbour has almost no effect.
+        var forLoad = CalmTimeout * (1 + ((MaxStretch - 1) * _starvation * _starvation));
         var forPauses = TimeoutPerPause * Longest(_pauses, skip: 0);
         var wanted = Clamp(new[] { forLoad, forPauses, TimeoutPerDelay * _usualDelay }.Max(), CalmTimeout, MaxStretch * CalmTimeout);
 

@@ -94,7 +94,7 @@ public sealed class NoEvictionTests(ITestOutputHelper output)
         });
     }
 
-    /// <summary>A start or a fault raises the time-out for 20 s, which makes the next fault easy. On a busy machine, it stays.</summary>
+    /// <summary>A pause raises the timeout for 20 s, which makes the next fault easy. On a busy machine, it stays.</summary>
     private static async Task CalmDownAsync(AccountsCluster cluster)
     {
         const double DefaultTimeout = 3;

@@ -201,9 +201,9 @@ public sealed class FailoverSwarmTests
     });
 
     [Theory, Gate]
-    [InlineData(5, 6)]      // a process counts as starved for 5 s after one such second
-    [InlineData(10, 11)]
-    [InlineData(30, 31)]
+    [InlineData(5, 4)]      // a process counts as starved for 5 s after one such second
+    [InlineData(30, 11)]
+    [InlineData(60, 31)]
     public Task A_starved_member_gets_more_time_the_longer_it_has_starved(int starved, int seconds) => Story((simulation, roster) =>
     {
         var node = simulation.Node(Fifth);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Actors.Replication;
 using Actors.Timing;
 using Akka.Actor;
@@ -11,16 +12,19 @@ internal sealed class JoinGuard(
     ActorSystem system, JoinPolicy policy, IMembers members, Func<TimeSpan, Task<IReadOnlyList<ReplicaStatus>>> survey)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PingLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>New seeds interrupt a join that is under way, so they must be rare.</summary>
     private static readonly TimeSpan RedirectInterval = TimeSpan.FromSeconds(5);
 
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly HeldJoins _joins = system.Settings.Setup.Get<HeldJoins>().Value;
-    private readonly Dictionary<string, Task<IActorRef>> _pings = [];
+    private readonly Dictionary<string, TimeSpan> _pingAt = [];
+    private readonly ConcurrentDictionary<string, bool> _reached = [];
     private Task<IReadOnlyList<ReplicaStatus>>? _survey;
     private IReadOnlyList<ReplicaStatus> _replicas = [];
+    private TimeSpan _surveyAt;
     private TimeSpan _redirectAt;
     private TimeSpan? _waitsSince;
 
@@ -29,6 +33,8 @@ internal sealed class JoinGuard(
 
     /// <summary>True when the wait is longer than a usual start needs.</summary>
     public bool IsStuck { get; private set; }
+
+    private static TimeSpan Now => SystemClock.Instance.Elapsed;
 
     public async Task RunAsync(CancellationToken stop)
     {
@@ -44,48 +50,46 @@ internal sealed class JoinGuard(
 
     private void Review(Address wanted)
     {
-        var (target, now) = ($"{wanted.Host}:{wanted.Port}", SystemClock.Instance.Elapsed);
-        Obstacle = policy.Obstacle(target, Reaches, policy.HasRecentAnswer ? [] : Replicas());
-        _waitsSince = Obstacle is null ? null : _waitsSince ?? now;
-        IsStuck = now - _waitsSince > JoinPolicy.JournalWait;
+        var target = $"{wanted.Host}:{wanted.Port}";
+        Obstacle = policy.Obstacle(target, Reaches, Replicas());
+        _waitsSince = Obstacle is null ? null : _waitsSince ?? Now;
+        IsStuck = Now - _waitsSince > JoinPolicy.JournalWait;
         if (Obstacle is null)
         {
             _joins.Allow(_cluster, wanted);
-            _pings.Clear();
-            _redirectAt = now + RedirectInterval;
+            _redirectAt = Now + RedirectInterval;
         }
-        else if (now >= _redirectAt && policy.SeedsInPlaceOf(target) is [_, ..] seeds)
+        else if (Now >= _redirectAt && policy.SeedsInPlaceOf(target) is [_, ..] seeds)
         {
             _cluster.JoinSeedNodes(seeds.Select(AkkaMembers.AddressOf));
-            _redirectAt = now + RedirectInterval;
+            _redirectAt = Now + RedirectInterval;
         }
     }
 
     // The answer takes the connection that Akka's heartbeats will take, so a proxy that accepts all connections cannot forge it.
     private bool Reaches(string run)
     {
-        if (_pings.GetValueOrDefault(run) is not { Exception: null } ping)
+        if (_reached.ContainsKey(run))
+            return true;
+        if (Now >= _pingAt.GetValueOrDefault(run))
         {
+            _pingAt[run] = Now + AskInterval;
             var receiver = new RootActorPath(AkkaMembers.AddressOf(run)) / "system" / "cluster" / "heartbeatReceiver";
-            _pings[run] = ping = system.ActorSelection(receiver).ResolveOne(AnswerLimit);
+            system.ActorSelection(receiver).ResolveOne(PingLimit)
+                .ContinueWith(ping => ping is { Exception: null, IsCanceled: false } && _reached.TryAdd(run, true), TaskScheduler.Default);
         }
 
-        return ping.IsCompletedSuccessfully;
+        return false;
     }
 
     private IReadOnlyList<ReplicaStatus> Replicas()
     {
-        if (_survey is { IsCompletedSuccessfully: true })
+        if (policy.HasRecentAnswer)
+            (_survey, _replicas) = (null, []);
+        else if (_survey is { IsCompletedSuccessfully: true })
             _replicas = _survey.Result;
-        if (_survey is null or { IsCompleted: true })
-            _survey = SurveyAsync();
+        if (!policy.HasRecentAnswer && _survey is null or { IsCompleted: true } && Now >= _surveyAt)
+            (_survey, _surveyAt) = (survey(AskInterval), Now + AskInterval);
         return _replicas;
-    }
-
-    private async Task<IReadOnlyList<ReplicaStatus>> SurveyAsync()
-    {
-        var replicas = survey(AnswerLimit);
-        await Task.Delay(AnswerLimit).ConfigureAwait(false);
-        return await replicas.ConfigureAwait(false);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
 
     private bool Refuses => members.RefusesSince(run) > _aliveAt;
 
-    /// <summary>A port that refuses during an outage may belong to a new process when the roster answers again.</summary>
+    /// <summary>A port that refuses during an outage may belong to a new process when the roster answers again. It gets no extra time.</summary>
     public void NoteRefusal() => _hasRefused |= Refuses;
 
     /// <param name="askedBefore">When the read before this answer's was sent.</param>
@@ -51,7 +51,7 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
         else
             Silence += passed;
         NoteRefusal();
-        _grace = _hasRefused ? TimeSpan.Zero : Max(_grace, times.Grace);
+        _grace = Max(_grace, times.Grace);
 
         // A run that has not enrolled cannot ask for time yet, and a start is slow.
         var row = roster.RowOf(run);
@@ -72,7 +72,7 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
     /// </remarks>
     public RosterCommand? CommandFor(RosterRow row)
     {
-        var timeout = Max(_timeout, times.CalmTimeout + _grace);
+        var timeout = _hasRefused ? times.CalmTimeout : Max(_timeout, times.CalmTimeout + _grace);
         var patience = row.IsRevoked || Refuses ? TimeSpan.Zero : timeout - Silence;
         if (row.Suspicion == 0)
             return patience <= row.Terms.Lease && patience < timeout / 2 ? new RosterCommand(RosterAction.Suspect, members.Self, run) : null;

@@ -108,6 +108,26 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "{{ $value }} orders of a certificate for {{ $labels.host }} have failed; 'actors edges status' or the edge's log says why" }
 
+      # Fast failover
+      - alert: ActorsEntitiesPause
+        expr: actors_failover_lease_held == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.node }} has no lease, so its entities and singletons pause; 'actors status' says why" }
+      - alert: ActorsMemberWithoutLease   # as the others see it, so also for a client node; 1 is held, and 4 is without fast failover
+        expr: max by (job, member) (actors_failover_member_lease != 1 != 4)
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.member }} gets no lease, and is not evicted; 'actors status' says why" }
+      - alert: ActorsEviction
+        expr: max by (job, reason) (increase(actors_failover_evictions_total[5m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: "A member was evicted ({{ $labels.reason }}); 'actors status' names it" }
+      - alert: ActorsSlowFailover     # ten times akka.cluster.fast-failover.timeout
+        expr: max by (job, member, reason) (actors_failover_eviction_duration_seconds) > 30
+        labels: { severity: warning }
+        annotations: { summary: "The entities of {{ $labels.member }} were away for {{ $value | humanizeDuration }}" }
+
       # Load
       - alert: ActorsRefusals
         expr: increase(actors_refusals_total[5m]) > 0 or (actors_refusals_total > 0 unless actors_refusals_total offset 5m)

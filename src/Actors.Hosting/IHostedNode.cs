@@ -24,6 +24,9 @@ internal interface IHostedNode
     static IHostedNode Of(ActorSystem system) =>
         system.Settings.Setup.Get<ClientSetup>().HasValue ? ClientExtension.Of(system) : ReplicationExtension.Of(system);
 
+    /// <summary>The node with a disk that has an address, or none.</summary>
+    NodeId NodeAt(Address address);
+
     /// <summary>Starts a group that the feature needs. A client node asks the cluster to create it.</summary>
     /// <param name="machine">The name under which <c>actors node</c> knows the state machine.</param>
     IReplicatedGroup AddGroup(GroupId id, string machine, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with);

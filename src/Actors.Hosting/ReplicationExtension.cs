@@ -5,6 +5,7 @@ using Actors.Broadcast;
 using Actors.Clustering;
 using Actors.Hosting.Clients;
 using Actors.Hosting.Connections;
+using Actors.Hosting.Monitoring;
 using Actors.Hosting.Platform;
 using Actors.Hosting.Projections;
 using Actors.Membership;
@@ -83,6 +84,7 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
         var participants = Node.StartBroadcast(Settings.BroadcastGroups);
         Catalog = new GroupCatalog(Node, Settings, system);
         ClientConnections.Of(system).Serve(DirectConnections.Of(system).Senders, Node.Jobs);
+        ProcessReports.Serve(system);
 
         system.ActorOf(MembershipHints.Props(Peers, Node.Replicas, participants), "replication-hints");
         Precompiler.PrepareFailover();
@@ -141,6 +143,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
     }
 
     public static ReplicationExtension Of(ActorSystem system) => system.WithExtension<ReplicationExtension, Id>();
+
+    public NodeId NodeAt(Address address) => Peers.NodeAt(address);
 
     /// <summary>Starts a group that a feature needs, on all nodes unless <paramref name="with"/> names others.</summary>
     /// <exception cref="ConfigurationException">The application has a group with that name, or the group needs a directory and the node has none.</exception>

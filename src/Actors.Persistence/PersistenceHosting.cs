@@ -1,5 +1,7 @@
 using Actors.Hosting.Journals;
+using Actors.Hosting.Monitoring;
 using Actors.Persistence.Failover;
+using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
 using Akka.Cluster.Sharding;
@@ -45,12 +47,15 @@ public static class PersistenceHosting
             .AddHocon(Defaults, HoconAddMode.Append)
             .AddSetup(new GroupSetup<JournalMachine>(group))
             .AddSetup(new JournalViews(JournalView.AllOf, () => new JournalMachine()))
+            .AddSetup(new MemberReporter(MemberMonitor.ReportAsync))
             .WithActors((system, registry) =>
             {
                 plugins.CheckAndLog(system);
                 PersistenceGroups.Of(system).StartPlugins();     // the other nodes need these replicas
                 if (system.Settings.Setup.Get<FastFailover.Wanted>().HasValue)
                     _ = FastFailover.Of(system);        // now, because the next callback may wait for an entity
+                if (MemberMonitor.IsMember(system))
+                    MemberMeter.Start(system);
                 if (remembers)
                     system.Log.Info("{0}.{1} = eventsourced: sharding remembers entities in the replicated journal, also while all nodes are down", Sharding, Store);
             });

@@ -21,7 +21,12 @@ public partial class AlarmTests(ITestOutputHelper output)
         "actors_broadcast_refused_total", "actors_delivery_refused_total", "actors_certificate_remaining_seconds",
         "actors_backlog_age_seconds", "actors_backlog_items", "actors_projection_failing", "actors_projection_lag_seconds",
         "actors_site_certificate_remaining_seconds", "actors_site_certificate_lifetime_seconds", "actors_site_certificate_failures",
+        "actors_failover_eviction_duration_seconds",
     ];
+
+    /// <summary>Only an application with fast failover has these. <c>ApplicationApiTests</c> finds them there.</summary>
+    private static readonly string[] OfFailover =
+        ["actors_failover_lease_held", "actors_failover_member_lease", "actors_failover_evictions_total"];
 
     [SkippableFact]
     public async Task Alarms_fire_at_the_first_event_and_at_their_limits()
@@ -40,7 +45,7 @@ public partial class AlarmTests(ITestOutputHelper output)
             var scrapes = await Task.WhenAll(cluster.Nodes.Select(async node => (await node.Http.SendAsync(HttpMethod.Get, "/metrics")).Body));
             var exported = string.Concat(scrapes).Split('\n').Where(line => !line.StartsWith('#')).Select(line => Name().Match(line).Value).ToHashSet();
             var watched = Name().Matches(await File.ReadAllTextAsync(Rules)).Select(match => match.Value).Except(Later);
-            Assert.Empty(watched.Except(exported));
+            Assert.Empty(watched.Except(OfFailover).Except(exported));
             var scrape = scrapes[0];
             foreach (var group in (string[])["default", "cache", "leased"])
             {

@@ -238,3 +238,29 @@ tests:
     promql_expr_test:
       - { expr: *hosts, eval_time: 29m }
       - { expr: *hosts, eval_time: 31m, exp_samples: [{ labels: '{alertname="ActorsSiteCertificateOrdersFail",host="wrong"}', value: 1 }] }
+
+  - name: An eviction raises one alarm for all members that saw it, and a slow one a second alarm
+    interval: 15s
+    input_series:
+      - { series: 'actors_failover_evictions_total{reason="ended",node="n2"}', values: '0x39 1x80' }      # from 10m on
+      - { series: 'actors_failover_evictions_total{reason="ended",node="n3"}', values: '0x39 1x80' }
+      - { series: 'actors_failover_evictions_total{reason="silent",node="n2"}', values: '0x79 1x40' }     # from 20m on
+      - { series: 'actors_failover_eviction_duration_seconds{member="n1",reason="ended",node="n2"}', values: '_x40 1.8x60' }
+      - { series: 'actors_failover_eviction_duration_seconds{member="n3",reason="silent",node="n2"}', values: '_x80 45x40' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 9m45s }
+      - { expr: *firing, eval_time: 10m15s, exp_samples: [&evicted { labels: '{alertname="ActorsEviction"}', value: 1 }] }
+      - { expr: *firing, eval_time: 16m }
+      - { expr: *firing, eval_time: 21m, exp_samples: [*evicted, { labels: '{alertname="ActorsSlowFailover"}', value: 1 }] }
+
+  - name: A lease that is missing for a minute raises an alarm, and a short pause or a member without fast failover none
+    interval: 15s
+    input_series:
+      - { series: 'actors_failover_lease_held{node="n1"}', values: '1x3 0x1 1x13 0x20' }                  # for good from 5m on
+      - { series: 'actors_failover_member_lease{member="n2",node="n3"}', values: '1x3 2x1 1x34' }
+      - { series: 'actors_failover_member_lease{member="n4",node="n3"}', values: '4x40' }
+      - { series: 'actors_failover_member_lease{member="10.0.0.9:4051",node="n3"}', values: '1x27 0x12' } # from 7m on
+    promql_expr_test:
+      - { expr: *firing, eval_time: 5m30s }
+      - { expr: *firing, eval_time: 6m15s, exp_samples: [&paused { labels: '{alertname="ActorsEntitiesPause"}', value: 1 }] }
+      - { expr: *firing, eval_time: 9m, exp_samples: [*paused, { labels: '{alertname="ActorsMemberWithoutLease"}', value: 1 }] }

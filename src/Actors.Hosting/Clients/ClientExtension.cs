@@ -1,6 +1,7 @@
 using Actors.Clustering;
 using Actors.Hosting.Configuration;
 using Actors.Hosting.Connections;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Timing;
@@ -17,6 +18,7 @@ namespace Actors.Hosting.Clients;
 internal sealed class ClientExtension : IExtension, IHostedNode
 {
     private readonly ClientSetup _setup;
+    private readonly ClientPeers _peers;
 
     private ClientExtension(ExtendedActorSystem system)
     {
@@ -28,6 +30,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         var log = Logging.GetLogger(system, typeof(ClientNode));
         var connections = new Jobs(TimeProvider.System, log);
         var peers = new ClientPeers(system, TlsOf(system, log), connections);
+        _peers = peers;
         var parts = new NodeParts
         {
             Nodes = [],
@@ -50,6 +53,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             Node.Replication.Find(new GroupId(group));
         foreach (var keyspace in _setup.Keyspaces)
             Node.Replication.Keyspace(keyspace);
+        ProcessReports.Serve(system);
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "replication-jobs", StopAsync);
         system.WhenTerminated.ContinueWith(_ => Array.ForEach([Node.Jobs, connections], jobs => jobs.Stop()), TaskScheduler.Default);
     }
@@ -61,6 +65,8 @@ internal sealed class ClientExtension : IExtension, IHostedNode
     public IReadOnlyDictionary<Type, KeyedGroup> GroupKeys => _setup.GroupKeys;
 
     public static ClientExtension Of(ActorSystem system) => system.WithExtension<ClientExtension, Id>();
+
+    public NodeId NodeAt(Address address) => Node.Nodes.FirstOrDefault(node => _peers.AddressOf(node) == MemberNames.HostAndPort(address));
 
     public IReplicatedGroup AddGroup(GroupId id, string machine, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
     {

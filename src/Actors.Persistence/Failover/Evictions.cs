@@ -1,17 +1,13 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Akka.Event;
 using Akka.Remote;
 
 namespace Actors.Persistence.Failover;
 
 /// <summary>Carries the roster's verdicts out in Akka. Each member does so, because any of them may die next.</summary>
-internal sealed class Evictions(ActorSystem system, AkkaMembers members, GossipAccelerator accelerator, ILoggingAdapter log)
+internal sealed class Evictions(ActorSystem system, AkkaMembers members, GossipAccelerator accelerator)
 {
     private readonly HashSet<string> _downed = [];
-
-    /// <summary>How many members of its Akka cluster this process has seen evicted.</summary>
-    public long Count { get; private set; }
 
     public void CarryOut(Roster roster)
     {
@@ -20,11 +16,6 @@ internal sealed class Evictions(ActorSystem system, AkkaMembers members, GossipA
         {
             if (members.Find(verdict.Run) is not { } member || LeavesByItself(verdict, member) || !_downed.Add(verdict.Run))
                 continue;
-            if (!verdict.IsOrderly)
-            {
-                Count++;
-                log.Warning("the member {0} is evicted: its entities and singletons start elsewhere", verdict.Run);
-            }
 
             // Akka removes only a member that is also unreachable. This event says so without a wait for the failure detector.
             Cluster.Get(system).Down(member.Address);

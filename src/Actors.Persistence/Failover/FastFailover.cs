@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using Actors.Clustering;
 using Actors.Hosting;
 using Actors.Hosting.Platform;
+using Actors.Persistence.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
 using Akka;
@@ -33,6 +34,7 @@ internal sealed class FastFailover : IExtension
     private readonly LeaseRenewer _renewer;
     private readonly GossipAccelerator _accelerator;
     private readonly Evictions _evictions;
+    private readonly EvictionTracker _tracker;
     private readonly FailoverHealth _health;
     private readonly PoolProbe _pool = new();
     private readonly AutoResetEvent _wake = new(false);
@@ -52,7 +54,9 @@ internal sealed class FastFailover : IExtension
         _reader = node.SeparateClientOf(journal, "roster", _renewer.Times.Client);
         _writer = node.SeparateClientOf(journal, "motions", _renewer.Times.Client);
         _accelerator = new GossipAccelerator(system, node.Jobs);
-        _evictions = new Evictions(system, _members, _accelerator, _log);
+        _evictions = new Evictions(system, _members, _accelerator);
+        _tracker = new EvictionTracker(system, _members, gates, _log);
+        Monitor = new FailoverMonitor(_renewer, _members, gates, _tracker.History, SystemClock.Instance, () => Health.Description);
         var joinPolicy = new JoinPolicy(_renewer, _members, SystemClock.Instance, IHostedNode.Of(system).IsNew);
         var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
         _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _log);
@@ -68,7 +72,9 @@ internal sealed class FastFailover : IExtension
         new Thread(Run) { IsBackground = true, Name = "fast failover" }.Start();
     }
 
-    public HealthCheckResult Health => _health.Check(_evictions.Count);
+    public HealthCheckResult Health => _health.Check(_tracker.History.Counts().Values.Sum());
+
+    public FailoverMonitor Monitor { get; }
 
     /// <summary>A pause of all members leaves each of them ready, because no other one could serve either.</summary>
     public HealthCheckResult Readiness => Health is { Status: HealthStatus.Unhealthy } shutOut ? shutOut : HealthCheckResult.Healthy();
@@ -147,6 +153,7 @@ internal sealed class FastFailover : IExtension
 
         if (IsOver || _renewer.Roster is not { } roster || _members.All.Count == 0)
             return;
+        _tracker.Observe(roster, _renewer.CauseOf);
         _evictions.CarryOut(roster);
 
         // No failing connection tells of the runs from before a stop of the whole cluster.

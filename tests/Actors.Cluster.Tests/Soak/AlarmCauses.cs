@@ -36,6 +36,9 @@ internal static class AlarmCauses
             "ActorsBroadcastMissed" when alarm.Group == "news" => TimeSpan.FromMinutes(5),
             "ActorsSlowDisk" when isHit => TimeSpan.FromMinutes(5),
             "ActorsKicks" or "ActorsSlowCommits" or "ActorsSilence" => TimeSpan.FromMinutes(5),
+            "ActorsEntitiesPause" or "ActorsMemberWithoutLease" => TimeSpan.Zero,
+            "ActorsEviction" => TimeSpan.FromMinutes(5),
+            "ActorsSlowFailover" => TimeSpan.FromMinutes(15),
             "ActorsElections" => TimeSpan.FromMinutes(10),
             _ => null,
         };

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using Actors.Hosting.Clients;
+using Akka.Actor;
+using Akka.Actor.Setup;
+
+namespace Actors.Hosting.Monitoring;
+
+/// <summary>Lets Actors.Persistence add its part to the report of a process.</summary>
+internal sealed class MemberReporter(Func<ActorSystem, Task<MemberReport?>> report) : Setup
+{
+    public Task<MemberReport?> ReportAsync(ActorSystem system) => report(system);
+}
+
+/// <summary>Makes the report of this process, and gets those of others by Akka.Remote. Nothing is measured until somebody asks.</summary>
+internal static class ProcessReports
+{
+    private const string ActorName = "replication-process";
+    private const long Request = 1;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Begins to answer other processes.</summary>
+    public static void Serve(ActorSystem system) => system.ActorOf(Props.Create<Responder>(), ActorName);
+
+    public static async Task<ProcessReport> OwnAsync(ActorSystem system)
+    {
+        var reporter = system.Settings.Setup.Get<MemberReporter>();
+        var member = reporter.HasValue ? await reporter.Value.ReportAsync(system).ConfigureAwait(false) : null;
+        return new ProcessReport(Usage(), IsClient: system.Settings.Setup.Get<ClientSetup>().HasValue, member);
+    }
+
+    /// <summary>Null when the process does not answer, or has a version without reports.</summary>
+    public static async Task<ProcessReport?> AskAsync(ActorSystem system, Address address)
+    {
+        var provider = ((ExtendedActorSystem)system).Provider;
+        if (address == provider.DefaultAddress)
+            return await OwnAsync(system).ConfigureAwait(false);
+        var responder = provider.ResolveActorRef(new RootActorPath(address) / "user" / ActorName);
+        using var limit = new CancellationTokenSource(Timeout);
+        try
+        {
+            // An older version answers this at once. The request itself would cost a timeout here, and a dead letter there.
+            var identity = await responder.Ask<ActorIdentity>(new Identify(null), limit.Token).ConfigureAwait(false);
+            return identity.Subject is null ? null : Unpack(await responder.Ask<byte[]>(Request, limit.Token).ConfigureAwait(false));
+        }
+        catch (Exception e) when (e is OperationCanceledException or AskTimeoutException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Null for bytes that are no report.</summary>
+    public static ProcessReport? Unpack(byte[] packed) =>
+        PackedJson.Unpack<ProcessReport>(packed) is { } report && report.IsComplete() ? report : null;
+
+    private static ProcessUsage Usage()
+    {
+        using var process = Process.GetCurrentProcess();
+        var uptime = DateTime.UtcNow - process.StartTime.ToUniversalTime();
+        return new ProcessUsage(
+            Math.Round(Environment.CpuUsage.TotalTime.TotalSeconds, 3), Math.Round(uptime.TotalSeconds, 3), process.WorkingSet64);
+    }
+
+    private sealed class Responder : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is Request)
+                OwnAsync(Context.System).PipeTo(Sender, success: report => PackedJson.Pack(report) ?? [], failure: _ => (byte[])[]);
+            else
+                Unhandled(message);
+        }
+    }
+}

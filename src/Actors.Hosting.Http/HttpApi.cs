@@ -42,6 +42,7 @@ internal static class HttpApi
             .AddSingleton(AdmissionOf)
             .AddSingleton(provider => PrometheusMetrics.Of(provider.GetRequiredService<NodeInfo>().Name))
             .AddSingleton<StatusEndpoint>()
+            .AddSingleton<ApplicationEndpoint>()
             .AddSingleton<GroupsEndpoint>()
             .AddSingleton<Health>()
             .AddSingleton<TransferEndpoint>()

@@ -16,6 +16,9 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
     /// <summary>In the server of an application, it gets its port and prefix when that server listens.</summary>
     public string Http { get; set; } = Http;
 
+    /// <summary>The name of the cluster.</summary>
+    public string Cluster { get; init; } = "";
+
     /// <summary>The zones in the configuration, such as <c>eu/a</c>. They count for nodes that have not named their own.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = new Dictionary<string, string>();
 
@@ -43,6 +46,7 @@ internal sealed record NodeInfo(NodeId Name, string Http, string DataDirectory)
         url = options.Url is null ? url : Checked(options.Url);
         return new NodeInfo(settings.Node, url, settings.DataDirectory)
         {
+            Cluster = settings.Cluster,
             Memory = settings.Memory,
             Zones = settings.Zones,
             OwnBroadcastGroups = settings.OwnBroadcastGroups,

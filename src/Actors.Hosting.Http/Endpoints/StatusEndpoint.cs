@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json.Serialization;
 using Actors.Backups;
 using Actors.Clustering;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 
@@ -107,6 +108,10 @@ internal sealed record GroupEntry(string Name, string Protocol, long Epoch, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Typed { get; init; }
 
+    /// <summary>True when its entries come from the library, not from the application. Left out otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Housekeeping { get; init; }
+
     /// <summary>About how many bytes a copy of the group's state takes, before compression.</summary>
     public long StateBytes { get; init; }
 
@@ -160,6 +165,9 @@ internal sealed record RetiredEntry(string Name, string Kind, long Bytes, IReadO
 /// <summary>The answer of <c>GET /v1/status</c>.</summary>
 internal sealed record StatusDocument(IReadOnlyList<NodeEntry> Nodes, IReadOnlyList<GroupEntry> Groups)
 {
+    /// <summary>The name of the cluster.</summary>
+    public string Cluster { get; init; } = "";
+
     /// <summary>Left out while no group has begun.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WeakestEntry? Weakest { get; init; }
@@ -234,6 +242,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
         var stuck = health.Troubles.Select(TroubleEntry.Of).ToList();
         return new StatusDocument([.. nodes], [.. groups.Select(group => group with { Copies = copies.GetValueOrDefault(group.Name) })])
         {
+            Cluster = self.Cluster,
             Weakest = health.Weakest is { } weakest ? new WeakestEntry(weakest.Group.Value, weakest.Survives) : null,
             LevelWaits = health.LevelWaits is [_, ..] waits ? [.. waits.Select(wait => wait.Line)] : null,
             RunOnce = health.Switches is [_, ..] switches ? [.. switches.Select(SwitchEntry.Of)] : null,
@@ -303,6 +312,7 @@ internal sealed class StatusEndpoint(IReplication replication, IClusterAdmin adm
             Keyspace = keyspace?.Name,
             KeyValue = known?.IsKeyValue ?? keyspace is not (null or Sharding.Keyspace { HasKeys: false }),
             Typed = known?.IsTyped ?? StateEndpoints.IsTyped(keyspace),
+            Housekeeping = Housekeeping.IsDoneBy(group.Value),
             StateBytes = newest?.StateBytes ?? 0,
             EntriesPerSecond = Math.Round(newest?.EntriesPerSecond ?? 0, 1),
             Authority = mode?.Authority ?? GroupMode.Word(known?.Authority ?? ViewAuthority.Self),

@@ -15,14 +15,18 @@ internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList
 /// <param name="Trials">What a person does to each node. Nodes that do not answer are left out.</param>
 /// <param name="Up">The <c>actors up</c> that runs the nodes; null for none.</param>
 internal sealed record ClusterPicture(
-    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, object> Trials, object? Up);
+    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, object> Trials, object? Up)
+{
+    /// <summary>As <c>GET /v1/application</c>.</summary>
+    public ApplicationDocument Application { get; init; } = ApplicationDocument.Empty;
+}
 
 /// <summary>
 /// Looks at the whole cluster for the pages that are open at this node. All of them share what it sees. Without a page it does nothing.
 /// </summary>
 internal sealed class ClusterWatch(
-    StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others, UpCluster? up = null)
-    : IDisposable
+    StatusEndpoint status, RecordingEndpoint own, NodeInfo self, IBroadcast broadcast, RecordingExchange others,
+    ApplicationEndpoint application, UpCluster? up = null) : IDisposable
 {
     private static readonly TimeSpan BroadcastPatience = TimeSpan.FromMilliseconds(200);
 
@@ -66,6 +70,7 @@ internal sealed class ClusterWatch(
         }
 
         _second = now;
+        var processes = application.CollectAsync([.. document.Nodes.Where(node => !node.Reachable).Select(node => node.Name)]);
         var recordings = await Task.WhenAll(document.Nodes.Select(async node => (node.Name, Recording: await RecordingAsync(node, now))));
         var names = document.Nodes.Select(node => node.Name).ToList();
         var since = _last?.Status.Nodes.Select(node => node.Name).SequenceEqual(names) is false ? 0 : long.MaxValue;
@@ -87,7 +92,10 @@ internal sealed class ClusterWatch(
             [.. _rows],
             _events,
             recordings.Where(each => each.Recording?.Trial is not null).ToDictionary(each => each.Name, each => each.Recording!.Trial!),
-            up?.State());
+            up?.State())
+        {
+            Application = await processes,
+        };
     }
 
     private async Task<NodeRecording?> RecordingAsync(NodeEntry node, long now)

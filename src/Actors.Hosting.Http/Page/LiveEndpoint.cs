@@ -45,6 +45,7 @@ internal sealed class LiveEndpoint(
                 AddStatus(picture.Status);
                 events.Add("trials", new { picture.Trials, picture.Up });
                 events.AddChanged("broadcast", picture.Broadcast, group => group.Group);
+                events.Add("application", picture.Application);
                 events.Add("events", picture.Events);
                 List<string> names = [.. picture.Status.Nodes.Select(node => node.Name)];
                 (lastRow, rowNodes) = (names.SequenceEqual(rowNodes) ? lastRow : 0, names);     // each row has a column for each node
@@ -72,7 +73,8 @@ internal sealed class LiveEndpoint(
             events.Add("retired", document.Retired ?? []);
             events.Add("disks", new { Warnings = document.Warnings ?? [], Transfers = document.Transfers ?? [] });
             var backlogs = BacklogEntry.Lines(document);
-            events.Add("health", new { document.Weakest, Stuck = document.Stuck ?? [], document.Backup, Backlogs = backlogs });
+            var stuck = document.Stuck ?? [];
+            events.Add("health", new { Name = document.Cluster, document.Weakest, Stuck = stuck, document.Backup, Backlogs = backlogs });
         }
 
         async Task SendAsync()

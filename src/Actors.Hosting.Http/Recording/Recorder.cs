@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 
@@ -105,7 +106,7 @@ internal sealed class Recorder : IDisposable
         var group = (string)tags[0].Value!;
         if (instrument.Name == "actors.heartbeat.silence")
             _heardAt[group] = Stopwatch.GetTimestamp();
-        else if (!_followed.ContainsKey(group))
+        else if (!_followed.ContainsKey(group) && !Housekeeping.IsDoneBy(group))
             Interlocked.Increment(ref _latencies[LatencyCounts.StepOf(seconds)]);
     }
 

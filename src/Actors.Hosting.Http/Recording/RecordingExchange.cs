@@ -1,5 +1,4 @@
-using System.IO.Compression;
-using System.Text.Json;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Akka.Actor;
 
@@ -11,15 +10,7 @@ internal sealed class RecordingExchange(ActorSystem system, RecordingEndpoint ow
 {
     private const string ActorName = "replication-recording";
 
-    /// <summary>Below the 128,000 bytes that a frame of Akka.Remote has by default.</summary>
-    private const int MaxAnswerBytes = 100_000;
-
-    private const int MaxJsonBytes = 8 << 20;
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
-    private static readonly JsonSerializerOptions Strict =
-        new(JsonAnswer.Options) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
     /// <summary>Begins to answer other nodes. Of several servers in one actor system, the first one does.</summary>
     public void Start()
@@ -53,11 +44,8 @@ internal sealed class RecordingExchange(ActorSystem system, RecordingEndpoint ow
     /// <summary>Leaves out the older half until the rest fits into a frame.</summary>
     internal static byte[] Pack(NodeRecording recording)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(recording, Strict);
-        var packed = new byte[Math.Min(MaxAnswerBytes, BrotliEncoder.GetMaxCompressedLength(json.Length))];
-        return BrotliEncoder.TryCompress(json, packed, out var length, quality: 4, window: 18)
-            ? packed[..length]
-            : Pack(recording with { Samples = Newer(recording.Samples), Moments = Newer(recording.Moments) });
+        return PackedJson.Pack(recording)
+            ?? Pack(recording with { Samples = Newer(recording.Samples), Moments = Newer(recording.Moments) });
 
         static T[] Newer<T>(IReadOnlyList<T> all) => [.. all.TakeLast(all.Count / 2)];
     }
@@ -65,20 +53,8 @@ internal sealed class RecordingExchange(ActorSystem system, RecordingEndpoint ow
     /// <summary>Null for bytes that are no recording.</summary>
     internal static NodeRecording? Unpack(byte[] packed)
     {
-        try
-        {
-            using var source = new BrotliStream(new MemoryStream(packed), CompressionMode.Decompress);
-            using var json = new MemoryStream();
-            var part = new byte[4096];
-            while (json.Length < MaxJsonBytes && source.Read(part) is > 0 and var count)
-                json.Write(part, 0, count);
-            var recording = JsonSerializer.Deserialize<NodeRecording>(json.ToArray(), Strict);
-            return recording?.Samples.All(sample => sample?.Latencies.Count == LatencyCounts.Steps) == true ? recording : null;
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or InvalidDataException)
-        {
-            return null;
-        }
+        var recording = PackedJson.Unpack<NodeRecording>(packed);
+        return recording?.Samples.All(sample => sample?.Latencies.Count == LatencyCounts.Steps) == true ? recording : null;
     }
 
     private sealed class Answerer(RecordingEndpoint own) : UntypedActor

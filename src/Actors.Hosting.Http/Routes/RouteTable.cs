@@ -94,6 +94,8 @@ internal sealed class RouteTable(IEnumerable<IApiFeature> features)
             Answer = Json<StatusDocument>(),
             Concerns = r => new Query(r.Context, "group").Group("group") is { } group ? Scope.Group(group.Value) : null,
         },
+        new("GET", "/v1/application", Right.Read, "getApplication", "Reports the processes, Akka's members, shard regions and evictions.",
+            r => r.Get<ApplicationEndpoint>().GetAsync(r.Context)) { Answer = Json<ApplicationDocument>() },
     ];
 
     private static ApiRoute[] Operations() =>

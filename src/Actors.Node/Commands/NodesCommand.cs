@@ -26,12 +26,15 @@ internal static class NodesCommand
                 return ExitCode.Ok;
             }
 
-            terminal.Print(TextTable.Lines([Header, .. list.Nodes.Select(Row)]));
+            // The status leaves out the system groups, so the counts do too.
+            var status = (await context.ReadAsync("/v1/status")).As<StatusDocument>();
+            var groups = status.Groups.Select(group => group.Name).ToHashSet();
+            terminal.Print(TextTable.Lines([Header, .. list.Nodes.Select(node => Row(node, node.Groups.Count(groups.Contains)))]));
             if (list.ClusterId.Length > 0)
                 await terminal.Error.WriteLineAsync($"cluster-id = {list.ClusterId}");
             if (list.Condition.Length > 0)
                 await terminal.Error.WriteLineAsync(list.Condition);
-            foreach (var line in (await context.ReadAsync("/v1/status")).As<StatusDocument>().LevelWaits ?? [])
+            foreach (var line in status.LevelWaits ?? [])
                 await terminal.Error.WriteLineAsync(line);
             return ExitCode.Ok;
         }, hasGroup: false);
@@ -50,11 +53,11 @@ internal static class NodesCommand
         await context.Terminal.Error.WriteLineAsync($"{node} keeps {named}; to retire the machine: actors nodes decommission {node}");
     }
 
-    private static string[] Row(ListedNode node)
+    private static string[] Row(ListedNode node, int groups)
     {
         string[] cells =
         [
-            node.Name, node.State, node.Up ? "yes" : "no", node.Address, node.Zone, TextTable.Number(node.Groups.Count),
+            node.Name, node.State, node.Up ? "yes" : "no", node.Address, node.Zone, TextTable.Number(groups),
             string.Join(',', node.Tags), node.LibraryVersion, node.ApplicationVersion,
         ];
         return [.. cells.Select(cell => cell.Length > 0 ? cell : "-")];

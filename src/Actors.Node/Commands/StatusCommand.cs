@@ -33,6 +33,9 @@ internal static class StatusCommand
                 await terminal.Text.WriteLineAsync($"the certificate of {node.Name} expires on {node.CertificateUntil:yyyy-MM-dd HH:mm} UTC");
             foreach (var node in status.Nodes.Where(node => node is { Reachable: true, Detours: not null }))
                 await terminal.Text.WriteLineAsync($"{node.Name} sends its messages by Akka.Remote, which is slower, to {node.Detours}");
+            var application = isForOne ? ApplicationDocument.Empty : await ApplicationAsync(context);
+            foreach (var line in ApplicationLines.Members(application).Concat(ApplicationLines.Processes(application)))
+                await terminal.Error.WriteLineAsync(line);
             foreach (var line in Disks(status).Concat(status.Warnings ?? []).Concat(status.Transfers?.Select(each => each.Line) ?? []))
                 await terminal.Error.WriteLineAsync(line);
             foreach (var line in Versions(status).Concat(status.LevelWaits ?? []).Concat(status.RunOnce?.Select(each => each.Line) ?? []))
@@ -43,6 +46,13 @@ internal static class StatusCommand
                 await terminal.Error.WriteLineAsync(EscapedText.Escape(projection.Line()));
             return ExitCode.Ok;
         });
+    }
+
+    // A node of an older version lacks the route.
+    private static async Task<ApplicationDocument> ApplicationAsync(ClientContext context)
+    {
+        var answer = await context.Client.SendAsync("/v1/application", uri => new HttpRequestMessage(HttpMethod.Get, uri));
+        return answer.IsOk ? answer.As<ApplicationDocument>() : ApplicationDocument.Empty;
     }
 
     private static IEnumerable<string> Disks(StatusDocument status)

@@ -23,7 +23,8 @@ public sealed class NodesApiTests
         foreach (var line in (string[])["group create carts", "group delete carts --yes", "group create carts"])
             await RunAsync(node, line);
         Assert.Matches(
-            @"^n1: [\d.]+ .B of [\d.]+ .B free, a sync takes [\d.]+ ms\n(the disk of n1 .*\n)*"
+            @"^n1: [\d.]+ s of processor time in \d+ \w+, [\d.]+ .B of memory\n"
+                + @"n1: [\d.]+ .B of [\d.]+ .B free, a sync takes [\d.]+ ms\n(the disk of n1 .*\n)*"
                 + $@"n1: library {version}, application \d\S+\nthe weakest group, carts, survives 0 more failures\n$",
             await RunAsync(node, "status"));
         Assert.Equal("no group is stuck\n", await RunAsync(node, "accept-loss --all"));

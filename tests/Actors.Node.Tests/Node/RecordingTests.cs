@@ -142,6 +142,24 @@ public sealed class RecordingTests : IDisposable
     }
 
     [Fact]
+    public void Housekeeping_does_not_count_as_writes()
+    {
+        // Other tests commit too, and the recorder hears them. So only the step of this unusual duration counts.
+        var (clock, duration) = (new TickingClock(), TimeSpan.FromHours(1));
+        using var recorder = new Recorder(new NodeId("n1"), File, clock);
+        foreach (var group in (string[])["actors.cluster", "actors.keyspaces", "projections", "leases", "recorded"])
+        {
+            var meter = new ReplicaMeter(new GroupId(group), new NodeId("recorder"));
+            meter.Committed(duration);
+            meter.End();
+        }
+
+        clock.Tick(null);
+
+        Assert.Equal(1, Assert.Single(SampleFile.Read(File, 0, Now)).Latencies[LatencyCounts.StepOf(duration.TotalSeconds)]);
+    }
+
+    [Fact]
     public void A_chain_that_loses_its_middle_is_told()
     {
         var story = Story.Of([("n1", Role(1, "head", 1, "n1", "n1 n2 n3")), ("n3", Role(1, "tail", 1, "n1", "n1 n2 n3")), ("n1", Role(9_000, "sealed", 2, "n1", "n1 n3")), ("n1", Role(9_001, "head", 2, "n1", "n1 n3"))]);

@@ -29,7 +29,8 @@ internal sealed class ClientResponder(
     {
         while (Pending.TryTake(index, out write))
         {
-            meter.Committed(context.Now - write.At);
+            if (write.Kind is not RequestKind.Register)     // a new session is housekeeping
+                meter.Committed(context.Now - write.At);
             meter.Queue(Pending.Count, Pending.Bytes);
             traces.Committed(write.Index);
             if (write.Index == index)

@@ -5,15 +5,12 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>The page that shows the cluster, in a real browser. With <c>ACTORS_SCREENSHOTS=DIR</c>, these tests also make the pictures of the README.</summary>
+/// <summary>The page that shows the cluster, in a real browser.</summary>
 [Collection(nameof(Undisturbed))]
 [Gate]
 public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper output) : IClassFixture<PageTests.Cluster>, IAsyncLifetime
 {
     private const string Leader = "#picture [data-role=leads] .name";
-
-    /// <summary>How long the charts of a screenshot continue before and after the failover.</summary>
-    private static readonly TimeSpan ForCharts = TimeSpan.FromSeconds(20);
 
     private IPage? _page;
 
@@ -31,7 +28,29 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await Expect(versions).ToContainTextAsync($"library {release}");
         await Expect(versions).ToContainTextAsync($"application {release}");
         await Expect(page.Locator("#node-list .disk").First).ToContainTextAsync("B free · sync ");
+        await Expect(page.Locator("#node-list .usage").Last).ToContainTextAsync(" % · memory ");
+        await Expect(page.Locator("#cluster-name")).ToContainTextAsync("Cluster ");
+        await Expect(page.Locator("#backup")).ToHaveTextAsync("There is no backup yet.");
+        await Expect(page.Locator("#application")).ToBeHiddenAsync();
         await Expect(page.Locator("#level-waits")).ToBeEmptyAsync();
+    }
+
+    [SkippableFact]
+    public async Task Nine_members_with_many_regions_fit_into_the_window_and_the_page_opens_on_the_journal()
+    {
+        var page = await OpenAsync("none");
+        var events = await File.ReadAllTextAsync(Path.Combine(SourceTree.Root, "tests", "Actors.Cluster.Tests", "nine-members.js"));
+        var body = await page.EvaluateAsync<string>(events);
+        await page.RouteAsync("**/v1/live", route => route.FulfillAsync(new() { ContentType = "text/event-stream", Body = body }));
+
+        await page.ReloadAsync();
+
+        await Expect(page.Locator("#cluster-title")).ToHaveTextAsync("Group persistence");
+        await Expect(page.Locator("#members thead th")).ToHaveCountAsync(1 + 9);
+        await Expect(page.Locator("#members tbody tr")).ToHaveCountAsync(5 + 30);
+        await Expect(page.Locator("#members tbody tr").Nth(1)).ToContainTextAsync("suspected");
+        await Expect(page.Locator("#evictions")).ToContainTextAsync("n2 was evicted");
+        Assert.True(await page.Locator("#members").EvaluateAsync<bool>("box => box.scrollWidth <= box.clientWidth"));
     }
 
     [SkippableFact]
@@ -78,9 +97,6 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
     {
         var page = await OpenAsync("orders");
         await page.ClickAsync("text=Start writing");
-        var screenshots = Environment.GetEnvironmentVariable("ACTORS_SCREENSHOTS");
-        if (screenshots is not null)
-            await Task.Delay(ForCharts);
         var before = await WritesAsync(page, above: 100);
         var primary = await page.TextContentAsync(Leader);
 
@@ -89,12 +105,6 @@ public sealed class PageTests(PageTests.Cluster cluster, ITestOutputHelper outpu
         await Expect(page.Locator(Leader)).Not.ToHaveTextAsync(primary!);
         await Expect(page.Locator("#events")).ToContainTextAsync($"in place of {primary}");
         await WritesAsync(page, above: before + 100);
-        if (screenshots is not null)
-        {
-            await Task.Delay(ForCharts);
-            var time = await page.Locator("#time").BoundingBoxAsync();
-            await page.ScreenshotAsync(new PageScreenshotOptions { Path = Path.Combine(SourceTree.Root, screenshots, "page.png"), Clip = new Clip { Width = 1280, Height = time!.Y + time.Height + 16 }, FullPage = true });
-        }
 
         await page.ClickAsync("text=Stop writing");
         await page.ClickAsync($"[aria-label='Start again: {primary}']");

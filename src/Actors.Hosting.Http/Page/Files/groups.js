@@ -1,10 +1,11 @@
 // The overview of all groups: a colour for the condition, and a size for the load. One of them is drawn in full.
 
 import { byId, html, keyed, say, set } from "./dom.js";
-import { cluster, healthOf, healthOfBroadcast, healthOfEdge } from "./model.js";
+import { cluster, healthOf, healthOfBroadcast, healthOfEdge, loadOf } from "./model.js";
 import { count, rate } from "./words.js";
 
 const FEW = 12;     // so many groups have their names on them
+const JOURNAL = "persistence";
 
 /** All that the page can draw: the delivery network, groups, keyspaces and broadcast groups. */
 export function spaces() {
@@ -27,7 +28,8 @@ export const choose = space => location.replace(`#${space.kind}=${encodeURICompo
 
 export function chosenOf(all) {
   const named = new URLSearchParams(location.hash.slice(1));
-  return all.find(space => named.get(space.kind) === space.name) ?? all.find(space => space.name === "default") ?? all[0];
+  const called = name => all.find(space => space.name === name);
+  return all.find(space => named.get(space.kind) === space.name) ?? called(JOURNAL) ?? called("default") ?? all[0];
 }
 
 export function showGroups(all, chosen) {
@@ -45,12 +47,13 @@ export function showGroups(all, chosen) {
     const groups = space.kind === "group" ? [state] : space.kind === "keyspace" ? shardsOf(space.name) : [];
     const [tone, words] = space.kind === "broadcast" ? healthOfBroadcast(cluster.broadcast.get(space.name))
       : worst(space.kind === "network" ? cluster.network.edges.map(healthOfEdge) : groups.map(healthOf));
-    const load = groups.reduce((sum, group) => sum + group.entriesPerSecond, 0);
+    const load = groups.reduce((sum, group) => sum + loadOf(group), 0);
     set(button, {
       "data-tone": tone, "data-load": Math.min(4, Math.floor(Math.log10(1 + load) * 1.5)), "aria-pressed": String(isChosen), tabindex: isChosen ? 0 : -1,
       title: `${space.name}: ${words}, ${rate(load)} writes/s`, "aria-label": `${space.name}: ${words}`,
     });
-    say(button.lastChild, space.kind === "keyspace" ? `${count(groups.length)} shards` : space.kind === "broadcast" ? "broadcast" : space.name === cluster.network?.control ? "control group" : load >= 1 ? `${rate(load)}/s` : "");
+    say(button.lastChild, space.kind === "keyspace" ? `${count(groups.length)} shards` : space.kind === "broadcast" ? "broadcast" : space.name === cluster.network?.control ? "control group"
+      : state.housekeeping ? "housekeeping" : load >= 1 ? `${rate(load)}/s` : "");
   });
 }
 

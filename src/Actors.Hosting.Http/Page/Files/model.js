@@ -5,6 +5,9 @@ export const leads = role => role === "primary" || role === "head";
 export const serves = role => leads(role) || role === "backup" || role === "middle" || role === "tail";
 
 export const cluster = {
+  name: "",
+  /** @type {?import("./members.js").Application} */
+  application: null,
   nodes: [],              // as in /v1/status
   trials: {},             // by node: what a person does to it
   up: undefined,          // the 'actors up' that runs the nodes; null when there is none
@@ -21,7 +24,7 @@ export const cluster = {
   weakest: null,
   /** @type {{group: string, kind: string, line: string}[]} */
   stuck: [],
-  /** @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string}} */
+  /** @type {?{ageSeconds: ?number, everySeconds: ?number, failure: string, awaitedRestore: string, twin: string}} */
   backup: null,
   /** @type {string[]} */
   backlogs: [],
@@ -45,6 +48,7 @@ export const cluster = {
       case "group": this.groups.set(data.name, data); break;
       case "broadcast": this.broadcast.set(data.group, data); break;
       case "network": this.network = data; break;
+      case "application": this.application = data; break;
       case "events": this.events = data; break;
       case "time":
         this.rowNodes = data.nodes;
@@ -115,6 +119,9 @@ export function lagOf(group, member) {
   const lag = leader.lastIndex - member.lastIndex;
   return lag > Math.max(20, group.entriesPerSecond / 2) ? lag : 0;
 }
+
+/** The writes per second of a group. Housekeeping does not count. */
+export const loadOf = group => group.housekeeping ? 0 : group.entriesPerSecond;
 
 /** The last second that all nodes have reported. */
 export function present() {

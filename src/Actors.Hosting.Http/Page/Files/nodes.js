@@ -2,6 +2,7 @@
 
 import { send } from "./api.js";
 import { byId, html, keyed, say, set } from "./dom.js";
+import { usageOf } from "./members.js";
 import { cluster, colour, conditionOf, leads, serves } from "./model.js";
 import { bytes, count, duration } from "./words.js";
 
@@ -17,24 +18,29 @@ function actionsOf(node) {
 }
 
 export function showNodes() {
-  const counts = new Map(cluster.nodes.map(node => [node.name, { held: 0, led: 0 }]));
-  for (const { node, role } of cluster.all.flatMap(group => group.members)) {
+  const counts = new Map(cluster.nodes.map(node => [node.name, { held: 0, led: 0, size: 0 }]));
+  for (const [{ node, role }, group] of cluster.all.flatMap(group => group.members.map(member => [member, group]))) {
     const count = counts.get(node);
-    if (count && serves(role))
+    if (count && serves(role)) {
       count.held++;
+      count.size += group.stateBytes ?? 0;
+    }
     if (count && leads(role))
       count.led++;
   }
   keyed(byId("node-list"), cluster.nodes, node => node.name, newRow, (row, node) => {
-    const [condition, tone] = conditionOf(node);
-    const { held, led } = counts.get(node.name);
+    const { held, led, size } = counts.get(node.name);
+    const belongs = cluster.all.some(group => group.nodes?.includes(node.name));
+    const [condition, tone] = conditionOf(node)[1] === "good" && belongs && !held ? ["runs", "warn"] : conditionOf(node);
     const work = cluster.names.length > 1 && held ? `leads ${led} of ${held} groups` : led ? "leads" : held ? "follows"
       : cluster.network?.edges.some(edge => edge.name === node.name) ? "edge"
-      : cluster.all.some(group => group.nodes?.includes(node.name)) ? "waits for its groups" : "in no group";
-    const facts = [node.state, node.zone, ...tone === "off" ? [] : [work, node.logBytes ? `log ${bytes(node.logBytes)}` : null]];
+      : belongs ? "waits for its groups" : "in no group";
+    const facts = [node.state, node.zone, ...tone === "off" ? [] : [work, size ? `data ${bytes(size)}` : null]];
     set(row, { "data-tone": tone, "data-colour": colour(node.name) });
     say(row.querySelector(".state"), condition);
     say(row.querySelector(".facts"), facts.filter(fact => fact).join(" · "));
+    const usage = usageOf(cluster.application, node.name);
+    say(row.querySelector(".usage"), usage && tone !== "off" ? `CPU ${usage.cpu} · memory ${usage.memory}` : "");
     say(row.querySelector(".disk"), diskOf(node));
     say(row.querySelector(".versions"), versionsOf(node));
     keyed(row.querySelector("menu"), cluster.up ? actionsOf(node) : [], ([action]) => action, ([action, word]) =>
@@ -64,7 +70,7 @@ function diskOf({ freeBytes, volumeBytes, syncMilliseconds }) {
 }
 
 const newRow = node => html("li", {}, html("b", {}, node.name), html("span", { class: "state" }), html("span", { class: "facts soft" }),
-  html("span", { class: "disk soft" }), html("span", { class: "versions soft" }),
+  html("span", { class: "usage soft" }), html("span", { class: "disk soft" }), html("span", { class: "versions soft" }),
   html("menu", {}), html("p", { class: "bad", role: "alert" }));
 
 async function act(button, node, action) {

@@ -1,6 +1,6 @@
 // Draws one group: its nodes at places that never change, and the way of a write between them.
 
-import { cluster, colour, conditionOf, healthOfEdge, isPresent, lagOf, leads, serves } from "./model.js";
+import { cluster, colour, conditionOf, healthOfEdge, isPresent, lagOf, leads, loadOf, serves } from "./model.js";
 import { html, keyed, say, set, svg } from "./dom.js";
 import { bytes, count, hitRatio, several } from "./words.js";
 
@@ -111,7 +111,7 @@ export class Picture {
       ? serving.slice(1).map((member, i) => ({ from: serving[i].node, to: member.node, kind: "write" }))
       : !leader ? [] : members.filter(member => member !== leader && (serves(member.role) || member.role === "learner")).map(member => ({ from: leader.node, to: member.node, kind: serves(member.role) ? "write" : "learn" }));
     const told = group.protocol === "chain" ? `chain ${serving.map(member => member.node).join(" to ")}` : `${leader?.node ?? "nobody"} is the primary, ${serving.filter(member => member !== leader).map(member => member.node).join(", ") || "nobody"} follows`;
-    this.#draw(this.#withOthers(members, group.nodes), links, group.entriesPerSecond, `${group.name}: ${told}`);
+    this.#draw(this.#withOthers(members, group.nodes), links, loadOf(group), `${group.name}: ${told}`);
   }
 
   /** Adds nodes that are not members now. In a small cluster, every node has its place in every picture. */

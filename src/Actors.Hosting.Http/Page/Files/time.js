@@ -1,6 +1,7 @@
 // The last minutes as three charts on one time line, and below them what happened.
 
 import { byId, html, keyed, say, set, svg } from "./dom.js";
+import { eventsOf } from "./members.js";
 import { cluster, colour, writesOf } from "./model.js";
 import { count, duration, minute, rate, several, time } from "./words.js";
 
@@ -9,7 +10,7 @@ const RIGHT = 56;           // for the numbers of the scales
 const TOP = 32;             // above the lines of a chart, for its title
 const LANES = [
   { name: "Writes per second", height: 110 },
-  { name: "Time to commit: half, and 99 %", height: 90 },
+  { name: "Time to commit a write: p50 and p99", height: 90 },
   { name: "Entries that the slowest member lacks", height: 60 },
 ];
 const EVENTS = 40;
@@ -72,7 +73,7 @@ function draw() {
     top += lane.height + TOP;
   });
   drawAxis(top, x, from, to, span);
-  keyed(chart.marks, cluster.events.filter(event => event.at / 1000 > from && event.kind !== "joined"), event => event.at + event.text, event => svg("g", {}, svg("line", {}), svg("circle", { r: 4 }), svg("title", {}, event.text)), (mark, event) => {
+  keyed(chart.marks, events().filter(event => event.at / 1000 > from && event.kind !== "joined"), event => event.at + event.text, event => svg("g", {}, svg("line", {}), svg("circle", { r: 4 }), svg("title", {}, event.text)), (mark, event) => {
     const at = x(event.at / 1000);
     set(mark, { "data-colour": colour(event.node) });
     set(mark.children[0], { x1: at, x2: at, y1: TOP - 4, y2: top });
@@ -155,13 +156,16 @@ function read(second) {
   const row = second === null ? null : cluster.rows.get(second);
   set(chart.hair, { visibility: second === null ? "hidden" : "visible", x1: chart.x(second ?? 0), x2: chart.x(second ?? 0) });
   const facts = !row ? ["no recording"] : [
-    several(writesOf(row), "write"), row.p50 !== null && `half within ${duration(row.p50)}, 99 % within ${duration(row.p99)}`, `lag ${count(row.lag)}`,
+    several(writesOf(row), "write"), row.p50 !== null && `p50 ${duration(row.p50)}, p99 ${duration(row.p99)}`, `lag ${count(row.lag)}`,
     row.elections > 0 && several(row.elections, "election"), row.kicks > 0 && several(row.kicks, "kick"),
   ];
   say(byId("reading"), second === null ? "" : [time(1000 * second), ...facts.filter(fact => fact)].join(" · "));
 }
 
+/** What has happened to the groups and to the members, oldest first. */
+const events = () => [...cluster.events, ...eventsOf(cluster.application)].sort((one, other) => one.at - other.at);
+
 function showEvents() {
-  const latest = cluster.events.slice(-EVENTS).reverse();
+  const latest = events().slice(-EVENTS).reverse();
   keyed(byId("events"), latest, event => event.at + event.text, event => html("li", {}, html("time", {}, time(event.at)), html("span", {}, event.text)), (item, event) => set(item, { "data-colour": colour(event.node) }));
 }

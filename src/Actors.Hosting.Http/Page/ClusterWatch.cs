@@ -15,7 +15,8 @@ internal sealed record BroadcastPicture(string Group, string Spec, IReadOnlyList
 /// <param name="Trials">What a person does to each node. Nodes that do not answer are left out.</param>
 /// <param name="Up">The <c>actors up</c> that runs the nodes; null for none.</param>
 internal sealed record ClusterPicture(
-    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events, IReadOnlyDictionary<string, object> Trials, object? Up)
+    StatusDocument Status, IReadOnlyList<BroadcastPicture> Broadcast, IReadOnlyList<TimeLineRow> Rows, IReadOnlyList<Event> Events,
+    IReadOnlyDictionary<string, object> Trials, object? Up)
 {
     /// <summary>As <c>GET /v1/application</c>.</summary>
     public ApplicationDocument Application { get; init; } = ApplicationDocument.Empty;

@@ -18,7 +18,6 @@ namespace Actors.Hosting.Clients;
 internal sealed class ClientExtension : IExtension, IHostedNode
 {
     private readonly ClientSetup _setup;
-    private readonly ClientPeers _peers;
 
     private ClientExtension(ExtendedActorSystem system)
     {
@@ -30,7 +29,6 @@ internal sealed class ClientExtension : IExtension, IHostedNode
         var log = Logging.GetLogger(system, typeof(ClientNode));
         var connections = new Jobs(TimeProvider.System, log);
         var peers = new ClientPeers(system, TlsOf(system, log), connections);
-        _peers = peers;
         var parts = new NodeParts
         {
             Nodes = [],
@@ -66,7 +64,7 @@ internal sealed class ClientExtension : IExtension, IHostedNode
 
     public static ClientExtension Of(ActorSystem system) => system.WithExtension<ClientExtension, Id>();
 
-    public NodeId NodeAt(Address address) => Node.Nodes.FirstOrDefault(node => _peers.AddressOf(node) == MemberNames.HostAndPort(address));
+    public NodeId NodeAt(Address address) => Node.Metadata.NodeAt(MemberNames.HostAndPort(address));
 
     public IReplicatedGroup AddGroup(GroupId id, string machine, Func<IStateMachine> make, Func<GroupSettings, GroupSettings> with)
     {

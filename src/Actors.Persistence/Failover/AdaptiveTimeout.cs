@@ -3,7 +3,7 @@ using Actors.Timing;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>The lease and the timeout that suit this member now. They follow its pauses, its load and its distance from the journal.</summary>
+/// <summary>The lease and the timeout that suit this member now. They follow its pauses, its load and its reads.</summary>
 /// <param name="calmTimeout">The application's setting.</param>
 internal sealed class AdaptiveTimeout(IClock clock, TimeSpan calmTimeout)
 {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Actors.Hosting;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Akka.Actor;
 using Akka.Cluster;
@@ -31,7 +32,7 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
 
     public override IActorRefProvider Provider => system.Provider;
 
-    public string Self { get; } = RunOf(Cluster.Get(system).SelfUniqueAddress);
+    public string Self { get; } = MemberNames.RunOf(Cluster.Get(system).SelfUniqueAddress);
 
     public IReadOnlyDictionary<string, SeenMember> All => _all;
 
@@ -89,14 +90,12 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
         Published?.Invoke(message);
     }
 
-    private static string RunOf(UniqueAddress member) => FormattableString.Invariant($"{member.Address}#{member.Uid}");
-
     private void Update(IEnumerable<Member> changed)
     {
         foreach (var member in changed)
         {
             ReportIfDropped(member);
-            var (run, isRemoved) = (RunOf(member.UniqueAddress), member.Status is MemberStatus.Removed);
+            var (run, isRemoved) = (MemberNames.RunOf(member.UniqueAddress), member.Status is MemberStatus.Removed);
             _members = isRemoved ? _members.Remove(run) : _members.Remove(run).Add(run, member);      // members of any status are equal
             if (isRemoved)
                 _unreachable.Remove(member.UniqueAddress);
@@ -111,7 +110,7 @@ internal sealed class AkkaMembers(ExtendedActorSystem system, GroupId journal, P
         // When the cluster of this process shuts down, Akka reports all members as removed.
         if (_cluster.IsTerminated)
             return;
-        var (run, isRemoved) = (RunOf(member.UniqueAddress), member.Status is MemberStatus.Removed);
+        var (run, isRemoved) = (MemberNames.RunOf(member.UniqueAddress), member.Status is MemberStatus.Removed);
         var status = isRemoved ? Find(run)?.Status : member.Status;
         var isExiting = status is MemberStatus.Exiting && run != Self;
         var isGivenUp = status is MemberStatus.Down || (isExiting && _unreachable.Contains(member.UniqueAddress));

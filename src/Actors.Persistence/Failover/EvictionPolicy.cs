@@ -39,7 +39,8 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
     /// <param name="passed">See <see cref="AdaptiveTimeout.OnAnswer"/>.</param>
     public void Observe(Roster roster, IEnumerable<string> runs, long[]? present, TimeSpan askedAt, TimeSpan passed)
     {
-        _causes = _watches.Where(watch => roster.VerdictOn(watch.Key) is not null).ToDictionary(watch => watch.Key, watch => watch.Value.Cause);
+        _causes = _watches.Where(watch => roster.VerdictOn(watch.Key) is not null)
+            .ToDictionary(watch => watch.Key, watch => watch.Value.Cause);
         _watches = runs.ToDictionary(run => run, run => _watches.GetValueOrDefault(run) ?? new MemberWatch(run, members, times));
         foreach (var watch in _watches.Values)
             watch.Observe(roster, present, _askedAt, passed);

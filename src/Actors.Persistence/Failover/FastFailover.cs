@@ -115,7 +115,7 @@ internal sealed class FastFailover : IExtension
             for (; !IsOver; _wake.WaitOne(_renewer.Pause))
                 Read();
             Leave(_renewer.YieldedTo is { } other
-                ? $"{_members.Placement.NameOf(other)} uses this journal from another Akka cluster: start this member again, and it joins that"
+                ? $"{_members.Placement.NameOf(other)} uses this journal from another Akka cluster: start this member again to join it"
                 : "this member is evicted, and stops now: start it again");
         }
         catch (Exception e)

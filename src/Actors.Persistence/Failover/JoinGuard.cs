@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Actors.Hosting.Monitoring;
 using Actors.Replication;
 using Actors.Timing;
 using Akka.Actor;
@@ -50,7 +51,7 @@ internal sealed class JoinGuard(
 
     private void Review(Address wanted)
     {
-        var target = $"{wanted.Host}:{wanted.Port}";
+        var target = MemberNames.HostAndPort(wanted);
         Obstacle = policy.Obstacle(target, Reaches, Replicas());
         _waitsSince = Obstacle is null ? null : _waitsSince ?? Now;
         IsStuck = Now - _waitsSince > JoinPolicy.JournalWait;

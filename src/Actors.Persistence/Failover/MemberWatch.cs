@@ -37,7 +37,7 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
 
     private bool Refuses => members.RefusesSince(run) > _aliveAt;
 
-    /// <summary>A port that refuses during an outage may belong to a new process when the roster answers again. It gets no extra time.</summary>
+    /// <summary>A run whose port has refused gets no extra time. After an outage, the port may belong to a new process.</summary>
     public void NoteRefusal() => _hasRefused |= Refuses;
 
     /// <param name="askedBefore">When the read before this answer's was sent.</param>
@@ -74,8 +74,9 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
     {
         var timeout = _hasRefused ? times.CalmTimeout : Max(_timeout, times.CalmTimeout + _grace);
         var patience = row.IsRevoked || Refuses ? TimeSpan.Zero : timeout - Silence;
+        var isSuspicionDue = patience <= row.Terms.Lease && patience < timeout / 2;
         if (row.Suspicion == 0)
-            return patience <= row.Terms.Lease && patience < timeout / 2 ? new RosterCommand(RosterAction.Suspect, members.Self, run) : null;
+            return isSuspicionDue ? new RosterCommand(RosterAction.Suspect, members.Self, run) : null;
         var isLeaseOver = times.AnsweredAt - _suspectedAt > AdaptiveTimeout.WaitFor(row.Terms.Lease);
         return patience <= TimeSpan.Zero && isLeaseOver ? new RosterCommand(RosterAction.Evict, members.Self, run, row.Suspicion) : null;
     }
@@ -100,7 +101,9 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
             return new EvictionCause(EvictionReason.Ended, lastSign);
         if (Silence >= times.CalmTimeout / 2)
             return new EvictionCause(EvictionReason.Silent, lastSign);
-        var reason = roster.IsBlocked(run) ? EvictionReason.BlockedPool : hasBrokenLinks ? EvictionReason.BrokenLink : EvictionReason.Downed;
+        var reason = roster.IsBlocked(run) ? EvictionReason.BlockedPool
+            : hasBrokenLinks ? EvictionReason.BrokenLink
+            : EvictionReason.Downed;
         return new EvictionCause(reason, _troubleSince ?? lastSign);
     }
 }

@@ -25,9 +25,5 @@ internal sealed class ReplicaPlacement(Func<RootCopy> metadata)
 
     private static bool HaveQuorum(PlaceRecord group, HashSet<NodeId> nodes) => 2 * group.Nodes.Count(nodes.Contains) > group.Nodes.Count;
 
-    private NodeId NodeOf(string run)
-    {
-        var endpoint = Runs.EndpointOf(run);
-        return metadata().Nodes.Values.FirstOrDefault(node => !node.IsGone && node.Card.Address == endpoint)?.Name ?? default;
-    }
+    private NodeId NodeOf(string run) => metadata().NodeAt(Runs.EndpointOf(run));
 }

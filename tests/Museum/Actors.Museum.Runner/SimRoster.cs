@@ -9,7 +9,7 @@ using Actors.Wire;
 
 namespace Actors.Museum;
 
-/// <summary>Nine simulated members: five nodes and four client nodes. The first three hold the journal, and the last three a group.</summary>
+/// <summary>Five simulated nodes and four client nodes. The first three nodes hold the journal, and the last three another group.</summary>
 /// <remarks>Akka.Cluster is a model: its members see a join or a removal at once, but the removed member never does.</remarks>
 internal sealed class SimRoster : IDisposable
 {
@@ -66,8 +66,8 @@ internal sealed class SimRoster : IDisposable
 
     public SimRun this[NodeId node] => _runs[node];
 
-    public bool AllServe() =>
-        _runs.Count == Members.Length && _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Renewer.Roster is not null);
+    public bool AllServe() => _runs.Count == Members.Length
+        && _runs.Values.All(run => run.IsAlive && run.Gates.Singletons.IsOpen && run.Renewer.Roster is not null);
 
     public void ForgeRefusals(NodeId node, NodeId[] probers, TimeSpan duration) =>
         Array.ForEach(probers, prober => _forged[(node, prober)] = Simulation.Now + duration);
@@ -160,7 +160,8 @@ internal sealed class SimRoster : IDisposable
         if (victim.Self != command.Of || !victim.IsAlive || victim.Cluster != chooser.Cluster)
             return;
         var lost = _cluster.Root.Groups.Values
-            .FirstOrDefault(group => group.Nodes.Contains(SimRun.NodeOf(victim.Self)) && 2 * group.Nodes.Count(Counts) <= group.Nodes.Count);
+            .Where(group => group.Nodes.Contains(SimRun.NodeOf(victim.Self)))
+            .FirstOrDefault(group => 2 * group.Nodes.Count(Counts) <= group.Nodes.Count);
         _lostQuorum ??= lost is null ? null : $"{command.By} evicts {command.Of}, although {lost.Group} needs it";
 
         bool Counts(NodeId node) =>

@@ -49,6 +49,10 @@ internal sealed record RootCopy
     /// <summary>True when the folder of a process is recorded at its address.</summary>
     public bool HasAddress(NodeCard process) => CardOf(process)?.Address == process.Address;
 
+    /// <summary>The present node at a host and port, or none.</summary>
+    public NodeId NodeAt(string address) =>
+        Nodes.Values.FirstOrDefault(node => !node.IsGone && node.Card.Address == address)?.Name ?? default;
+
     public PlaceRecord? Group(GroupId id) => Groups.TryGetValue(id, out var group) ? group : null;
 
     public bool IsLeaving(NodeId node) => Node(node) is { IsLeaving: true };

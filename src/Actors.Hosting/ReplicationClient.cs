@@ -89,6 +89,8 @@ public static class ReplicationClient
                 Nodes = [.. addresses.Keys],
                 Peers = new RemotePeers((ExtendedActorSystem)system, addresses),
                 Clock = SystemClock.Instance,
+                Time = SystemEnd.Of(system).Time,
+                Ended = SystemEnd.Of(system).Ended,
                 Random = Random.Shared,
                 ActorOf = (props, _) => system.ActorOf(props),      // a system may have several clients of one group
                 Log = Logging.GetLogger(system, typeof(ReplicationClient)),

@@ -209,6 +209,8 @@ internal sealed class ReplicationExtension : IExtension, IHostedNode
             Volume = (store as RocksDbStore)?.Volume,
         },
         Clock = SystemClock.Instance,
+        Time = SystemEnd.Of(system).Time,
+        Ended = SystemEnd.Of(system).Ended,
         Random = Random.Shared,
         ActorOf = system.ActorOf,
         Log = Logging.GetLogger(system, typeof(ClusterNode)),

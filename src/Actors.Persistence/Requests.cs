@@ -1,9 +1,10 @@
 using Actors.Replication;
+using Actors.Replication.Client;
 using Actors.Replication.Operations;
 
 namespace Actors.Persistence;
 
-/// <summary>Repeats a request until the group has answered it, or the time is up.</summary>
+/// <summary>Repeats a request until the group has answered it, the time is up, or the actor system has ended.</summary>
 internal static class Requests
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -17,14 +18,17 @@ internal static class Requests
     public static async Task<GroupReply> UntilAnsweredAsync(IReplicatedGroup group, Func<TimeSpan, Task<GroupReply>> ask, TimeProvider time, TimeSpan patience, bool isHarmlessTwice)
     {
         var start = time.GetTimestamp();
+        var outcome = Outcome.Unavailable;
         while (true)
         {
             var left = patience - time.GetElapsedTime(start);
             var reply = await ask(left > Pause ? left : Pause).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
-            if (!reply.Outcome.MayRetry(isIdempotent: isHarmlessTwice) || time.GetElapsedTime(start) > patience)
-                throw new OperationFailedException(reply.Outcome, $"group '{group.Id}': {reply.Error}");
+            outcome = reply.Outcome.After(outcome);
+            var isOver = time.GetElapsedTime(start) > patience || group is GroupHandle { Ended.IsCancellationRequested: true };
+            if (!reply.Outcome.MayRetry(isIdempotent: isHarmlessTwice) || isOver)
+                throw new OperationFailedException(outcome, $"group '{group.Id}': {reply.Error}");
             await Task.Delay(reply.RetryAfter > Pause ? reply.RetryAfter : Pause, time).ConfigureAwait(false);
         }
     }

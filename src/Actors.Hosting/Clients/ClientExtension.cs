@@ -34,6 +34,8 @@ internal sealed class ClientExtension : IExtension, IHostedNode
             Nodes = [],
             Peers = peers,
             Clock = SystemClock.Instance,
+            Time = SystemEnd.Of(system).Time,
+            Ended = SystemEnd.Of(system).Ended,
             Random = Random.Shared,
             ActorOf = system.ActorOf,
             Log = log,

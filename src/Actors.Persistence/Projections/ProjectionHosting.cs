@@ -51,7 +51,7 @@ public static class ProjectionHosting
 
     /// <summary>The operations on the projections of an actor system that was started with <see cref="WithProjection"/>.</summary>
     public static ProjectionAdmin GetProjections(this ActorSystem system) =>
-        new(Projections.Of(system).Control, TimeProvider.System, IHostedNode.Of(system).Projections);
+        new(Projections.Of(system).Control, SystemEnd.Of(system).Time, IHostedNode.Of(system).Projections);
 
     /// <summary>Waits until a projection has the events that a persistent actor has stored before this call.</summary>
     /// <param name="system">The actor system of any node that has the projection.</param>
@@ -120,7 +120,7 @@ public static class ProjectionHosting
                 KeepsDeletedEventsFor = plugins.KeepsDeletedEventsFor(source.Plugin),
                 NewsOf = journals.NewsOf,
                 Decode = new EventDecoder(system, source.Plugin).Decode,
-                Time = TimeProvider.System,
+                Time = _host.Node.Time,
                 Random = Random.Shared,
                 Log = Logging.GetLogger(system, typeof(T)),
             }, journals.Jobs);

@@ -1,3 +1,5 @@
+using Actors.Replication;
+using Actors.Replication.Operations;
 using Akka.Streams;
 using Akka.Streams.Stage;
 
@@ -8,22 +10,25 @@ namespace Actors.Persistence;
 /// It reads one item ahead, so that the stream completes with its last item. A failure waits for demand like an item. Akka's own buffer
 /// would drop the item before the failure.
 /// </remarks>
-internal sealed class QuerySource<T>(Func<CancellationToken, IAsyncEnumerable<T>> read) : GraphStage<SourceShape<T>>
+internal sealed class QuerySource<T>(Func<CancellationToken, IAsyncEnumerable<T>> read, OpenQueries open) : GraphStage<SourceShape<T>>
 {
     public override SourceShape<T> Shape { get; } = new(new Outlet<T>("query.out"));
 
-    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, read);
+    protected override GraphStageLogic CreateLogic(Attributes inheritedAttributes) => new Logic(Shape, read, open);
 
     private sealed class Logic : OutGraphStageLogic, IDisposable
     {
         private readonly CancellationTokenSource _stop = new();
         private readonly Outlet<T> _out;
         private readonly IAsyncEnumerator<T> _items;
+        private readonly OpenQueries _open;
         private Task<bool> _next = null!;
         private Action _arrived = null!;
+        private Action _fail = null!;
 
-        public Logic(SourceShape<T> shape, Func<CancellationToken, IAsyncEnumerable<T>> read) : base(shape)
+        public Logic(SourceShape<T> shape, Func<CancellationToken, IAsyncEnumerable<T>> read, OpenQueries open) : base(shape)
         {
+            _open = open;
             (_out, _items) = (shape.Outlet, read(_stop.Token).GetAsyncEnumerator());
             SetHandler(_out, this);
         }
@@ -31,12 +36,18 @@ internal sealed class QuerySource<T>(Func<CancellationToken, IAsyncEnumerable<T>
         public override void PreStart()
         {
             _arrived = GetAsyncCallback(Deliver);
+            _fail = GetAsyncCallback(() => FailStage(new OperationFailedException(Outcome.Unavailable, "the actor system stops")));
+            _open.Add(_fail);
             Fetch();
         }
 
         public override void OnPull() => Deliver();
 
-        public override void PostStop() => Dispose();
+        public override void PostStop()
+        {
+            Dispose();
+            _open.Remove(_fail);
+        }
 
         public void Dispose() => _stop.Cancel();
 

@@ -26,6 +26,7 @@ public sealed class ReplicatedReadJournal
     private readonly PersistenceGroups _node;
     private readonly PluginData _data;
     private readonly EventDecoder _decoder;
+    private readonly OpenQueries _open;
 
     internal ReplicatedReadJournal(ExtendedActorSystem system, Config config)
     {
@@ -33,6 +34,7 @@ public sealed class ReplicatedReadJournal
         _node = PersistenceGroups.Of(system);
         _data = _node.DataOf(plugin);
         _decoder = new EventDecoder(system, plugin);
+        _open = new OpenQueries(_node.Jobs);
     }
 
     /// <summary>Reads a page between two places. Returns its items, the last place of all, and the place that it reached.</summary>
@@ -94,7 +96,7 @@ public sealed class ReplicatedReadJournal
 
     private Source<T, NotUsed> Stream<T>(bool isLive, Func<JournalGroups, CancellationToken, IAsyncEnumerable<T>> read)
     {
-        return Source.FromGraph(new QuerySource<T>(ItemsAsync));
+        return Source.FromGraph(new QuerySource<T>(ItemsAsync, _open));
 
         async IAsyncEnumerable<T> ItemsAsync([EnumeratorCancellation] CancellationToken stop)
         {

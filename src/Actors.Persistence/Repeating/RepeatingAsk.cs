@@ -1,3 +1,4 @@
+using Actors.Hosting;
 using Akka.Actor;
 
 namespace Actors.Persistence;
@@ -13,7 +14,9 @@ public static class RepeatingAsk
     /// <param name="recipient">A shard region, or the proxy of a region or singleton.</param>
     /// <param name="message">The request.</param>
     /// <param name="cancellationToken">Ends the wait and the repetitions.</param>
-    /// <exception cref="AskTimeoutException">No reply has come in time. The request may still take effect.</exception>
+    /// <exception cref="AskTimeoutException">
+    /// No reply has come in time, or before the end of the actor system. The request may still take effect.
+    /// </exception>
     public static Task<T> AskRepeating<T>(this IActorRef recipient, object message, CancellationToken cancellationToken = default)
     {
         var timeout = SystemOf(recipient).Settings.AskTimeout;
@@ -34,10 +37,15 @@ public static class RepeatingAsk
         if (cancellationToken.IsCancellationRequested)
             return Task.FromCanceled<T>(cancellationToken);
 
+        var system = SystemOf(recipient);
+        var ended = SystemEnd.Of(system).Ended;
+        if (ended.IsCancellationRequested)
+            return Task.FromException<T>(new AskTimeoutException("the request was not sent, because the actor system has ended"));
+
         // All attempts have the same sender, so a late reply to an earlier one counts.
-        var repeater = AskRepeater.Of(SystemOf(recipient));
+        var repeater = AskRepeater.Of(system);
         IActorRef? sender = null;
-        var reply = recipient.Ask<T>(FirstAttempt, timeout, cancellationToken);
+        var reply = UntilEndAsync(recipient.Ask<T>(FirstAttempt, timeout, cancellationToken), ended);
         repeater.Add(reply, () => recipient.Tell(message, sender));
         return reply;
 
@@ -45,6 +53,18 @@ public static class RepeatingAsk
         {
             sender = replyTo;
             return message;
+        }
+    }
+
+    private static async Task<T> UntilEndAsync<T>(Task<T> reply, CancellationToken ended)
+    {
+        try
+        {
+            return await reply.WaitAsync(ended).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (e.CancellationToken == ended)
+        {
+            throw new AskTimeoutException("the actor system has ended before a reply came: the request may still take effect");
         }
     }
 

@@ -37,4 +37,7 @@ public sealed record BroadcastEnvironment
 
     /// <summary>How a caller continues after an answer. In a simulation it continues at once, on the only thread.</summary>
     internal TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
+
+    /// <summary>Cancelled when the actors have stopped. It ends all calls.</summary>
+    internal CancellationToken Ended { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Actors.Membership;
+using Actors.Timing;
 using Akka.Actor;
 
 namespace Actors.Broadcast;
@@ -8,6 +9,9 @@ namespace Actors.Broadcast;
 /// <summary>Starts the broadcast actor of a node, and gives the application its groups.</summary>
 internal sealed class BroadcastHandle : IBroadcast
 {
+    private const string NotChanged = "the actor system has ended, so the members were not changed";
+    private const string MayBeChanged = "the actor system has ended, and the members may have been changed";
+
     private readonly SortedDictionary<GroupId, IBroadcastGroup> _groups = [];
     private readonly BroadcastEnvironment _environment;
     private readonly IActorRef _node;
@@ -28,7 +32,7 @@ internal sealed class BroadcastHandle : IBroadcast
         foreach (var group in groups)
         {
             handle._groups[group.Id] = group.Includes(environment.Node)
-                ? new BroadcastGroup(group, message => handle.Tell(group.Id, message), environment.Continuations)
+                ? new BroadcastGroup(group, message => handle.Tell(group.Id, message), environment.Continuations, environment.Ended)
                 : new OutsideGroup(group, environment.Node);
         }
 
@@ -47,22 +51,23 @@ internal sealed class BroadcastHandle : IBroadcast
     public Task<string> MoveAsync(
         GroupId group, IReadOnlyList<NodeId> leaving, IReadOnlyList<NodeId> dead, IReadOnlyList<NodeId> candidates)
     {
-        var done = new TaskCompletionSource<string>(_environment.Continuations);
-        Tell(group, new MoveMembers(leaving, dead, candidates, reason => done.TrySetResult(reason)));
+        var done = new PendingCall<string>(MayBeChanged, _environment.Continuations, _environment.Ended);
+        Tell(group, new MoveMembers(leaving, dead, candidates, done.Complete));
         return done.Task;
     }
 
     /// <summary>Reads the register of a group with agreed views. See <see cref="IRegister.Read"/>.</summary>
     public Task<(long Revision, ReadOnlyMemory<byte> Value)?> ReadViewAsync(GroupId group)
     {
-        var done = new TaskCompletionSource<(long, ReadOnlyMemory<byte>)?>(_environment.Continuations);
-        _environment.Views!.Read(group, read => done.TrySetResult(read));
+        var done = new PendingCall<(long, ReadOnlyMemory<byte>)?>(null, _environment.Continuations, _environment.Ended);
+        _environment.Views!.Read(group, read => done.Complete(read));
         return done.Task;
     }
 
     private void Tell(GroupId group, object message) => _node.Tell(new ForParticipant(group, message), ActorRefs.NoSender);
 
-    private sealed class BroadcastGroup(BroadcastSettings settings, Action<object> participant, TaskCreationOptions continuations)
+    private sealed class BroadcastGroup(
+        BroadcastSettings settings, Action<object> participant, TaskCreationOptions continuations, CancellationToken ended)
         : IBroadcastGroup
     {
         private const int Buffered = 10_000;    // how many deliveries a slow reader may be behind
@@ -71,15 +76,16 @@ internal sealed class BroadcastHandle : IBroadcast
 
         public Task<(BroadcastResult Result, MessageId Id)> BroadcastAsync(ReadOnlyMemory<byte> payload)
         {
-            var done = new TaskCompletionSource<(BroadcastResult, MessageId)>(continuations);
-            participant(new BroadcastRequest(payload, (result, id) => done.TrySetResult((result, id))));
+            var atEnd = ended.IsCancellationRequested ? BroadcastResult.NotAMember : BroadcastResult.Unknown;
+            var done = new PendingCall<(BroadcastResult, MessageId)>((atEnd, default), continuations, ended);
+            participant(new BroadcastRequest(payload, (result, id) => done.Complete((result, id))));
             return done.Task;
         }
 
         public Task<BroadcastView> MembersAsync()
         {
-            var done = new TaskCompletionSource<BroadcastView>(continuations);
-            participant(new AskMembers(view => done.TrySetResult(view)));
+            var done = new PendingCall<BroadcastView>(new BroadcastView(0, [], IsWhole: false), continuations, ended);
+            participant(new AskMembers(done.Complete));
             return done.Task;
         }
 
@@ -89,22 +95,25 @@ internal sealed class BroadcastHandle : IBroadcast
 
         private Task<string> ChangeAsync(NodeId node, bool joins)
         {
-            var done = new TaskCompletionSource<string>(continuations);
+            var done = new PendingCall<string>(ended.IsCancellationRequested ? NotChanged : MayBeChanged, continuations, ended);
 
             // The group may take a restarted member in before the operator does.
             var alreadyMember = GroupView.AlreadyMember.With(node.Value);
-            participant(new ChangeMembers(node, joins, why => done.TrySetResult(alreadyMember.Matches(why) ? "" : why)));
+            participant(new ChangeMembers(node, joins, why => done.Complete(alreadyMember.Matches(why) ? "" : why)));
             return done.Task;
         }
 
         public async IAsyncEnumerable<Delivered> ListenAsync(long? after, [EnumeratorCancellation] CancellationToken cancellation)
         {
+            if (ended.IsCancellationRequested)
+                throw new ObjectDisposedException(null, "the actor system has ended");      // a caller that listens again would spin
             var channel = Channel.CreateBounded<Delivered>(new BoundedChannelOptions(Math.Max(Buffered, settings.DeliveredKept))
             {
                 SingleReader = true,
                 SingleWriter = true,
                 AllowSynchronousContinuations = continuations is TaskCreationOptions.None,
             });
+            using var atEnd = ended.Register(() => channel.Writer.TryComplete());
             participant(new Listen(after, Take, (completeAfter, last) => channel.Writer.TryComplete(new NotKeptException(completeAfter, last))));
             try
             {

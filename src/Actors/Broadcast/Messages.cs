@@ -154,7 +154,7 @@ public enum BroadcastResult
     /// <summary>The participant stopped, or was removed from the group, before it knew the result.</summary>
     Unknown,
 
-    /// <summary>Not sent: this node is not a member of the group.</summary>
+    /// <summary>Not sent: this node is not a member of the group, or its actor system has ended.</summary>
     NotAMember,
 }
 

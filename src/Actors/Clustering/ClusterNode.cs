@@ -260,6 +260,7 @@ internal sealed class ClusterNode : IGroupHost
             Views = new ReplicatedRegister(Replicas, ReplicatedRegister.Views),
             ClusterNodes = () => Nodes,
             Continuations = _parts.Continuations,
+            Ended = _parts.Ended,
         };
         groups = Root is { Settings.IsOpen: true } ? [.. groups.Select(group => group with { IsOpen = true })] : groups;
         (var handle, _participants) = BroadcastHandle.Start(_parts.ActorOf, environment, groups);
@@ -377,6 +378,7 @@ internal sealed class ClusterNode : IGroupHost
         {
             Time = Time,
             Continuations = _parts.Continuations,
+            Ended = _parts.Ended,
             WatchBytes = Memory?.ShareOf(groups: 1).History ?? long.MaxValue,     // a watch that resumes gets a whole history
         };
 

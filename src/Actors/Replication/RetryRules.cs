@@ -13,6 +13,10 @@ internal static class RetryRules
         _ => false,
     };
 
+    /// <summary>The outcome of all attempts together. An attempt that did not get through says nothing about the earlier ones.</summary>
+    public static Outcome After(this Outcome last, Outcome earlier) =>
+        earlier is Outcome.Unknown && last.MayRetry(isIdempotent: false) ? Outcome.Unknown : last;
+
     /// <summary>True when the request itself is at fault, so that a repetition is refused too.</summary>
     public static bool IsPermanentFailure(this Outcome outcome) => outcome is Outcome.Failed or Outcome.TokenReused or Outcome.TooLarge;
 

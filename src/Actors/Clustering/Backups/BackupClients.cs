@@ -46,7 +46,7 @@ internal sealed class BackupClients(LocalRoot local, NodeParts parts)
             }
         }
 
-        return new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations };
+        return new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations, Ended = parts.Ended };
 
         void Tell(object message) => client.Tell(message, ActorRefs.NoSender);
     }

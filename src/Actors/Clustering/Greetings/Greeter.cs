@@ -1,5 +1,7 @@
 using Actors.Membership;
 using Actors.Replication;
+using Actors.Replication.Client;
+using Actors.Replication.Operations;
 using Actors.Storage;
 using Actors.Wire;
 using Akka.Actor;
@@ -128,9 +130,11 @@ internal sealed partial class Greeter
     });
 
     /// <summary>Runs <paramref name="action"/> in the actor.</summary>
-    public Task RunAsync(Action action)
+    public async Task RunAsync(Action action)
     {
         var done = new TaskCompletionSource(_parts.Continuations);
+        using var atEnd = _parts.Ended.Register(
+            () => done.TrySetException(new OperationFailedException(Outcome.Unavailable, GroupHandle.SystemHasEnded)));
         Post(() =>
         {
             try
@@ -144,7 +148,7 @@ internal sealed partial class Greeter
 
             done.TrySetResult();
         });
-        return done.Task;
+        await done.Task.ConfigureAwait(false);
     }
 
     private void Post(Action action) => _self.Tell(new Run(action), ActorRefs.NoSender);

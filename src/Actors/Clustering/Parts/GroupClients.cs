@@ -26,7 +26,7 @@ internal sealed class GroupClients(NodeParts parts)
     /// <summary>Called at the first use of a group that the view lacks.</summary>
     public Action<GroupId>? Lacks { get; set; }
 
-    /// <summary>Refuses later requests, because nobody would answer them after the end of the actor system.</summary>
+    /// <summary>Later requests throw, because the use of a closed connection is a mistake of the program.</summary>
     public void Close() => _isClosed = true;
 
     public void Tell(object message)
@@ -61,8 +61,15 @@ internal sealed class GroupClients(NodeParts parts)
     {
         if (_clients.TryGetValue(group, out var client))
             return client;
-        lock (_lock)
-            return _clients.GetOrAdd(group, Start);
+        try
+        {
+            lock (_lock)
+                return _clients.GetOrAdd(group, Start);
+        }
+        catch (InvalidOperationException)
+        {
+            return ActorRefs.Nobody;        // Akka starts no actor while the system ends, and the end completes the call
+        }
     }
 
     private IActorRef Start(GroupId group)

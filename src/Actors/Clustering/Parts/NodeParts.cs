@@ -35,6 +35,9 @@ internal sealed record NodeParts
     /// <summary>See <see cref="Replication.Client.GroupHandle.Continuations"/>.</summary>
     public TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
 
+    /// <inheritdoc cref="Replication.Client.GroupHandle.Ended"/>
+    public CancellationToken Ended { get; init; }
+
     /// <summary>Gives the seeds of the node's actors.</summary>
     public required Random Random { get; init; }
 

@@ -19,7 +19,7 @@ internal sealed class SeparateClient
         _locate = locate;
         var props = GroupClient.Props(group, locate().Nodes, default, parts.Peers, parts.Clock, settings);
         _client = parts.ActorOf(props, $"{ReplicationNode.ClientNodePrefix}{group}+{purpose}");
-        _handle = new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations };
+        _handle = new GroupHandle(group.Name, Tell, Tell) { Time = parts.Time, Continuations = parts.Continuations, Ended = parts.Ended };
     }
 
     /// <summary>A read behind a barrier.</summary>

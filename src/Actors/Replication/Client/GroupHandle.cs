@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Actors.Membership;
 using Actors.Replication.Operations;
+using Actors.Timing;
 
 namespace Actors.Replication.Client;
 
@@ -10,6 +11,11 @@ namespace Actors.Replication.Client;
 /// <param name="replica">Sends a message to the replica on this node. Without a replica, the client actor gets it.</param>
 internal sealed class GroupHandle(GroupId id, Action<object> client, Action<object> replica) : IReplicatedGroup
 {
+    public const string SystemHasEnded = "the actor system has ended";
+
+    /// <summary>A client that stops answers all calls that it has taken. So the others were never sent.</summary>
+    private static readonly GroupReply NotSent = new(Outcome.Unavailable, default, 0, default, SystemHasEnded);
+
     /// <summary>How long the replica on this node may take to report its revision. A replica that is just stopping never does.</summary>
     private static readonly TimeSpan ReplicaPatience = TimeSpan.FromSeconds(1);
 
@@ -21,6 +27,9 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     /// <summary>How a caller continues after an answer. In a simulation it continues at once, on the only thread.</summary>
     public TaskCreationOptions Continuations { get; init; } = TaskCreationOptions.RunContinuationsAsynchronously;
 
+    /// <summary>Cancelled when the actors have stopped. It ends all calls.</summary>
+    public CancellationToken Ended { get; init; }
+
     /// <summary>The bytes of changes that may wait for a slow watcher before its watch ends.</summary>
     public long WatchBytes { get; init; } = long.MaxValue;
 
@@ -30,9 +39,18 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     /// <summary>An operator's requests about the members.</summary>
     public GroupOperator Operator => new(this, client);
 
+    public PendingCall<GroupReply> NewRequest() => new(NotSent, Continuations, Ended);
+
+    /// <exception cref="OperationFailedException">The actor system has ended.</exception>
+    public void RequireRunning()
+    {
+        if (Ended.IsCancellationRequested)
+            throw new OperationFailedException(Outcome.Unavailable, SystemHasEnded);
+    }
+
     public Task<GroupReply> SubmitAsync(ReadOnlyMemory<byte> command, ReadOnlyMemory<byte> token = default, TimeSpan? timeout = null)
     {
-        var done = new TaskCompletionSource<GroupReply>(Continuations);
+        var done = NewRequest();
         var span = UntracedWork.IsRunning ? null : Tracing.StartClient(id);
         client(new Submit(command, token, timeout, Complete) { Trace = span?.Context ?? default });
         return done.Task;
@@ -41,14 +59,14 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
         {
             if (span is not null)
                 Tracing.End(span.SetTag("actors.outcome", reply.Outcome.ToString()));
-            done.TrySetResult(reply);
+            done.Complete(reply);
         }
     }
 
     public Task<GroupReply> QueryAsync(ReadOnlyMemory<byte> query, ReadMode mode = ReadMode.Linearizable, TimeSpan? timeout = null)
     {
-        var done = new TaskCompletionSource<GroupReply>(Continuations);
-        client(new Query(query, mode, timeout, reply => done.TrySetResult(reply)));
+        var done = NewRequest();
+        client(new Query(query, mode, timeout, done.Complete));
         return done.Task;
     }
 
@@ -63,6 +81,8 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
             await RequireReachedAsync(index, cancellation).ConfigureAwait(false);
         var buffer = new WatchBuffer(WatchBytes, continuesAtOnce: Continuations is TaskCreationOptions.None);
         replica(new Subscribe(prefix, after, buffer) { WithPositions = withPositions, IsConfirmed = after is not null });
+        RequireRunning();
+        using var atEnd = Ended.Register(() => buffer.TryComplete());
         try
         {
             await foreach (var change in buffer.ReadAllAsync(cancellation).ConfigureAwait(false))
@@ -77,11 +97,12 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
     // This node's replica may be behind the replica that reported the index. In that case, ask the whole group.
     private async Task RequireReachedAsync(long index, CancellationToken cancellation)
     {
-        var here = new TaskCompletionSource<long>(Continuations);
-        replica(new AskRevision(revision => here.TrySetResult(revision)));
+        var here = new PendingCall<long>(0, Continuations, Ended);
+        replica(new AskRevision(here.Complete));
         await ((Task)here.Task.WaitAsync(ReplicaPatience, Time, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        here.Complete(-1);      // without an answer
         cancellation.ThrowIfCancellationRequested();
-        if (here.Task.IsCompleted && index <= await here.Task.ConfigureAwait(false))
+        if (index <= await here.Task.ConfigureAwait(false))
             return;
         var present = await Operations.PointAsync(cancellation).ConfigureAwait(false);
         if (index > present)
@@ -90,8 +111,8 @@ internal sealed class GroupHandle(GroupId id, Action<object> client, Action<obje
 
     public Task<IReadOnlyList<ReplicaStatus>> StatusAsync(TimeSpan timeout, bool asksAll = false)
     {
-        var done = new TaskCompletionSource<IReadOnlyList<ReplicaStatus>>(Continuations);
-        client(new CollectStatus(timeout, statuses => done.TrySetResult(statuses)) { AsksAll = asksAll });
+        var done = new PendingCall<IReadOnlyList<ReplicaStatus>>([], Continuations, Ended);
+        client(new CollectStatus(timeout, done.Complete) { AsksAll = asksAll });
         return done.Task;
     }
 }

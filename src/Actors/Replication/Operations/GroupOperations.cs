@@ -26,17 +26,20 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
     {
         var point = await PointAsync(cancellation).ConfigureAwait(false);
         var frozen = new TaskCompletionSource<(FrozenState State, BackupInfo Info)>(group.Continuations);
+        using var atEnd = group.Ended.Register(() => Refuse(GroupHandle.SystemHasEnded));
         replica(new Freeze(point, (state, info) =>
         {
             if (!frozen.TrySetResult((state, info)))
                 state.Dispose();
         })
-        { Refuse = why => frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, why)) });
+        { Refuse = Refuse });
         if (await Task.WhenAny(frozen.Task, Time.PauseAsync(Patience, cancellation)).ConfigureAwait(false) != frozen.Task)
-            frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, $"the replica on this node has not reached index {point} of group '{group.Id}'; ask another node"));
+            Refuse($"the replica on this node has not reached index {point} of group '{group.Id}'; ask another node");
         var (state, info) = await frozen.Task.ConfigureAwait(false);
         using (state)
             return await BackupFile.WriteAsync(info, state, to, cancellation).ConfigureAwait(false);
+
+        void Refuse(string why) => frozen.TrySetException(new OperationFailedException(Outcome.Unavailable, why));
     }
 
     /// <summary>Checks a whole backup, then appends it to the log chunk by chunk. A restore that was interrupted continues.</summary>
@@ -194,21 +197,23 @@ internal sealed class GroupOperations(GroupHandle group, Action<object> client, 
 
     public Task<GroupReply> SubmitAsync(Operation operation, TimeSpan? timeout)
     {
-        var done = new TaskCompletionSource<GroupReply>(group.Continuations);
-        client(new Submit(operation.Encode(), default, timeout, reply => done.TrySetResult(reply), IsOperation: true));
+        var done = group.NewRequest();
+        client(new Submit(operation.Encode(), default, timeout, done.Complete, IsOperation: true));
         return done.Task;
     }
 
     // A step may be repeated without harm, so a step with an unknown result is sent again.
     public async Task<GroupReply> OperateAsync(Operation operation, CancellationToken cancellation, TimeSpan? patience = null)
     {
+        var outcome = Outcome.Unavailable;
         for (var start = Time.GetTimestamp(); ; await Time.PauseAsync(Pause, cancellation).ConfigureAwait(false))
         {
             var reply = await SubmitAsync(operation, null).WaitAsync(cancellation).ConfigureAwait(false);
             if (reply.Outcome is Outcome.Ok)
                 return reply;
+            outcome = reply.Outcome.After(outcome);
             if (!reply.Outcome.MayRetry(isIdempotent: true) || Time.GetElapsedTime(start) > (patience ?? Patience))
-                throw new OperationFailedException(reply.Outcome, reply.Error);
+                throw new OperationFailedException(outcome, reply.Error);
         }
     }
 }

@@ -100,7 +100,10 @@ internal sealed class GroupOperator(GroupHandle group, Action<object> client)
     private async Task AskAsync(Func<Action<string>, object> request, TimeSpan timeout, string late, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
+        group.RequireRunning();
         var done = new TaskCompletionSource<string>(group.Continuations);
+        using var atEnd = group.Ended.Register(
+            () => done.TrySetException(new OperationFailedException(Outcome.Unknown, GroupHandle.SystemHasEnded)));
         client(request(refusal => done.TrySetResult(refusal)));
         try
         {

@@ -55,19 +55,19 @@ internal sealed class Purge(IReadOnlyList<NodeId> nodes, TimeSpan timeout, Cance
     {
         var report = new Report(group.Id);
         var (index, refusal) = await BeginAsync(group).ConfigureAwait(false);
-        var begunAt = Stopwatch.GetTimestamp();     // a journal may have waited for its projections
-        for (var heardAt = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
+        var begunAt = group.Time.GetTimestamp();     // a journal may have waited for its projections
+        for (var heardAt = group.Time.GetTimestamp(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
         {
             report.Add(await group.StatusAsync(StatusLimit, asksAll: true).ConfigureAwait(false), index);
             var open = report.Members.Except(report.Done).ToList();
             var working = open.Where(node => report.Of(node) is { Role: not ReplicaRole.OutOfService, Purge.Failure: "" }).ToList();
             if (working.Count > 0)
-                heardAt = Stopwatch.GetTimestamp();
+                heardAt = group.Time.GetTimestamp();
             if (refusal is not null)
                 return report with { Failures = [.. open.Except(working).Select(node => Why(report, node)), refusal] };
             if (report.Members.Count > 0 && open.Count == 0)
                 return report;
-            if (Stopwatch.GetElapsedTime(heardAt) > GroupOperations.AbsenceLimit || Stopwatch.GetElapsedTime(begunAt) > timeout)
+            if (group.Time.GetElapsedTime(heardAt) > GroupOperations.AbsenceLimit || group.Time.GetElapsedTime(begunAt) > timeout)
                 return report with { Failures = open.Count > 0 ? [.. open.Select(node => Why(report, node))] : ["no member answers"] };
         }
     }

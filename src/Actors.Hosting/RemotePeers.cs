@@ -96,6 +96,9 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
         _failedAt[address] = SystemClock.Instance.Elapsed;
     }
 
+    /// <inheritdoc cref="QuarantineBackoff.IsPaused"/>
+    public bool IsPaused(Address address) => _connections.Backoff.IsPaused(address);
+
     /// <summary>False for a node without an address, and for one that has not admitted this process.</summary>
     public bool MaySend(NodeId node) => _nodes.TryGetValue(node, out var at) && _maySend(node, at.ToString());
 
@@ -208,7 +211,7 @@ internal sealed class RemotePeers : IPeers, IClosedPeers, IMemberNetwork
     }
 
     private bool HasFailedLately(Address address) =>
-        _failedAt.TryGetValue(address, out var at) && SystemClock.Instance.Elapsed - at < FailureLifetime;
+        IsPaused(address) || (_failedAt.TryGetValue(address, out var at) && SystemClock.Instance.Elapsed - at < FailureLifetime);
 
     private IActorRef OfNode(NodeId node, ConcurrentDictionary<NodeId, Target> known, string actor)
     {

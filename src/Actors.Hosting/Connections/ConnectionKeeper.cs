@@ -60,7 +60,7 @@ internal sealed class ConnectionKeeper : UntypedActor, IWithTimers
             Timers.StartPeriodicTimer(Name, Tick.Instance, Interval);
         _routes.Add(route);
         _connections.Remember(route);
-        if (_opening.Contains(route))
+        if (_opening.Contains(route) || _connections.Backoff.IsPaused(route.Address))
             return;
         _asked[route.Id] = route;
         KeeperAt(route.Address).Tell(new Identify(route.Id.ToString(CultureInfo.InvariantCulture)), Self);
@@ -76,6 +76,7 @@ internal sealed class ConnectionKeeper : UntypedActor, IWithTimers
             return;
         }
 
+        _connections.Backoff.Forget(route.Address);     // not above, because Akka's dead letters answer without a subject too
         var other = KeeperAt(route.Address);
         route.Meet(other);
         other.Tell(new PortQuestion(route.Id), Self);       // behind all messages without a number, so the answer shows that these have arrived

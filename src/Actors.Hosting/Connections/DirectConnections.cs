@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Actors.Hosting.Configuration;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -47,6 +48,7 @@ internal sealed class DirectConnections : IExtension
             Listen(config);
         // Akka creates its serializers again when an extension such as Akka.Persistence adds defaults. It then knows only those in the configuration.
         system.Settings.InjectTopLevelFallback(Serializer);
+        Backoff.Subscribe(system);
         Keeper = system.SystemActorOf(ConnectionKeeper.Props(this), ConnectionKeeper.Name);
     }
 
@@ -69,13 +71,15 @@ internal sealed class DirectConnections : IExtension
 
     public IActorRef Keeper { get; }
 
+    public QuarantineBackoff Backoff { get; } = new(SystemClock.Instance);
+
     /// <summary>Called when a process refuses direct connections, with the reason, and with null when that has ended.</summary>
     public Action<Address, string?> Refused { get; set; } = (_, _) => { };
 
     public static DirectConnections Of(ActorSystem system) => system.WithExtension<DirectConnections, Id>();
 
     /// <summary>The route to the process at <paramref name="address"/>.</summary>
-    public Route To(Address address) => _routes.GetOrAdd(address, to => new Route(to, Keeper));
+    public Route To(Address address) => _routes.GetOrAdd(address, to => new Route(to, Keeper, Backoff));
 
     /// <summary>See <see cref="Route.IsClosedByPeer"/>. False for a route that is not in use.</summary>
     public bool HasClosed(Address address) => _routes.TryGetValue(address, out var route) && route.IsClosedByPeer;

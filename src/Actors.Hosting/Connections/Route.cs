@@ -8,7 +8,7 @@ namespace Actors.Hosting.Connections;
 /// All messages take the same path at a time. Each change of path has a number, which the receiver learns with every message. It drops messages of earlier paths, so no message overtakes
 /// another. A process of version 0.1.0 knows no numbers and has no direct connections. It gets messages as before.
 /// </remarks>
-internal sealed class Route(Address address, IActorRef keeper)
+internal sealed class Route(Address address, IActorRef keeper, QuarantineBackoff backoff)
 {
     private readonly Lock _gate = new();
     private volatile OutgoingConnection? _connection;
@@ -45,6 +45,8 @@ internal sealed class Route(Address address, IActorRef keeper)
                 keeper.Tell(new Open(this), ActorRefs.NoSender);
             }
 
+            if (backoff.IsPaused(Address))
+                return;
             if (_other is null)
                 remote.Tell(message, ActorRefs.NoSender);
             else

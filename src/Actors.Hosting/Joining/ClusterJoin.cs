@@ -132,7 +132,7 @@ internal sealed class ClusterJoin : UntypedActor, IWithTimers
         var together = state.Members.Except(state.Unreachable).Select(member => _peers.NodeAt(member.Address)).ToHashSet();
         foreach (var (node, other) in _others)
         {
-            if (!together.Contains(node))
+            if (!together.Contains(node) && !_peers.IsPaused(other.Path.Address))
                 other.Tell(question, ActorRefs.NoSender);
         }
 

@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.Replication;
 
 namespace Actors.Tests.ReplicationTests;
@@ -95,6 +96,63 @@ public sealed class IdleGroupTests
 
         Assert.InRange(first.Age, TimeSpan.FromSeconds(9), TimeSpan.FromSeconds(13));
         Assert.InRange(second.Age, TimeSpan.Zero, TimeSpan.FromMilliseconds(150));
+    }
+
+    [Fact]
+    public void A_read_leaves_the_group_idle_and_asks_only_a_quorum()
+    {
+        using var story = Idle(new Story(3));
+        var primary = story.Primary;
+        ReadFor(story, primary, rounds: 1);
+        var appends = 0;
+        story.Messages = m => appends += m is Append ? 1 : 0;
+
+        ReadFor(story, primary, rounds: 20);
+
+        Assert.Equal(20, appends);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_read_of_an_idle_group_waits_about_one_heartbeat_for_a_silent_backup(int backup)
+    {
+        using var story = Idle(new Story(3));
+        var primary = story.Primary;
+        ReadFor(story, primary, rounds: 2);
+        story.Simulation.Network.Isolate(story.Backups[backup]);
+
+        var read = story.Ended(story.Get(primary, "begin"));
+
+        Assert.Equal(Outcome.Ok, read.Outcome);
+        Assert.InRange(read.Took, TimeSpan.Zero, 2 * story.Settings.HeartbeatInterval);
+    }
+
+    [Fact]
+    public void Reads_do_not_delay_the_election_after_the_primary_of_an_idle_group_has_fallen_silent()
+    {
+        using var story = Idle(new Story(3));
+        var (old, backups, timeout) = (story.Primary, story.Backups, story.Settings.ElectionTimeout);
+        ReadFor(story, old, rounds: 5);
+        var asksForVotes = false;
+        story.Messages = m => asksForVotes |= m is RequestVote;
+        story.Simulation.Network.Isolate(old);
+        story.Simulation.RunFor(0.7 * timeout);
+
+        foreach (var backup in backups)
+            story.Get(backup, "begin", ReadMode.Stale);
+        story.Simulation.RunFor(0.9 * timeout);
+
+        Assert.True(asksForVotes);
+    }
+
+    private static void ReadFor(Story story, NodeId node, int rounds)
+    {
+        for (var round = 0; round < rounds; round++)
+        {
+            Assert.Equal(Outcome.Ok, story.Ended(story.Get(node, "begin")).Outcome);
+            story.Simulation.RunFor(TimeSpan.FromMilliseconds(200));
+        }
     }
 
     private static Story Idle(Story story)

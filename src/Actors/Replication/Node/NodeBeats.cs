@@ -50,6 +50,19 @@ internal sealed class NodeBeats
             peer.Groups.Remove(group);
     }
 
+    /// <summary>The node under which a backup of <paramref name="group"/> is idle, if it has missed a heartbeat.</summary>
+    public (NodeId Node, TimeSpan Silence)? LatePrimaryOf(GroupId group, TimeSpan now, OwnPauses? pauses)
+    {
+        foreach (var (node, peer) in _peers)
+        {
+            var isOfPrimary = peer.Groups.TryGetValue(group, out var idle) && idle.Run != 0;
+            if (isOfPrimary && peer.SilenceAt(now, pauses) is var silence && silence > 2 * idle.Limit / BeatsPerLimit)
+                return (node, silence);
+        }
+
+        return null;
+    }
+
     /// <summary>Notes a heartbeat of <paramref name="node"/>.</summary>
     public void Heard(NodeId node, long run, TimeSpan now)
     {
@@ -67,7 +80,7 @@ internal sealed class NodeBeats
         List<(GroupId, NodeId, TimeSpan)>? broken = null;
         foreach (var (node, peer) in _peers)
         {
-            var silence = pauses?.SilenceSince(peer.HeardAt, now, 2 * peer.ShortestLimit) ?? now - peer.HeardAt;
+            var silence = peer.SilenceAt(now, pauses);
             if (!peer.IsBroken && silence < peer.ShortestLimit)
                 continue;
             peer.IsBroken = false;
@@ -96,5 +109,8 @@ internal sealed class NodeBeats
         public long Run { get; set; }
 
         public bool IsBroken { get; set; }
+
+        public TimeSpan SilenceAt(TimeSpan now, OwnPauses? pauses) =>
+            pauses?.SilenceSince(HeardAt, now, 2 * ShortestLimit) ?? now - HeardAt;
     }
 }

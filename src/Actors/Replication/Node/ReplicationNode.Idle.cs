@@ -1,3 +1,4 @@
+using Actors.Membership;
 using Actors.Replication.PrimaryBackup;
 using Actors.Timing;
 using Akka.Actor;
@@ -23,6 +24,14 @@ public sealed partial class ReplicationNode
         _beatInterval = interval;
         (_ownPauses = new OwnPauses(interval)).Begin(Now);
         Timers.StartPeriodicTimer(BeatTick.Instance, BeatTick.Instance, TimeSpan.Zero, interval);
+    }
+
+    // A client that gets no answer from a frozen primary asks a backup. That must not begin the backup's wait again.
+    private void OnEndsIdleness(GroupId group)
+    {
+        if (_beats.LatePrimaryOf(group, Now, _ownPauses) is var (node, silence))
+            ReplicaOf(group).Tell(new PrimaryIsLate(node, Now - silence));
+        _beats.End(group);
     }
 
     private void OnBeatTick()

@@ -189,7 +189,7 @@ public sealed partial class ReplicationNode : UntypedActor, IWithTimers
             case ForReplica m when _kept.TryGetValue(m.Group, out var kept): kept.Add(m.Message); break;
             case ForReplica m: OnForReplica(m); break;
             case GoesIdle m: OnGoesIdle(m); break;
-            case EndsIdleness m: _beats.End(m.Group); break;
+            case EndsIdleness m: OnEndsIdleness(m.Group); break;
             case BeatTick: OnBeatTick(); break;
             case ReadsByLease m: OnReadsByLease(m); break;
             case RenewTick: OnRenewTick(); break;

@@ -19,6 +19,9 @@ internal sealed class Idleness
     /// <summary>The last time at which the group had something to do.</summary>
     public TimeSpan BusyAt { get; private set; }
 
+    /// <summary>The followers that were the first to confirm a read of the idle group. Later rounds ask only them.</summary>
+    public Progress[]? FastestQuorum { get; set; }
+
     /// <summary>True when the log has grown or reads were confirmed since the last call.</summary>
     public bool HasWork(long last, long reads)
     {
@@ -50,5 +53,9 @@ internal sealed class Idleness
 
     public void Begin() => IsIdle = true;
 
-    public void End(TimeSpan now) => (IsIdle, HasAsked, _run, _toldFrom, BusyAt) = (false, false, 0, 0, now);
+    public void End(TimeSpan now)
+    {
+        (IsIdle, HasAsked, _run, _toldFrom, BusyAt) = (false, false, 0, 0, now);
+        FastestQuorum = null;
+    }
 }

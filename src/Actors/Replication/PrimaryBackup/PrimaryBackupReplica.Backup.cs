@@ -39,8 +39,12 @@ internal sealed partial class PrimaryBackupReplica
         _misnamedIn = Epoch.Zero;
         if (_role is ReplicaRole.Candidate || _primary.Present != m.From.Node)
             EnterBackup(m.From.Node);
-        _meter.Heard(Now - _primary.AliveAt, Now, _settings.HeartbeatInterval);
-        _patience.Heard(SilenceSince(_primary.AliveAt), Now);
+        if (!_idleness.IsIdle)
+        {
+            _meter.Heard(Now - _primary.AliveAt, Now, _settings.HeartbeatInterval);
+            _patience.Heard(SilenceSince(_primary.AliveAt), Now);
+        }
+
         _primary.Heard(Now);
         _quorumLost = false;
         _candidacy.OnPrimaryFound();

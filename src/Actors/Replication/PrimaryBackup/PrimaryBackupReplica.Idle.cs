@@ -23,10 +23,14 @@ internal sealed record WakeUp(NodeId Node, TimeSpan HeardAt) : INoSerializationV
     public bool IsStarved { get; init; }
 }
 
+/// <summary>Node → backup that something else has woken: its primary's node is late already, so the silence counts from then.</summary>
+internal sealed record PrimaryIsLate(NodeId Node, TimeSpan HeardAt) : INoSerializationVerificationNeeded;
+
 /// <summary>An idle group sends no messages. One heartbeat between two nodes replaces the heartbeats of all their idle groups.</summary>
 /// <remarks>
 /// Idleness changes nothing about votes, the log and commits, so a group that goes idle wrongly loses time but never safety. Every message except an idle heartbeat and its answer wakes
 /// the group. So does the silence of a node that it relies on. The age of a stale read still counts from the primary's last message, because heartbeats of its node may overtake messages.
+/// A read behind a barrier wakes nobody while its round is answered in time, because the messages of that round are idle heartbeats.
 /// </remarks>
 internal sealed partial class PrimaryBackupReplica
 {
@@ -35,7 +39,7 @@ internal sealed partial class PrimaryBackupReplica
     /// <summary>Called by the primary at each heartbeat: true when there is nothing left to send.</summary>
     private bool GoIdleIfQuiet()
     {
-        if (_idleness.HasWork(_log.Last.Index, _reads.Round) || !HasNothingToDo())
+        if (_idleness.HasWork(_log.Last.Index, UsesLeases ? _reads.Round : 0) || !HasNothingToDo())
             EndIdleness();
         if (Now - _idleness.BusyAt < _settings.QuietHeartbeats * _settings.HeartbeatInterval)
             return false;
@@ -73,9 +77,41 @@ internal sealed partial class PrimaryBackupReplica
     }
 
     private bool EndsIdleness(object message)
-        => message is (ReplicaMessage and not (Append { IdleRun: not 0 } or Appended)) or Requests or HandOverRequest or MembersRequest or ModeRequest or WakeUp or PeerHint { Suspected: true }
-            || message is SpaceChanged
+        => message is (ReplicaMessage and not (Append { IdleRun: not 0 } or Appended)) or HandOverRequest or MembersRequest or ModeRequest or WakeUp or PeerHint { Suspected: true }
+            || message is SpaceChanged or RoundIsLate
+            || (message is Requests requests && !NeedsOnlyRound(requests))
             || (message is Join join && _views.Newest.Nodes.Contains(join.Node));
+
+    private bool NeedsOnlyRound(Requests m) =>
+        _role is ReplicaRole.Primary && !UsesLeases && m.Items.All(item => item.Kind is RequestKind.Read or RequestKind.BarrierRead);
+
+    /// <summary>No heartbeat repeats a lost round of an idle group. So the group wakes when reads have waited for that long.</summary>
+    private void WatchIdleRound()
+    {
+        if (!_idleness.IsIdle)
+            return;
+        var isWatched = Timers.IsTimerActive(RoundIsLate.Instance);
+        if (_reads.Count > 0 && !isWatched)
+            Timers.StartSingleTimer(RoundIsLate.Instance, RoundIsLate.Instance, _settings.HeartbeatInterval);
+        if (_reads.Count > 0 || !isWatched)
+            return;
+        Timers.Cancel(RoundIsLate.Instance);
+        _idleness.FastestQuorum ??= Array.FindAll(_followers.All, follower => follower.Answered > _reads.Round);
+    }
+
+    protected override bool ConfirmsReads(Progress follower) => _idleness.FastestQuorum?.Contains(follower) ?? true;
+
+    private void OnPrimaryIsLate(PrimaryIsLate m)
+    {
+        if (m.Node == _primary.Present && !_idleness.IsIdle && !_primary.IsSuspected)
+            AwaitPrimarySince(m.HeardAt);
+    }
+
+    private void AwaitPrimarySince(TimeSpan heardAt)
+    {
+        _primary.Vouched(heardAt);
+        Timers.StartSingleTimer(ElectionTick.Instance, ElectionTick.Instance, Later(_settings.ElectionTimeout - (Now - heardAt)));
+    }
 
     /// <summary>Wakes the group before it handles <paramref name="message"/>. The group sends its own heartbeats again.</summary>
     private void Wake(object message)
@@ -98,8 +134,7 @@ internal sealed partial class PrimaryBackupReplica
         }
 
         StartHeartbeat();
-        _primary.Vouched(silent?.HeardAt ?? Now);
-        Timers.StartSingleTimer(ElectionTick.Instance, ElectionTick.Instance, Later(_settings.ElectionTimeout - (Now - (silent?.HeardAt ?? Now))));
+        AwaitPrimarySince(silent?.HeardAt ?? Now);
         if (message is not Append)
             Send(_primary.Present, new Awake(_settings.Id, Epoch, Id));
     }
@@ -109,5 +144,10 @@ internal sealed partial class PrimaryBackupReplica
         if (_idleness.HasAsked || _idleness.IsIdle)
             Context.Parent.Tell(new EndsIdleness(_settings.Id));
         _idleness.End(Now);
+    }
+
+    private sealed class RoundIsLate : INoSerializationVerificationNeeded
+    {
+        public static readonly RoundIsLate Instance = new();
     }
 }

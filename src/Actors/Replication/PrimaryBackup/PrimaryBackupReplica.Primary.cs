@@ -73,19 +73,22 @@ internal sealed partial class PrimaryBackupReplica
     protected override void OnPump()
     {
         base.OnPump();
+        WatchIdleRound();
         ApplyAhead();
     }
 
     protected override void OnAppended(Appended m)
     {
         base.OnAppended(m);
+        WatchIdleRound();
         if (m.From == _successor && _followers.Find(m.From)?.Match == _log.Last.Index)
             AskToTakeOver(_successor);
     }
 
     protected override void Note(Progress progress, Appended m)
     {
-        _patience.Heard(SilenceSince(progress.HeardAt), Now);
+        if (!_idleness.IsIdle)      // the silence of an idle group is no sign of a busy machine
+            _patience.Heard(SilenceSince(progress.HeardAt), Now);
         base.Note(progress, m);
     }
 

@@ -135,15 +135,16 @@ internal sealed partial class PrimaryBackupReplica : Replica
 
             // An idle group.
             case (_, IdleUnder m): _idleness.MayTell(m.Run); break;
+            case (Backup, PrimaryIsLate m): OnPrimaryIsLate(m); break;
             case (_, NodeBeat): Context.Parent.Tell(message); break;
 
             // The fence has done all that these ask for: it has adopted the epoch, or woken the group.
-            case (_, Stale or Awake or WakeUp): break;
+            case (_, Stale or Awake or WakeUp or RoundIsLate): break;
 
             // These were meant for another role.
             case (_, AckDue): _upstream.Unschedule(); break;
             case (_, Pump or Append or Appended or Mismatch or StateOffer or FetchState or StateChunk or StateReceived): break;
-            case (_, ElectionTick or RequestVote or Vote or TakeOver or ProbeTick or Probed or RootChanged): break;
+            case (_, ElectionTick or RequestVote or Vote or TakeOver or ProbeTick or Probed or RootChanged or PrimaryIsLate): break;
             default: Unhandled(message); break;
         }
     }

@@ -117,8 +117,11 @@ internal abstract partial class Replica
         if (!MaySend)
             return;
         foreach (var follower in _followers.All)
-            Ship(follower, greet);
+            Ship(follower, greet && ConfirmsReads(follower));
     }
+
+    /// <summary>False for a follower whose answer the next round of reads can do without.</summary>
+    protected virtual bool ConfirmsReads(Progress follower) => true;
 
     /// <summary>Greets each follower, unless it has just been sent entries and has just been heard.</summary>
     /// <remarks>Entries say all that a heartbeat says, but their answer waits for the follower's disk.</remarks>

@@ -1,5 +1,6 @@
-using System.Globalization;
+using System.Buffers.Text;
 using Actors.Timing;
+using Microsoft.Win32.SafeHandles;
 
 namespace Actors.Hosting.Platform;
 
@@ -17,7 +18,7 @@ internal sealed class ProcessorWaits(string threads)
 
     private static bool HasStarted;
 
-    private Dictionary<string, (long Ran, long Waited, long Turns)> _before = [];
+    private readonly Dictionary<string, (SafeFileHandle File, Times? Before)> _open = [];      // by thread
     private int _longFor;      // samples
 
     public bool AreLong => _longFor > 0;
@@ -31,30 +32,62 @@ internal sealed class ProcessorWaits(string threads)
 
     public void Sample()
     {
-        var now = new Dictionary<string, (long, long, long)>();
         long ran = 0, waited = 0, turns = 0;
-        try
+        OpenNewThreads();
+        foreach (var (thread, (file, before)) in _open.ToList())
         {
-            foreach (var thread in Directory.EnumerateDirectories(threads))
+            if (Read(file) is not { } total)
             {
-                if (File.ReadAllText(Path.Combine(thread, "schedstat")).Split(' ') is not [var first, var second, var third, ..])
-                    continue;
-                var total = (Ran: Number(first), Waited: Number(second), Turns: Number(third));
-                now[thread] = total;
-                var last = _before.GetValueOrDefault(thread, total);
-                (ran, waited, turns) = (ran + total.Ran - last.Ran, waited + total.Waited - last.Waited, turns + total.Turns - last.Turns);
+                file.Dispose();
+                _open.Remove(thread);
+                continue;
             }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // a thread has just ended, so the threads before it decide
+
+            _open[thread] = (file, total);
+            var last = before ?? total;
+            (ran, waited, turns) = (ran + total.Ran - last.Ran, waited + total.Waited - last.Waited, turns + total.Turns - last.Turns);
         }
 
-        _before = now;
         _longFor = waited > WaitPerRun * ran && waited > WaitPerTurn * turns ? RememberedSamples : Math.Max(0, _longFor - 1);
     }
 
-    private static long Number(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    /// <summary>Null when the thread has ended.</summary>
+    private static Times? Read(SafeFileHandle file)
+    {
+        Span<byte> line = stackalloc byte[64];
+        try
+        {
+            line = line[..RandomAccess.Read(file, line, 0)];
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+
+        Span<long> numbers = stackalloc long[3];
+        foreach (ref var number in numbers)
+        {
+            if (!Utf8Parser.TryParse(line, out number, out var length))
+                return null;
+            line = line[length..].TrimStart((byte)' ');
+        }
+
+        return new Times(numbers[0], numbers[1], numbers[2]);
+    }
+
+    // The files stay open, because opening one costs several times as much as reading it.
+    private void OpenNewThreads()
+    {
+        try
+        {
+            foreach (var thread in Directory.EnumerateDirectories(threads).Where(thread => !_open.ContainsKey(thread)))
+                _open[thread] = (File.OpenHandle(Path.Combine(thread, "schedstat")), null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // a thread has just ended, so the next sample opens the others
+        }
+    }
 
     private async Task SampleEachSecondAsync()
     {
@@ -64,4 +97,6 @@ internal sealed class ProcessorWaits(string threads)
             SystemClock.Instance.NoteLoad(AreLong);
         }
     }
+
+    private readonly record struct Times(long Ran, long Waited, long Turns);
 }

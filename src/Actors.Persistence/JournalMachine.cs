@@ -16,7 +16,7 @@ namespace Actors.Persistence;
 /// At the third level, a command may have many writes, and events share rows: see <see cref="EventRows"/> and <see cref="EventLists"/>.
 /// At the fourth level, a group can hold the <see cref="Roster"/>.
 /// At the fifth level, only the events of busy ids and of long writes share rows, and <see cref="Subscriptions"/> keep deleted events.
-/// At the sixth level, they keep them without a copy: see <see cref="KeptRange"/>.
+/// At the sixth level, they keep them without a copy: see <see cref="KeptRange"/>. A subscription needs no renewal before a deletion.
 /// </para>
 /// </remarks>
 [StateMachineName(MachineNames.Journal)]
@@ -103,6 +103,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
                 break;
             case JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents:
             case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents or JournalRequest.ListHolders:
+            case JournalRequest.IsSubscriptionAtRest:
                 throw new CommandRejectedException($"{request:D} is not a command of this version");
             default: throw new CommandRejectedException($"{request} is not a command of this version");
         }
@@ -127,6 +128,7 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.ReadAll: ReadAll(ref reader, state, answer); break;
             case JournalRequest.ReadSlice: ReadSlice(ref reader, state, answer); break;
             case JournalRequest.HasKeptEvents: answer.Bool(Subscriptions.In(state).Exists(each => each.Count > 0)); break;
+            case JournalRequest.IsSubscriptionAtRest: answer.Bool(Subscriptions.IsAtRest(Subscriber.Read(ref reader), state)); break;
             case JournalRequest.ReadIds: ReadIds(reader.Int64(), state, answer); break;
             case JournalRequest.ReadGroups:
                 ReadLayout(state, answer);

@@ -50,4 +50,5 @@ internal enum JournalRequest : byte
     ReadSlice = 73,
     HasKeptEvents = 74,
     ListHolders = 75,
+    IsSubscriptionAtRest = 76,
 }

@@ -61,7 +61,7 @@ public sealed class PersistTraceTests : ProjectionNode
     }
 
     [Fact, Gate]
-    public async Task Idle_projections_make_no_spans()
+    public async Task The_own_work_of_projections_makes_no_spans()
     {
         More = akka => akka.WithProjection<EventCounter>(Name, Source.All, new() { Slices = 2 });
         await StartAsync(settings: "akka.persistence.journal.replicated.keep-deleted-events = 1 s");
@@ -70,10 +70,12 @@ public sealed class PersistTraceTests : ProjectionNode
         using var listener = Listen();
         var before = await EntriesAsync();
 
+        await Admin.PauseAsync(Name);       // the only call of a user; the slices then report their new turns
         await UntilAsync(EntriesAsync, entries => entries >= before + 3);
 
         // A node that has just started still records itself in the root.
-        Assert.Empty(_spans.Select(span => span.GetTagItem("actors.group")).Except(["actors.cluster"]));
+        var traces = _spans.Where(span => span.GetTagItem("actors.group") is not "actors.cluster").Select(span => span.TraceId);
+        Assert.Single(traces.Distinct());
 
         async Task<long> EntriesAsync() => (await Replication.StatusAsync(ProjectionControl.Group, Limit))[0].LastIndex;
     }

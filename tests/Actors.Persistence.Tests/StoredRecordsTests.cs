@@ -24,7 +24,7 @@ public sealed class StoredRecordsTests
                 .. await JournalAsync(), .. await LeasesAsync(), .. await PayloadsAsync(),
                 .. await SecondLevelAsync(), .. await MarksAsync(), .. await ThirdLevelAsync(), .. await ProjectionsAsync(),
                 .. await RosterAsync(), .. await FifthLevelAsync(), .. await SubscriptionsAsync(), .. await RecoveriesAsync(),
-                .. await KeptRangeAsync(), .. await BatchPartsAsync(),
+                .. await KeptRangeAsync(), .. await BatchPartsAsync(), .. await RestAsync(),
             ]);
 
     private static async Task<IEnumerable<string>> JournalAsync()
@@ -94,6 +94,23 @@ public sealed class StoredRecordsTests
         await journal.DropKeptEventsAsync("other");
         var subscriptions = group.State.First().Value;
         return [.. Records("journal with a kept range", group), Line("journal with a kept range, subscriptions", subscriptions)];
+    }
+
+    private static async Task<IEnumerable<string>> RestAsync()
+    {
+        var (journal, control) = (new AppliedGroup(new JournalMachine()), new AppliedGroup(new ProjectionControl()));
+        journal.RaiseLevel(JournalMachine.SixthLevel);
+        control.RaiseLevel(1, Actors.Replication.GroupLevel.ProjectionPolls);
+        await new JournalClient(journal, TimeProvider.System, TimeSpan.FromSeconds(1))
+            .SubscribeAsync(new Subscriber("t", 7, new IdSlice(0, 1)), "", TimeSpan.FromHours(1), 0, mayRest: true);
+        var beat = new ControlRequest.Beat("t", "n1", new("all", 1), []) { Polls = true };
+        await new TypedGroup<ControlRequest, ControlReply>(control).SubmitAsync(beat);
+        return
+        [
+            .. Records("journal at rest", journal),
+            Line("projections at rest, command", control.Commands[0]),
+            .. control.State.Select(pair => Pair("projections at rest, state", pair)),
+        ];
     }
 
     private static async Task<IEnumerable<string>> BatchPartsAsync()

@@ -3,6 +3,7 @@ using Actors.Hosting.Configuration;
 using Actors.Hosting.Journals;
 using Actors.Replication;
 using Actors.Replication.Operations;
+using Actors.Timing;
 using Actors.Typed;
 
 namespace Actors.Hosting.Projections;
@@ -54,10 +55,12 @@ public sealed class ProjectionAdmin
     {
         var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
 
-        // When the last node has died, no beat notices it. Any command does.
-        if (record.Workers.Count > 0 && record.Workers.TrueForAll(worker => worker.IsSilentAt(_time.GetUtcNow())))
+        // When the last node has died, no other one takes its slices away.
+        if (record.Workers.Count > 0 && await LivingWorkersAsync(name, record, cancellation).ConfigureAwait(false) is [])
         {
-            await _control.SubmitAsync(new ControlRequest.Leave(name, ""), cancellation).ConfigureAwait(false);
+            var nodes = record.AllWorkersPoll() ? record.Workers.Select(worker => worker.Node) : [""];      // or log time removes them
+            foreach (var node in nodes)
+                await _control.SubmitAsync(new ControlRequest.Leave(name, node), cancellation).ConfigureAwait(false);
             record = await ReadAsync(name, cancellation).ConfigureAwait(false);
         }
 
@@ -102,8 +105,8 @@ public sealed class ProjectionAdmin
     {
         var roster = _roster ?? throw GroupOperator.Refused("a client node cannot delete a projection: use a node with a disk");
         var record = await ReadAsync(name, cancellation).ConfigureAwait(false);
-        var workers = record.Workers.Where(worker => !worker.IsSilentAt(_time.GetUtcNow())).Select(worker => worker.Node);
-        await roster.RequireRetiredAsync(name, [.. workers], _time).WaitAsync(cancellation).ConfigureAwait(false);
+        var workers = await LivingWorkersAsync(name, record, cancellation).ConfigureAwait(false);
+        await roster.RequireRetiredAsync(name, workers, _time).WaitAsync(cancellation).ConfigureAwait(false);
         await roster.DeleteGroupAsync(name).WaitAsync(cancellation).ConfigureAwait(false);
         await _control.SubmitAsync(new ControlRequest.Delete(name), cancellation).ConfigureAwait(false);
     }
@@ -147,6 +150,24 @@ public sealed class ProjectionAdmin
             WillRetry = state is ProjectionState.Stopped && (slice.IsRetry || slice.RetryAt is not null),
             HasMissedEvents = slice.HasMissedEvents,
         };
+    }
+
+    private async Task<string[]> LivingWorkersAsync(string name, ProjectionRecord record, CancellationToken cancellation)
+    {
+        if (!record.AllWorkersPoll())
+            return [.. record.Workers.Where(worker => !worker.IsSilentAt(_time.GetUtcNow())).Select(worker => worker.Node)];
+        if (await AskAsync().ConfigureAwait(false) is [_, ..] living)
+            return living;
+
+        // A replica that has just become the leader again knows only the polls of its earlier term.
+        await _time.PauseAsync(PollTable.Round, cancellation).ConfigureAwait(false);
+        return await AskAsync().ConfigureAwait(false);
+
+        async Task<string[]> AskAsync()
+        {
+            var answer = await _control.QueryAsync(new Poll(name, null), cancellation, ReadMode.Barrier).ConfigureAwait(false);
+            return [.. record.Workers.Select(worker => worker.Node).Except(answer.Silent)];
+        }
     }
 
     private async Task<string[]> NamesAsync(CancellationToken cancellation) =>

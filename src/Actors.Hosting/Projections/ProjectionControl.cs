@@ -9,21 +9,43 @@ namespace Actors.Hosting.Projections;
 /// <summary>Gives each slice of each projection to one node, and keeps the orders of operators.</summary>
 /// <remarks>Time decides only when a slice moves. That each event counts once is the job of the fence in the target.</remarks>
 [StateMachineName("Actors.Hosting.Projections.ProjectionControl")]
-internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlReply>, IStateMachine
+internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlReply>, IStateMachine, IAnswers<Poll, PollAnswer>
 {
     public const int MaxSlices = 16;
 
     public static readonly GroupId Group = new("projections");
     public static readonly TimeSpan BeatInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A node without a beat for this time loses its slices.</summary>
+    /// <summary>A node without a beat or a poll for this time loses its slices.</summary>
     public static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
+
+    private readonly Dictionary<string, PollTable> _polls = [];      // by projection
+
+    /// <summary>Measures the silence between polls.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     private StateDictionary<string, ProjectionRecord> Records => Dictionary<string, ProjectionRecord>("projections");
 
     private StateDictionary<string, ProjectionHistory> Histories => Dictionary<string, ProjectionHistory>("histories");
 
     private bool CanRecover => Call.State.LibraryLevel >= GroupLevel.ProjectionRecovery;
+
+    private bool AnswersPolls => Call.State.LibraryLevel >= GroupLevel.ProjectionPolls;
+
+    public PollAnswer Answer(Poll query)
+    {
+        if (Records.GetValueOrDefault(query.Name) is not { } record || !record.AllWorkersPoll())
+        {
+            _polls.Remove(query.Name);
+            return new PollAnswer(null, []);
+        }
+
+        var table = _polls.GetValueOrDefault(query.Name) ?? (_polls[query.Name] = new PollTable(Time));
+        var mayJudge = query.Beat is null || table.Note(query.Beat.Node);
+        var silent = table.SilentAmong(record.Workers.ConvertAll(worker => worker.Node));
+        var turns = query.Beat is { } beat && HasNoNews(record, beat) ? TurnsOf(record, beat.Node) : null;
+        return new PollAnswer(turns, mayJudge ? silent : []);
+    }
 
     // This includes the offsets of handlers, which would otherwise get the same events again and again.
     bool IStateMachine.AddsData(ReadOnlySpan<byte> command) => false;
@@ -56,7 +78,7 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
         if (command is Look || record is null)
             return command is Note ? throw TurnIsOver() : new ControlReply(Record: record);
 
-        record.Workers.RemoveAll(worker => worker.IsSilentAt(Context.Timestamp));
+        RemoveSilent(record);
         if (CanRecover && record.Generation == 0)
             BeginGeneration(record, after: 0);
         switch (command)
@@ -72,7 +94,21 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
 
         Assign(record);
         Records[command.Name] = record;
-        return new ControlReply(command is Beat { Node: var node } ? TurnsOf(record, node) : null);
+        return command is Beat { Node: var node }
+            ? new ControlReply(TurnsOf(record, node)) { AnswersPolls = AnswersPolls }
+            : new ControlReply();
+    }
+
+    // A query has no log time. So the beats go on while a slice waits for a retry, or for the end of a suspicion.
+    private static bool HasNoNews(ProjectionRecord record, Beat beat)
+    {
+        var isKnown = record.Workers.Exists(worker => worker.Node == beat.Node && worker.Shape == beat.Shape);
+        var hasStart = record.Start is not null || beat.Shape != record.Shape;
+        var hasReported = beat.Reports.All(report => SliceOf(record, report.Turn) is not { } slice || slice.Report == report);
+        return isKnown && hasStart && hasReported && record.Slices.All(Stays);
+
+        bool Stays(SliceRecord slice) =>
+            slice.RetryAt is null && SlicePlacement.Balanced(record, slice, DateTimeOffset.MaxValue) == slice.Node;
     }
 
     private static CommandRejectedException TurnIsOver() => new("the slice has another node or another task now");
@@ -98,9 +134,21 @@ internal sealed class ProjectionControl : StateMachine<ControlRequest, ControlRe
 
     private ProjectionHistory HistoryOf(string name) => Histories.GetValueOrDefault(name) ?? ProjectionHistory.None;
 
+    // The command may add a node that does not poll. The others then need time to notice that they must beat again.
+    private void RemoveSilent(ProjectionRecord record)
+    {
+        if (record.AllWorkersPoll())
+        {
+            for (var i = 0; i < record.Workers.Count; i++)
+                record.Workers[i] = record.Workers[i] with { Seen = Context.Timestamp };
+        }
+
+        record.Workers.RemoveAll(worker => worker.IsSilentAt(Context.Timestamp));
+    }
+
     private void OnBeat(ProjectionRecord record, Beat beat)
     {
-        var worker = new WorkerRecord(beat.Node, beat.Shape, Context.Timestamp);
+        var worker = new WorkerRecord(beat.Node, beat.Shape, Context.Timestamp) { Polls = beat.Polls && AnswersPolls };
         record.Workers.RemoveAll(other => other.Node == beat.Node && other.Shape != beat.Shape);
         if (record.Workers.FindIndex(other => other.Node == beat.Node) is >= 0 and var known)
             record.Workers[known] = worker with { FailedAt = record.Workers[known].FailedAt };

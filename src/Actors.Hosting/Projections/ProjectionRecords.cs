@@ -19,6 +19,10 @@ internal abstract record ControlRequest(string Name)
 
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
         public bool IsStateMachine { get; init; }
+
+        /// <summary>True when the node has just sent a <see cref="Poll"/>, and beats only when one tells it to.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool Polls { get; init; }
     }
 
     public sealed record Leave(string Name, string Node) : ControlRequest(Name);
@@ -55,6 +59,10 @@ internal sealed record ControlReply(Turn[]? Turns = null, ProjectionRecord? Reco
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ProjectionHistory? History { get; init; }
+
+    /// <summary>For a beat: true when the group has the level for a <see cref="Poll"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AnswersPolls { get; init; }
 }
 
 /// <summary>The next attempt at an event at which a slice has stopped.</summary>
@@ -117,6 +125,10 @@ internal sealed record WorkerRecord(string Node, ProjectionShape Shape, DateTime
     /// <summary>When a slice has last given up on this node.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? FailedAt { get; init; }
+
+    /// <summary>See <see cref="ControlRequest.Beat.Polls"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Polls { get; init; }
 
     /// <summary>After a restore, log time may also be before the stored times.</summary>
     public bool IsSilentAt(DateTimeOffset now) => (now - Seen).Duration() > ProjectionControl.Silence;
@@ -188,6 +200,9 @@ internal sealed class ProjectionRecord
 
     public static ProjectionRecord New(ProjectionShape shape, List<WorkerRecord> workers) =>
         new() { Shape = shape, Workers = workers, Slices = [.. Enumerable.Range(0, shape.Slices).Select(_ => new SliceRecord())] };
+
+    /// <summary>True when the <see cref="PollTable"/> knows who lives. Otherwise all nodes beat, and log time decides.</summary>
+    public bool AllWorkersPoll() => Workers.Count > 0 && Workers.TrueForAll(worker => worker.Polls);
 
     public ProjectionState TaskOf(SliceRecord slice) =>
         IsClearing ? ProjectionState.Clearing

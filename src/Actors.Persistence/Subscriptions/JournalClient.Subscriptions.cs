@@ -15,7 +15,8 @@ internal sealed partial class JournalClient
 {
     /// <summary>Begins or renews a subscription. Returns false while the group is below the fifth level.</summary>
     /// <param name="committed">The place of the slice's offset, or <see cref="Subscriptions.UnknownPlace"/>.</param>
-    public async Task<bool> SubscribeAsync(Subscriber subscriber, string tag, TimeSpan keepsFor, long committed)
+    /// <param name="mayRest">See <see cref="Subscription.AtRest"/>. Below the sixth level, the group does not read it.</param>
+    public async Task<bool> SubscribeAsync(Subscriber subscriber, string tag, TimeSpan keepsFor, long committed, bool mayRest = false)
     {
         UntracedWork.Begin();
         var command = Begin(JournalRequest.Subscribe);
@@ -23,6 +24,8 @@ internal sealed partial class JournalClient
         command.Text(tag);
         command.Int64((long)keepsFor.TotalMilliseconds);
         command.Int64(committed);
+        if (mayRest)
+            command.Bool(true);
         try
         {
             while (new ByteReader(await SubmitAsync(command).ConfigureAwait(false)).Bool())
@@ -36,6 +39,14 @@ internal sealed partial class JournalClient
         {
             return false;
         }
+    }
+
+    /// <summary>True when the subscription needs no renewal.</summary>
+    public async Task<bool> IsAtRestAsync(Subscriber subscriber)
+    {
+        var query = Begin(JournalRequest.IsSubscriptionAtRest);
+        subscriber.Write(query);
+        return await TryQueryAsync(query).ConfigureAwait(false) is { Span: [1] };
     }
 
     /// <summary>As <see cref="ReadAllAsync"/>, with the deleted events that are kept for a subscriber.</summary>

@@ -25,6 +25,9 @@ internal sealed class Subscription(long id, Subscriber subscriber, string tag)
     /// <summary>The least number of bytes that <see cref="Write"/> writes.</summary>
     public const int MinBytes = 82;
 
+    /// <summary>In place of <see cref="RenewedAt"/>: the lapse begins with the next event that must be kept.</summary>
+    public const long AtRest = long.MaxValue;
+
     public static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>After this time without a renewal, the projection no longer counts as running.</summary>
@@ -37,6 +40,7 @@ internal sealed class Subscription(long id, Subscriber subscriber, string tag)
 
     public Subscriber Subscriber => subscriber;
 
+    /// <summary>The time from which <see cref="Lapse"/> counts, or <see cref="AtRest"/>.</summary>
     public long RenewedAt { get; set; }
 
     public long KeepsFor { get; set; }
@@ -87,7 +91,7 @@ internal sealed class Subscription(long id, Subscriber subscriber, string tag)
 
     public bool Needs(long place, long now)
     {
-        var isRunning = now - RenewedAt <= Lapse.TotalMilliseconds;
+        var isRunning = RenewedAt == AtRest || now - RenewedAt <= Lapse.TotalMilliseconds;
         return isRunning && KeepsFor > 0 && place > Committed;
     }
 
@@ -98,5 +102,5 @@ internal sealed class Subscription(long id, Subscriber subscriber, string tag)
         RenewedAt = -(long)Memory.TotalMilliseconds;
     }
 
-    public bool IsObsolete(long now) => Count == 0 && now - RenewedAt >= Memory.TotalMilliseconds;
+    public bool IsObsolete(long now) => Count == 0 && RenewedAt != AtRest && now - RenewedAt >= Memory.TotalMilliseconds;
 }

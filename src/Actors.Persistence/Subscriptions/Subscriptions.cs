@@ -48,6 +48,9 @@ internal sealed class Subscriptions
 
     public static List<Subscription> In(IStateReader state) => Read(state).All;
 
+    public static bool IsAtRest(Subscriber subscriber, IStateReader state) =>
+        In(state).Exists(each => each.Subscriber == subscriber && each.RenewedAt == Subscription.AtRest);
+
     /// <summary>Begins or renews a subscription. Returns true when there may be more committed events to remove.</summary>
     public bool Subscribe(ref ByteReader reader)
     {
@@ -65,7 +68,8 @@ internal sealed class Subscriptions
                 other.End();
         }
 
-        own.RenewedAt = _now;
+        var mayRest = _state.Level >= JournalMachine.SixthLevel && reader.Remaining > 0 && reader.Bool();
+        own.RenewedAt = mayRest ? Subscription.AtRest : _now;
         own.KeepsFor = keepsFor;
         if (committed != UnknownPlace)
             own.Committed = committed;
@@ -88,6 +92,8 @@ internal sealed class Subscriptions
                 subscription.LastGone = Math.Max(subscription.LastGone, deleted.Place);
         }
 
+        foreach (var holder in holders.Where(each => each.RenewedAt == Subscription.AtRest))
+            holder.RenewedAt = _now;
         return holders;
     }
 

@@ -16,11 +16,13 @@ public abstract class KeptEventTests
     private readonly AppliedGroup _group = new(new JournalMachine());
     private readonly JournalClient _journal;
     private readonly int _removalCommands;
+    private readonly bool _canRest;
 
     protected KeptEventTests(int level, int removalCommands)
     {
         _group.RaiseLevel(level);
         _removalCommands = removalCommands;
+        _canRest = level >= JournalMachine.SixthLevel;
         _journal = new JournalClient(_group, TimeProvider.System, TimeSpan.FromSeconds(1));
     }
 
@@ -127,6 +129,23 @@ public abstract class KeptEventTests
 
         Assert.InRange(_group.Commands.Count - commands, _removalCommands, _removalCommands + 5);
         Assert.DoesNotContain(_group.Places, key => (char)key[0] is 'd' or 'f' or 'b' or 'e');
+    }
+
+    [Fact]
+    public async Task From_the_sixth_level_on_a_subscription_at_rest_lapses_only_after_a_deletion()
+    {
+        await _journal.SubscribeAsync(Totals, "", Hour, Unknown, mayRest: true);
+        Assert.Equal(_canRest, await _journal.IsAtRestAsync(Totals));
+        _group.Step = Subscription.Lapse;
+        await WriteAsync("a", 1, 2);
+
+        await _journal.DeleteAsync("a", 1);
+        Assert.Equal(_canRest ? "a1 a2" : "missed a2", await ReadAsync(Totals));
+        Assert.False(await _journal.IsAtRestAsync(Totals));
+
+        await WriteAsync("a", 3, 1);
+        await _journal.DeleteAsync("a", 2);
+        Assert.StartsWith("missed", await ReadAsync(Totals));
     }
 
     [Fact]

@@ -165,7 +165,7 @@ internal sealed class ProjectionSwarm
         GroupSettings[] groups =
         [
             .. _journal.Select(id => Group(id, () => new JournalMachine())),
-            Group(Model, NewModel), Group(ProjectionControl.Group, () => new ProjectionControl()),
+            Group(Model, NewModel), Group(ProjectionControl.Group, () => new ProjectionControl { Time = new SimTime(context) }),
         ];
         var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
         var (node, time) = (new ClusterNode(_states.Watch(parts), groups), new SimTime(context));

@@ -52,6 +52,9 @@ internal sealed record ProjectionParts
 
     public Task<ControlReply> AskAsync(ControlRequest query) => new TypedGroup<ControlRequest, ControlReply>(Control).QueryAsync(query);
 
+    public Task<PollAnswer> PollAsync(ControlRequest.Beat beat) =>
+        new TypedGroup<ControlRequest, ControlReply>(Control).QueryAsync(new Poll(Name, beat), ReadMode.Barrier);
+
     /// <summary>Ends early at the stop. A cancelled <c>Task.Delay</c> would continue on another thread.</summary>
     public async Task PauseAsync(TimeSpan pause, CancellationToken stop) =>
         await new TaskCompletionSource().Task.WaitAsync(pause, Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,5 +1,6 @@
 using Actors.Hosting.Projections;
 using Actors.Replication;
+using Actors.Replication.Operations;
 
 namespace Actors.Persistence.Projections;
 
@@ -11,6 +12,7 @@ internal sealed class ProjectionWorker(ProjectionParts parts, Jobs jobs)
     private readonly Jobs _jobs = jobs.Part();
     private volatile SliceRun[] _runs = [];
     private string? _start;
+    private bool _mayPoll;
 
     public ProjectionParts Parts => parts;
 
@@ -37,6 +39,32 @@ internal sealed class ProjectionWorker(ProjectionParts parts, Jobs jobs)
         return string.Join('.', last);
     }
 
+    /// <summary>Submits the beat only if it changes something, so that a projection at rest writes nothing.</summary>
+    private async Task<Turn[]> TurnsAsync(ControlRequest.Beat beat)
+    {
+        var answer = _mayPoll ? await TryPollAsync(beat).ConfigureAwait(false) : null;
+        if (answer is { Turns: { } turns, Silent: [] })
+            return turns;
+        foreach (var node in answer?.Silent ?? [])
+            await parts.TellAsync(new ControlRequest.Leave(parts.Name, node)).ConfigureAwait(false);
+        _jobs.Stopping.ThrowIfCancellationRequested();      // a beat after this node's leave would bring it back
+        var reply = await parts.TellAsync(beat with { Polls = answer is not null }).ConfigureAwait(false);
+        _mayPoll = reply.AnswersPolls;
+        return reply.Turns!;
+    }
+
+    private async Task<PollAnswer?> TryPollAsync(ControlRequest.Beat beat)
+    {
+        try
+        {
+            return await parts.PollAsync(beat).ConfigureAwait(false);
+        }
+        catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
+        {
+            return null;        // a lossy group has no barriers
+        }
+    }
+
     private async Task BeatAsync()
     {
         if (parts.Settings.StartFrom is StartFrom.Now)
@@ -46,7 +74,7 @@ internal sealed class ProjectionWorker(ProjectionParts parts, Jobs jobs)
             Start = _start,
             IsStateMachine = parts.Target is MachineTarget,
         };
-        var turns = (await parts.TellAsync(beat).ConfigureAwait(false)).Turns!;
+        var turns = await TurnsAsync(beat).ConfigureAwait(false);
         var over = Array.FindAll(_runs, run => !turns.Contains(run.Turn));
         foreach (var run in over)
             run.Stop();

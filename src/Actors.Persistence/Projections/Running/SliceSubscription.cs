@@ -41,10 +41,13 @@ internal sealed class SliceSubscription(ProjectionParts parts, Turn turn, Jobs j
         async Task<bool> RenewInAsync(int group)
         {
             var place = _committed?[group] ?? Subscriptions.UnknownPlace;
-            if (_told[group] is { } told && told.Place == place && parts.Time.GetElapsedTime(told.At) < Subscription.RenewalInterval)
+            var isTold = _told[group]?.Place == place;
+            if (isTold && parts.Time.GetElapsedTime(_told[group]!.Value.At) < Subscription.RenewalInterval)
                 return true;
             var client = await journal.ReaderAsync(group).ConfigureAwait(false);
-            if (!await client.SubscribeAsync(Subscriber, parts.Source.TagName, parts.KeepsDeletedEventsFor, place).ConfigureAwait(false))
+            var isAtRest = isTold && await client.IsAtRestAsync(Subscriber).ConfigureAwait(false);
+            var (tag, keepsFor) = (parts.Source.TagName, parts.KeepsDeletedEventsFor);
+            if (!isAtRest && !await client.SubscribeAsync(Subscriber, tag, keepsFor, place, mayRest: true).ConfigureAwait(false))
                 return false;
             _told[group] = (place, parts.Time.GetTimestamp());
             return true;

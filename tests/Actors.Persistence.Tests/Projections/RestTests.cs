@@ -1,0 +1,162 @@
+using Actors.Clustering;
+using Actors.Hosting.Projections;
+using Actors.Membership;
+using Actors.Persistence.Failover;
+using Actors.Persistence.Projections;
+using Actors.Replication;
+using Actors.TestKit;
+using Actors.Typed;
+using Akka.Persistence.Query;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>Three simulated nodes with a journal, a projection, and the reads of fast failover.</summary>
+public sealed class RestTests : IDisposable
+{
+    private const string Name = "counts";
+
+    private static readonly NodeId[] Nodes = [new("n1"), new("n2"), new("n3")];
+    private static readonly GroupId Journal = new("persistence");
+    private static readonly GroupId Model = new(Name);
+
+    private readonly Simulation _simulation = new(seed: 1, new SimGroupOptions().Apply(new SimulationOptions()));
+    private readonly Dictionary<NodeId, ClusterNode> _nodes = [];
+    private readonly Dictionary<NodeId, ProjectionWorker> _workers = [];
+    private readonly HashSet<NodeId> _withoutWorker = [];
+
+    public void Dispose() => _simulation.Dispose();
+
+    [Fact, Gate]
+    public void A_cluster_at_rest_appends_no_entry_and_syncs_no_disk()
+    {
+        Begin();
+        Write(1);
+        _simulation.RunFor(TimeSpan.FromSeconds(20));
+        var before = (Entries(), Syncs());
+
+        _simulation.RunFor(2.5 * Subscription.RenewalInterval);
+
+        Assert.Equal(before, (Entries(), Syncs()));
+        Write(2);
+        Assert.Equal(2, CountAfter(TimeSpan.FromSeconds(1), Nodes[0]));
+    }
+
+    [Fact, Gate]
+    public void The_slices_of_a_node_that_dies_at_rest_move_after_its_silence()
+    {
+        Begin();
+        _simulation.Node(Nodes[2]).Crash();
+        _workers.Remove(Nodes[2]);
+
+        _simulation.RunFor(ProjectionControl.Silence - (2 * ProjectionControl.BeatInterval));
+        Assert.Equal(2, _workers.Values.Sum(worker => worker.Runs.Count));
+        _simulation.RunFor(6 * ProjectionControl.BeatInterval);
+        Assert.Equal(3, _workers.Values.Sum(worker => worker.Runs.Count));
+    }
+
+    [Fact, Gate]
+    public void A_node_of_an_earlier_version_takes_no_slice_from_the_living_and_is_removed_when_it_falls_silent()
+    {
+        Begin();
+        var turns = Turns();
+        var control = new TypedGroup<ControlRequest, ControlReply>(_nodes[Nodes[0]].Connect(ProjectionControl.Group));
+
+        Run(control.SubmitAsync(new ControlRequest.Beat(Name, "old", _workers[Nodes[0]].Parts.Shape, [])));
+        _simulation.RunFor(2 * ProjectionControl.Silence);
+
+        Assert.Equal(turns, Turns());
+        var record = Run(control.QueryAsync(new ControlRequest.Look(Name))).Record!;
+        Assert.Equal(["n1", "n2", "n3"], record.Workers.Select(worker => worker.Node).Order());
+    }
+
+    [Fact, Gate]
+    public void The_status_says_when_the_last_node_of_a_projection_has_died_at_rest()
+    {
+        _withoutWorker.UnionWith(Nodes[..2]);
+        Begin();
+        var node = _nodes[Nodes[0]];
+        var admin = new ProjectionAdmin(node.Connect(ProjectionControl.Group), node.Time);
+        _simulation.Node(Nodes[2]).Crash();
+        Assert.Equal(ProjectionState.Running, Run(admin.StatusAsync(Name)).Slices[0].State);
+
+        _simulation.RunFor(ProjectionControl.Silence + ProjectionControl.BeatInterval);
+
+        Assert.Equal("no node with this projection is up", Run(admin.StatusAsync(Name)).Slices[0].Error);
+    }
+
+    private void Begin()
+    {
+        _simulation.Network.ReplicaName = _ => ReplicationNode.Name;
+        foreach (var node in Nodes)
+            _simulation.AddNode(node.Value, Start);
+        _simulation.RunFor(TimeSpan.FromSeconds(20));
+    }
+
+    private T Run<T>(Task<T> task)
+    {
+        _simulation.RunUntil(() => task.IsCompleted, TimeSpan.FromSeconds(30));
+        return task.Result;
+    }
+
+    private List<Turn> Turns() => [.. _workers.Values.SelectMany(worker => worker.Runs).Select(run => run.Turn)];
+
+    private long Syncs() => Nodes.Sum(node => _simulation.Node(node).Disk.Syncs);
+
+    private long Entries() => Run(_nodes[Nodes[0]].Replication.StatusAsync(TimeSpan.FromSeconds(1))).Sum(status => status.LastIndex);
+
+    private void Write(long number)
+    {
+        var node = _nodes[Nodes[0]];
+        var write = JournalAt(node).WriteAsync("cart", number, [(new byte[1], [])]);
+        _simulation.RunUntil(() => write.IsCompletedSuccessfully, TimeSpan.FromSeconds(30));
+    }
+
+    private long CountAfter(TimeSpan time, NodeId node)
+    {
+        _simulation.RunFor(time);
+        return Run(new TypedGroup<string, long>(_nodes[node].Connect(Model)).QueryAsync(EventCounter.Ask));
+    }
+
+    private static JournalClient JournalAt(ClusterNode node) => new(node.Connect(Journal), node.Time, TimeSpan.FromSeconds(10));
+
+    private static GroupSettings Group(GroupId id, Func<IStateMachine> machine) =>
+        new GroupSettings { Id = id, InitialMembers = Nodes, StateMachine = machine }.Validated();
+
+    private void Start(SimNodeContext context)
+    {
+        var parts = SimParts.Of(context, Nodes) with { Disk = SimParts.DiskOf(_simulation, context) };
+        var node = _nodes[context.Id] = new ClusterNode(parts,
+        [
+            Group(Journal, () => new JournalMachine()),
+            Group(Model, () => new EventCounter()),
+            Group(ProjectionControl.Group, () => new ProjectionControl { Time = parts.Time }),
+        ]);
+        var client = JournalAt(node);
+        KeptEventExpiry.Start(client, TimeSpan.FromHours(1), node.Jobs, node.Time);
+        var reader = node.SeparateClientOf(Journal, "roster", new ClientSettings());
+        var query = new RosterQuery(RosterQuery.KeyOf(context.Id.Value), Answers: 0, Version: -1, Since: default).ToArray();
+        node.Jobs.Repeat("read the roster", TimeSpan.FromMilliseconds(200), _ => reader.ReadAsync(query, TimeSpan.FromSeconds(1)));
+        if (_withoutWorker.Contains(context.Id))
+            return;
+
+        var (journal, news) = (new JournalGroups([client], "groups"), new JournalNews(client, node.Jobs));
+        var projection = new ProjectionParts
+        {
+            Name = Name,
+            Node = context.Id.Value,
+            Source = Source.All,
+            Settings = new ProjectionSettings { Slices = 3 },
+            Control = node.Connect(ProjectionControl.Group),
+            Target = ((IProjection)new EventCounter()).TargetIn(node.Connect(Model)),
+            Journal = Task.FromResult(journal),
+            FindJournal = () => new(journal),
+            KeepsDeletedEventsFor = TimeSpan.FromHours(1),
+            NewsOf = _ => news,
+            Decode = (stored, _, offset) => [new EventEnvelope(offset, stored.Id, stored.Number, "", 0, [])],
+            Time = node.Time,
+            Random = context.Random,
+        };
+        _workers[context.Id] = new ProjectionWorker(projection, node.Jobs);
+        _workers[context.Id].Start();
+    }
+}

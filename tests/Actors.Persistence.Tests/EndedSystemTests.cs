@@ -12,7 +12,7 @@ using Akka.Streams;
 
 namespace Actors.Persistence.Tests;
 
-/// <summary>Each call ends with its actor system, and says truly whether it may have been applied. All time-outs here are an hour.</summary>
+/// <summary>Each call ends with its actor system, and says truly whether it may have been applied.</summary>
 public sealed class EndedSystemTests : JournalNode
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

@@ -64,6 +64,21 @@ internal sealed record Network(string Prefix, int Count) : IDisposable
     /// <summary>Undoes <see cref="Cut"/> or <see cref="CutOff"/>.</summary>
     public void Heal(int node) => Ip($"-n {Hub} link set {HubLink(node)} master {Bridge}");
 
+    /// <summary>Lets the packets between two nodes vanish. Both still reach all others.</summary>
+    public void CutLink(int one, int other)
+    {
+        const string Nobody = "02:00:00:00:00:00";
+        foreach (var (from, to) in new[] { (one, other), (other, one) })
+            Ip($"-n {Namespace(from)} neighbour replace {Address(to)} dev {NodeLink} lladdr {Nobody} nud permanent");
+    }
+
+    /// <summary>Undoes <see cref="CutLink"/>.</summary>
+    public void HealLink(int one, int other)
+    {
+        foreach (var (from, to) in new[] { (one, other), (other, one) })
+            Ip($"-n {Namespace(from)} neighbour delete {Address(to)} dev {NodeLink}");
+    }
+
     /// <summary>Bytes that a node has sent to others so far, with all headers.</summary>
     public long BytesSent(int node)
     {

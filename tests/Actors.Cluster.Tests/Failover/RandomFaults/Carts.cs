@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json;
+using Actors.TestKit;
+using Akka.Cluster.Sharding;
+
+namespace Actors.Cluster.Tests.Failover.RandomFaults;
+
+/// <summary>Sends requests to one cart in each shard of the template, and records all of them in one history.</summary>
+/// <remarks>A cart only appends, and each item is new. So it is a counter: a read sees its length, and a write its own position.</remarks>
+internal sealed class Carts
+{
+    private const int Shards = 50;
+
+    private readonly History<KeyValueOperation, KeyValueResult> _history;
+    private readonly Dictionary<string, string[]> _longest = All.ToDictionary(cart => cart, _ => Array.Empty<string>());
+    private readonly ConcurrentQueue<(HistoryEntry<KeyValueOperation, KeyValueResult> Entry, string Item)> _unanswered = [];
+    private readonly ConcurrentQueue<string> _contradictions = [];
+    private int _items;
+    private int _open;
+
+    public Carts()
+    {
+        var clock = Stopwatch.StartNew();
+        _history = new(() => clock.Elapsed);
+    }
+
+    public static string[] All { get; } = OneInEachShard();
+
+    public bool HasOpenRequests => Volatile.Read(ref _open) > 0;
+
+    /// <summary>False when the request fails.</summary>
+    public Task<bool> ReadAsync(ShopNode node, string cart) => RecordAsync(node, cart, item: null);
+
+    /// <inheritdoc cref="ReadAsync"/>
+    public Task<bool> AddAsync(ShopNode node, string cart) => RecordAsync(node, cart, $"{Interlocked.Increment(ref _items)}");
+
+    /// <summary>Call it when all requests have ended, and each cart has answered since. That tells which unanswered writes took effect.</summary>
+    public LinearizabilityResult Check()
+    {
+        Assert.Empty(_contradictions);
+        while (_unanswered.TryDequeue(out var write))
+        {
+            var position = Array.IndexOf(_longest[write.Entry.Operation.Key], write.Item) + 1;
+            if (position > 0)
+                _history.Done(write.Entry, ResultOf(position));
+            else
+                _history.NotApplied(write.Entry);
+        }
+
+        return Linearizability.Check(new KeyValueModel(), _history);
+    }
+
+    private static string[] OneInEachShard()
+    {
+        var extractor = HashCodeMessageExtractor.Create(Shards, _ => null);
+        return [.. Enumerable.Range(0, int.MaxValue).Select(number => $"{number}").DistinctBy(id => extractor.ShardId(id)).Take(Shards)];
+    }
+
+    private static KeyValueResult ResultOf(int count) => new(true, count == 0 ? null : $"{count}");
+
+    private async Task<bool> RecordAsync(ShopNode node, string cart, string? item)
+    {
+        Interlocked.Increment(ref _open);
+        var entry = _history.Begin(node.Number, item is null ? new KeyValueOperation.Get(cart) : new KeyValueOperation.Increment(cart, 1));
+        var answer = await node.Http.SendAsync(item is null ? HttpMethod.Get : HttpMethod.Put, $"/carts/{cart}/{item}");
+        if (answer.Status == 200)
+        {
+            var items = JsonSerializer.Deserialize<string[]>(answer.Member("items"))!;
+            _history.Done(entry, ResultOf(item is null ? items.Length : Array.IndexOf(items, item) + 1));
+            Compare(cart, items);
+        }
+        else if (item is null || answer.Status == Answer.NotSent)
+        {
+            _history.NotApplied(entry);
+        }
+        else
+        {
+            _unanswered.Enqueue((entry, item));
+        }
+
+        Interlocked.Decrement(ref _open);
+        return answer.Status == 200;
+    }
+
+    private void Compare(string cart, string[] items)
+    {
+        lock (_longest)
+        {
+            var known = _longest[cart];
+            var common = known.AsSpan().CommonPrefixLength(items);
+            if (common < Math.Min(known.Length, items.Length))
+                _contradictions.Enqueue($"{DateTime.Now:HH:mm:ss.fff} cart {cart} has {known[common]} and {items[common]} at {common}");
+            else if (items.Length > known.Length)
+                _longest[cart] = items;
+        }
+    }
+}

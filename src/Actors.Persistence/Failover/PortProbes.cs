@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using Actors.Hosting.Platform;
 using Actors.Replication;
 using Actors.Timing;
 using Akka.Actor;
@@ -31,12 +32,12 @@ internal sealed class PortProbes(Jobs jobs, Func<Address, bool> matters, Action 
             jobs.Start($"probe {address}", stop => ProbeAsync(address, stop));
     }
 
-    private static async Task<bool> IsRefusedAsync(Address address)
+    public static async Task<bool> IsRefusedAsync(Address address)
     {
         using var limit = new CancellationTokenSource(Limit);
         try
         {
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            using var socket = PeerSocket.Create();     // on Windows, another socket would report the refusal after the limit
             await socket.ConnectAsync(address.Host!, address.Port!.Value, limit.Token).ConfigureAwait(false);
             return false;
         }

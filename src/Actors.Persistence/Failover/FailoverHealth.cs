@@ -51,6 +51,8 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
     {
         if (!gates.Singletons.IsOpen)
             return $"{(gates.Entities.IsOpen ? "singletons" : "entities and singletons")} pause: {WhyPaused()}";
+        if (gates.Coverage.Trouble is { } unprotected)
+            return unprotected;
         if (renewer.Roster is not { } roster)
             return "failovers are slow until all nodes of the journal run this version, and have been up together";
         if (members.All.Keys.FirstOrDefault(roster.IsBlocked) is { } blocked)

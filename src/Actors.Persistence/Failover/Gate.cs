@@ -13,6 +13,8 @@ internal sealed class Gates(IClock clock) : Setup
 
     public Gate Singletons { get; } = new(clock);
 
+    public GateCoverage Coverage { get; } = new();
+
     public void Close()
     {
         Entities.Close();

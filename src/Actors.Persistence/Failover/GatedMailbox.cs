@@ -1,6 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster.Sharding;
-using Akka.Cluster.Tools.Singleton;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
@@ -11,8 +9,13 @@ namespace Actors.Persistence.Failover;
 internal sealed class GatedMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<UnboundedMessageQueue>
 {
-    public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
-        GatedQueue.For(owner, system) ?? HeldJoins.QueueFor(owner, system) ?? new UnboundedMessageQueue();
+    public override IMessageQueue Create(IActorRef owner, ActorSystem system)
+    {
+        // Akka's list of plugins is not thread-safe. The root is the first actor, so no other thread reads that list yet.
+        if (owner.Path is RootActorPath)
+            FailoverPlugin.Register(system);
+        return GatedQueue.For(owner, system) ?? HeldJoins.QueueFor(owner, system) ?? new UnboundedMessageQueue();
+    }
 }
 
 /// <summary>Replaces the mailbox of actors with a stash, such as persistent ones.</summary>
@@ -23,52 +26,56 @@ internal sealed class GatedDequeMailbox(Settings settings, Config config)
         GatedQueue.For(owner, system) ?? (IMessageQueue)new UnboundedDequeMessageQueue();
 }
 
-/// <summary>Keeps its messages while its gate is closed.</summary>
-internal sealed class GatedQueue(IActorRef actor, Gate gate) : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
+/// <summary>Wraps any queue, and keeps its messages while the gate is closed.</summary>
+internal sealed class GatedQueue(IActorRef actor, Gate gate, IMessageQueue queue) : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
-    private readonly UnboundedDequeMessageQueue _queue = new();
+    private Envelope? _held;        // taken from the queue, but not admitted
 
-    // The clock is read after the message has arrived. So the request began before any successor, wherever the process pauses.
-    public bool HasMessages => _queue.HasMessages && gate.Admits(actor);
+    public bool HasMessages => (_held is not null || queue.HasMessages) && gate.Admits(actor);
 
-    public int Count => _queue.Count;
+    public int Count => queue.Count + (_held is null ? 0 : 1);
 
     /// <summary>Null for an actor that needs no lease.</summary>
-    public static GatedQueue? For(IActorRef owner, ActorSystem system)
-    {
-        // A router would pass the wake on. Its routees have their own queues.
-        if (owner is not LocalActorRef local || system.Settings.Setup.Get<Gates>() is not { HasValue: true, Value: var gates })
-            return null;
-        for (ActorRefWithCell child = local; child.Parent is ActorRefWithCell parent && parent != child; child = parent)
-        {
-            if (TypeOf(parent) == typeof(ClusterSingletonManager))
-                return TypeOf(child)?.Assembly == typeof(ClusterSingletonManager).Assembly ? null : new GatedQueue(owner, gates.Singletons);
-            if (TypeOf(parent.Parent) == typeof(ShardRegion))       // a shard fails when its store of remembered entities pauses
-                return TypeOf(owner)?.Assembly == typeof(ShardRegion).Assembly ? null : new GatedQueue(owner, gates.Entities);
-        }
+    public static GatedQueue? For(IActorRef owner, ActorSystem system) =>
+        system.Settings.Setup.Get<Gates>() is { HasValue: true, Value: var gates } && ActorTree.GateOf(owner, gates) is { } gate
+            ? new GatedQueue(owner, gate, new UnboundedDequeMessageQueue())
+            : null;
 
-        return null;
-    }
-
-    public static Type? TypeOf(IActorRef? actor) => (actor as ActorRefWithCell)?.Underlying?.Props?.Type;
-
+    // The clock is read after the message is taken. So its request began before any successor, wherever the process pauses.
+    // In the other order, a priority queue could hand out a message that has arrived after the check.
     public bool TryDequeue(out Envelope envelope)
     {
-        envelope = default;
-        return HasMessages && _queue.TryDequeue(out envelope);
+        if (_held is { } held)
+            envelope = held;
+        else if (!queue.TryDequeue(out envelope))
+            return false;
+
+        var isAdmitted = gate.Admits(actor);
+        _held = isAdmitted ? null : envelope;
+        return isAdmitted;
     }
 
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
         if (envelope.Message is not Wake)
-            _queue.Enqueue(receiver, envelope);
+            queue.Enqueue(receiver, envelope);
     }
 
-    public void EnqueueFirst(Envelope envelope) => _queue.EnqueueFirst(envelope);
+    public void EnqueueFirst(Envelope envelope)
+    {
+        var deque = (IDequeBasedMessageQueueSemantics)queue;
+        if (_held is { } held)
+            deque.EnqueueFirst(held);
+        _held = null;
+        deque.EnqueueFirst(envelope);
+    }
 
     public void CleanUp(IActorRef owner, IMessageQueue deadletters)
     {
-        _queue.CleanUp(owner, deadletters);
+        if (_held is { } held)
+            deadletters.Enqueue(owner, held);
+        _held = null;
+        queue.CleanUp(owner, deadletters);
         gate.Forget(actor);
     }
 }

@@ -56,10 +56,10 @@ internal sealed class GossipAccelerator
         }
     }
 
-    private IEnumerable<IActorRef> Regions()
+    public IEnumerable<IActorRef> Regions()
     {
-        var name = _system.Settings.Config.GetString("akka.cluster.sharding.guardian-name", "sharding");
+        var name = ActorTree.GuardianOfSharding(_system);
         var children = (_system.SystemGuardian.GetChild([name]) as ActorRefWithCell)?.Children ?? [];
-        return children.Where(child => GatedQueue.TypeOf(child) == typeof(ShardRegion));
+        return children.Where(child => ActorTree.TypeOf(child) == typeof(ShardRegion));
     }
 }

@@ -3,6 +3,8 @@ using Actors.Hosting.Configuration;
 using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Persistence;
+using Actors.Persistence.Failover;
+using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
@@ -55,6 +57,11 @@ internal static class AccountsProgram
         akka.WithReplicatedPersistence(group => journalNodes.Count > 0 ? group with { InitialMembers = [.. journalNodes] } : group);
         if (config.GetBoolean("test.fast-failover"))
             akka.WithFastFailover();
+        if (config.GetBoolean("test.leases-never-end"))
+        {
+            akka.Setups.RemoveWhere(setup => setup is Gates);
+            akka.AddSetup(new Gates(new StoppedClock()));
+        }
 
         var node = config.GetInt("test.number");
         var sharding = new ShardOptions { StateStoreMode = StateStoreMode.DData };
@@ -113,5 +120,12 @@ internal static class AccountsProgram
         return Task.WhenAll(sleepers);
 
         void SleepToTheEnd() => Thread.Sleep((int)Math.Max(0, end - Environment.TickCount64));
+    }
+
+    private sealed class StoppedClock : IClock
+    {
+        public TimeSpan Elapsed => TimeSpan.Zero;
+
+        public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch;
     }
 }

@@ -47,18 +47,29 @@ public sealed class EvictionTests(ITestOutputHelper output)
     });
 
     [LongFact]
-    public Task Without_the_pause_a_zombie_answers_stale_reads_and_two_singletons_take_messages()
+    public Task Entities_and_singletons_with_their_own_mailbox_stay_safe_through_a_cut()
     {
         const string OwnMailbox = "test.mailbox.mailbox-type = \"Akka.Dispatch.UnboundedDequeBasedMailbox\"";
         return AccountsCluster.WithAsync(output, new() { Settings = OwnMailbox }, async cluster =>
         {
-            await CutAsync(cluster, cluster.Oldest, downsByHand: false);
+            var oldest = cluster.Oldest;
+            await CutAsync(cluster, oldest, downsByHand: false);
+            await HealAsync(cluster, oldest);
 
-            var result = await cluster.CheckHistoryAsync(SurvivorOf(cluster, cluster.Oldest));
-            Assert.Equal(LinearizabilityVerdict.NotLinearizable, result.Verdict);
-            Assert.NotEmpty(Ticker.Overlapping(cluster.Singletons));
+            await cluster.RequireSafetyAsync();
         });
     }
+
+    [LongFact]
+    public Task Without_the_pause_a_zombie_answers_stale_reads_and_two_singletons_take_messages() =>
+        AccountsCluster.WithAsync(output, new() { Settings = "test.leases-never-end = on" }, async cluster =>
+    {
+        await CutAsync(cluster, cluster.Oldest, downsByHand: false);
+
+        var result = await cluster.CheckHistoryAsync(SurvivorOf(cluster, cluster.Oldest));
+        Assert.Equal(LinearizabilityVerdict.NotLinearizable, result.Verdict);
+        Assert.NotEmpty(Ticker.Overlapping(cluster.Singletons));
+    });
 
     [LongFact]
     public Task Two_of_five_nodes_serve_when_they_have_the_quorum_of_the_journal()

@@ -1,6 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -15,9 +16,6 @@ public sealed class FastFailoverTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public void This_version_of_Akka_has_the_ticks_that_acceleratorn_a_failover() => Assert.True(GossipAccelerator.IsPossible);
-
     [Fact, Gate]
     public async Task An_entity_answers_on_one_node_and_again_after_a_restart()
     {
@@ -30,26 +28,18 @@ public sealed class FastFailoverTests
         await Eventually.TrueAsync("the check is healthy", () => FastFailover.Of(fixture.System).Health.Status is HealthStatus.Healthy);
     }
 
-    [Fact, Gate]
-    public async Task Entities_singletons_and_their_children_keep_their_messages_without_a_lease_and_other_actors_work()
+    [Fact]
+    public async Task A_probe_sees_the_refusal_of_a_closed_port_and_none_at_an_open_one()
     {
-        var gates = new Gates(SystemClock.Instance);
-        Open();
-        await using var fixture = await JournalFixture.StartAsync(akka => FailoverSettings.AddTo(WithEchoes(akka.AddSetup(gates))));
-        var (region, proxy) = (Find<ShardRegion>(fixture), Find<Echo>(fixture));
-        var actors = await Task.WhenAll(Ask(region, "self"), Ask(region, "child"), Ask(proxy, "self"), Ask(proxy, "child"));
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, Ports.Free()));
+        socket.Listen();
+        var address = new Address("akka.tcp", "test", "127.0.0.1", ((IPEndPoint)socket.LocalEndPoint!).Port);
+        Assert.False(await PortProbes.IsRefusedAsync(address));
 
-        gates.Close();
-        var answers = Array.ConvertAll(actors, actor => Ask(actor, "self"));
-        await Ask(await Ask(fixture.ActorOf(Props.Create<Echo>()), "child"), "self");
+        socket.Close();
 
-        Assert.All(actors, actor => Assert.Equal(1, ((ActorRefWithCell)actor).Underlying.NumberOfMessages));
-        Open();
-        Assert.Equal(actors, await Task.WhenAll(answers));
-
-        void Open() => Array.ForEach([gates.Entities, gates.Singletons], gate => gate.OpenUntil(TimeSpan.MaxValue));
-
-        static Task<IActorRef> Ask(IActorRef actor, string what) => actor.Ask<IActorRef>(what, Patience);
+        await new Poller(Patience).UntilAsync(() => PortProbes.IsRefusedAsync(address));
     }
 
     [Theory, Gate]

@@ -57,7 +57,7 @@ internal sealed partial class HostLogger : UntypedActor, IRequiresMessageQueue<I
     };
 
     [GeneratedRegex("^(AssociationError|Association with remote system|Tried to associate with|Disassociated|Couldn't join seed nodes|TLS handshake failed|Rejected incoming connection)")]
-    private static partial Regex LinkNoise();
+    internal static partial Regex LinkNoise();
 }
 
 /// <summary>Drops what Akka writes before its loggers start and after they stop. A failure to start is also thrown as an exception.</summary>

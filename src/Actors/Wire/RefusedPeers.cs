@@ -20,7 +20,7 @@ namespace Actors.Wire;
 internal sealed class RefusedPeers : ILoggingAdapter
 {
     /// <summary>The name of Akka's type, which is not public.</summary>
-    private const string Reason = "TlsHandshakeFailureReason";
+    public const string Reason = "TlsHandshakeFailureReason";
 
     private readonly CoordinatedShutdown _shutdown;
     private readonly ILoggingAdapter _log;

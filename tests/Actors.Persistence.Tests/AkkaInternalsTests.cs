@@ -1,0 +1,141 @@
+using System.Reflection;
+using System.Runtime.Serialization;
+using System.Text;
+using System.Text.RegularExpressions;
+using Actors.Hosting;
+using Actors.Persistence.Failover;
+using Actors.TestKit;
+using Actors.Wire;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Cluster;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Remote;
+using Akka.Serialization;
+using AkkaCluster = Akka.Cluster.Cluster;
+
+namespace Actors.Persistence.Tests;
+
+/// <summary>The internals of Akka that we depend on, where no test of a feature would notice a change.</summary>
+public sealed class AkkaInternalsTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly Assembly Remote = typeof(RemoteSettings).Assembly;
+
+    [Fact]
+    public void Akka_has_the_ticks_that_accelerate_a_failover() => Assert.True(GossipAccelerator.IsPossible);
+
+    // Without its own timer, the leader acts only at a tick of the accelerator.
+    [Fact, Gate]
+    public async Task The_ticks_reach_the_leader_and_the_regions_are_found()
+    {
+        const string NoTicks = "akka.cluster.leader-actions-interval = 1 h";
+        var extractor = HashCodeMessageExtractor.Create(2, _ => "1");
+        await using var fixture = await JournalFixture.StartAsync(akka => akka.AddHocon(NoTicks, HoconAddMode.Prepend)
+            .WithShardRegion<ShardRegion>("echoes", _ => Props.Create<FastFailoverTests.Echo>(), extractor, new ShardOptions()));
+        var system = (ExtendedActorSystem)fixture.System;
+        var region = ActorRegistry.For(system).Get<ShardRegion>();
+        await region.Ask<IActorRef>("self", Patience);
+        var accelerator = new GossipAccelerator(system, IHostedNode.Of(system).Node.Jobs);
+        Assert.Equal([region], accelerator.Regions());
+
+        var left = AkkaCluster.Get(system).LeaveAsync();
+
+        await new Poller(Patience).UntilAsync(() =>
+        {
+            accelerator.Begin();
+            return left.IsCompleted;
+        });
+    }
+
+    [Fact, Gate]
+    public async Task A_join_through_seed_nodes_is_held_until_it_is_allowed_and_a_member_has_a_receiver_of_heartbeats()
+    {
+        var joins = new HeldJoins();
+        joins.Claim();
+        var mailbox = $"akka.actor.mailbox.unbounded-queue-based.mailbox-type = \"{typeof(GatedMailbox).AssemblyQualifiedName}\"";
+        using var system = Start($"{NoTransport.Hocon}\n{mailbox}", joins);
+        var cluster = AkkaCluster.Get(system);
+
+        cluster.JoinSeedNodes([cluster.SelfAddress]);
+        await new Poller(Patience).UntilAsync(() => joins.Wanted(cluster) == cluster.SelfAddress);
+        Assert.Empty(cluster.State.Members);
+        joins.Allow(cluster, cluster.SelfAddress);
+
+        await new Poller(Patience).UntilAsync(() => cluster.SelfMember.Status is MemberStatus.Up);
+        await system.ActorSelection("/system/cluster/heartbeatReceiver").ResolveOne(Patience);
+    }
+
+    [Fact, Gate]
+    public async Task The_event_of_a_quarantine_makes_a_living_member_unreachable()
+    {
+        using var first = Start(Loopback());
+        using var second = Start(Loopback());
+        var (observer, member) = (AkkaCluster.Get(first), AkkaCluster.Get(second));
+        await observer.JoinAsync(observer.SelfAddress).WaitAsync(Patience);
+        member.Join(observer.SelfAddress);
+        await new Poller(Patience).UntilAsync(() => observer.State.Members.Count == 2);
+
+        first.EventStream.Publish(new QuarantinedEvent(member.SelfAddress, member.SelfUniqueAddress.Uid));
+
+        await new Poller(Patience).UntilAsync(() => observer.State.Unreachable.Count == 1 || observer.State.Members.Count == 1);
+
+        static string Loopback() => $"akka.remote.dot-netty.tcp {{ hostname = \"127.0.0.1\", port = {Ports.Free()} }}";
+    }
+
+    [Fact, Gate]
+    public void Each_checked_serializer_has_the_name_and_the_id_of_the_one_that_it_replaces()
+    {
+        using var system = Start(NoTransport.Hocon);
+        var ours = ReplicationHosting.NodeDefaults.GetConfig("akka.actor.serializers");
+        var akkas = system.Settings.Config.GetConfig("akka.actor.serializers");
+
+        foreach (var name in new[] { "json", "daemon-create", "proto", "akka-misc", "akka-system-msg" })
+            Assert.Equal(IdOf(akkas, name), IdOf(ours, name));
+
+        int IdOf(Config serializers, string name)
+        {
+            var type = Type.GetType(serializers.GetString(name), throwOnError: true)!;
+            var settings = system.Settings.Config.GetConfig($"akka.actor.serialization-settings.{name}");
+            object[] arguments = settings.IsNullOrEmpty() ? [system] : [system, settings];
+            return ((Serializer)Activator.CreateInstance(type, arguments)!).Identifier;
+        }
+    }
+
+    [Fact, Gate]
+    public void An_exception_in_its_own_Protobuf_message_is_checked_too()
+    {
+        using var system = Start(NoTransport.Hocon);
+        var message = Assert.Single(Remote.GetTypes(), type => type.Name == "ExceptionData");
+        byte[] namesObject = [0x0A, 13, .. "System.Object"u8];
+
+        Assert.Throws<SerializationException>(() => new CheckedProtobuf((ExtendedActorSystem)system).FromBinary(namesObject, message));
+    }
+
+    [Fact]
+    public void Akka_has_the_reason_of_a_shutdown_after_a_failed_handshake() => Assert.Contains(
+        Remote.GetTypes(), type => type.Name == RefusedPeers.Reason && type.IsAssignableTo(typeof(CoordinatedShutdown.Reason)));
+
+    [Fact]
+    public void Akka_has_each_log_line_that_the_host_logger_lowers()
+    {
+        byte[] binaries = [.. File.ReadAllBytes(Remote.Location), .. File.ReadAllBytes(typeof(AkkaCluster).Assembly.Location)];
+        var beginnings = Regex.Match(HostLogger.LinkNoise().ToString(), @"\((.+)\)").Groups[1].Value.Split('|');
+
+        Assert.All(beginnings, text => Assert.True(binaries.AsSpan().IndexOf(Encoding.Unicode.GetBytes(text)) >= 0, text));
+    }
+
+    private static ActorSystem Start(string hocon, params Setup[] setups)
+    {
+        var config = $$"""
+            akka { actor.provider = cluster, loglevel = OFF, stdout-loglevel = OFF }
+            akka.cluster { downing-provider-class = "", failure-detector.acceptable-heartbeat-pause = 1 h }
+            akka.coordinated-shutdown.run-by-actor-system-terminate = off
+            {{hocon}}
+            """;
+        return ActorSystem.Create("test", ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(config), .. setups]));
+    }
+}

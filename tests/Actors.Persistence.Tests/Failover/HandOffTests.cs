@@ -104,7 +104,8 @@ public sealed class HandOffTests
 
     private sealed class LossyMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<LossyQueue>
     {
-        public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new LossyQueue(system.Settings.Setup.Get<Losses>().Value);
+        public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
+            new LossyQueue(system.Settings.Setup.Get<Losses>().Value);
     }
 
     private sealed class LossyQueue(Losses losses) : UnboundedDequeMessageQueue, IMessageQueue

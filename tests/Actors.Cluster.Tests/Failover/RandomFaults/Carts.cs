@@ -35,7 +35,7 @@ internal sealed class Carts
     /// <inheritdoc cref="ReadAsync"/>
     public Task<bool> AddAsync(ShopNode node, string cart) => RecordAsync(node, cart, $"{Interlocked.Increment(ref _items)}");
 
-    /// <summary>Call it when all requests have ended, and each cart has answered since. That tells which unanswered writes took effect.</summary>
+    /// <summary>Each cart must have answered after all requests ended. That tells which unanswered writes took effect.</summary>
     public LinearizabilityResult Check()
     {
         Assert.Empty(_contradictions);

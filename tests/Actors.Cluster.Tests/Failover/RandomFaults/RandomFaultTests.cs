@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Actors.Cluster.Tests.Failover.RandomFaults;
 
-/// <summary>Faults in a row on the template's application. A slow recovery is reported; a missing one or a wrong answer fails the test.</summary>
+/// <summary>Faults in a row on the template. A slow recovery is only reported. A missing one or a wrong answer fails the test.</summary>
 [Collection(nameof(Undisturbed))]
 public sealed class RandomFaultTests(ITestOutputHelper output)
 {

@@ -49,7 +49,8 @@ internal sealed class ShopCluster : IAsyncDisposable
     {
         string[] build =
         [
-            NodeProgram.DotNet, "build", Project, "--configuration", SourceTree.Configuration, "--no-dependencies", "--disable-build-servers",
+            NodeProgram.DotNet, "build", Project, "--configuration", SourceTree.Configuration,
+            "--no-dependencies", "--disable-build-servers",     // the libraries were built with the tests
         ];
         await NodeProgram.RunAsync(build, SourceTree.Root, within: TimeSpan.FromMinutes(15)).SucceedsAsync();
         _supervision = Task.WhenAll(Nodes.Select(node => node.SuperviseAsync(_stop.Token)));

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Actors.Cluster.Tests.Failover.RandomFaults;
 
-/// <summary>A process of the template in a network namespace, and its service manager. The test reaches it also while it is cut off.</summary>
+/// <summary>A supervised process of the template in a network namespace. The test reaches it also while it is cut off.</summary>
 internal sealed class ShopNode : IDisposable
 {
     private const string Url = "http://127.0.0.1:8080";

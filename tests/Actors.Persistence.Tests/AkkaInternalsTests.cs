@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using Actors.Hosting;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
+using Actors.Timing;
 using Actors.Wire;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -12,6 +13,7 @@ using Akka.Cluster;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Hosting;
 using Akka.Remote;
 using Akka.Serialization;
@@ -74,16 +76,50 @@ public sealed class AkkaInternalsTests
     {
         using var first = Start(Loopback());
         using var second = Start(Loopback());
-        var (observer, member) = (AkkaCluster.Get(first), AkkaCluster.Get(second));
-        await observer.JoinAsync(observer.SelfAddress).WaitAsync(Patience);
-        member.Join(observer.SelfAddress);
-        await new Poller(Patience).UntilAsync(() => observer.State.Members.Count == 2);
+        var (observer, member) = await JoinAsync(first, second);
 
         first.EventStream.Publish(new QuarantinedEvent(member.SelfAddress, member.SelfUniqueAddress.Uid));
 
         await new Poller(Patience).UntilAsync(() => observer.State.Unreachable.Count == 1 || observer.State.Members.Count == 1);
+    }
 
-        static string Loopback() => $"akka.remote.dot-netty.tcp {{ hostname = \"127.0.0.1\", port = {Ports.Free()} }}";
+    [Fact, Gate]
+    public async Task A_coordinator_waits_neither_for_a_lost_write_of_its_state_nor_for_a_removed_member()
+    {
+        var hocon = $$"""
+            akka.actor.default-mailbox.mailbox-type = "{{typeof(GatedMailbox).AssemblyQualifiedName}}"
+            akka.cluster.sharding { state-store-mode = ddata, updating-state-timeout = 1 h, distributed-data.durable.keys = [] }
+            """;
+        var gates = new Gates(SystemClock.Instance);
+        Array.ForEach([gates.Entities, gates.Singletons], gate => gate.OpenUntil(TimeSpan.MaxValue));
+        using var first = Start($"{hocon}\n{Loopback()}", gates);
+        using var second = Start($"{hocon}\n{Loopback()}");
+        var cluster = AkkaCluster.Get(first);
+        await cluster.JoinAsync(cluster.SelfAddress).WaitAsync(Patience);
+        var region = StartRegion(first);
+        await region.Ask<IActorRef>("1", Patience);
+        var (_, member) = await JoinAsync(first, second);
+
+        // The second member can read the write, but has no replicator yet.
+        ClusterSharding.Get(second);
+        var lost = new TaskCompletionSource();
+        second.EventStream.Subscribe(second.ActorOf(Props.Create(() => new LostWrites(lost))), typeof(AllDeadLetters));
+        var answer = region.Ask<IActorRef>("2", Patience);
+        await lost.Task.WaitAsync(Patience);
+        StartRegion(second);
+        await answer;
+
+        await second.Terminate();
+        answer = region.AskRepeating<IActorRef>("3", Patience);
+        cluster.Down(member.SelfAddress);
+        first.EventStream.Publish(new QuarantinedEvent(member.SelfAddress, member.SelfUniqueAddress.Uid));
+        await answer;
+
+        static IActorRef StartRegion(ActorSystem system)
+        {
+            var (sharding, extractor) = (ClusterSharding.Get(system), HashCodeMessageExtractor.Create(50, message => $"{message}"));
+            return sharding.Start("echoes", Props.Create<FastFailoverTests.Echo>(), ClusterShardingSettings.Create(system), extractor);
+        }
     }
 
     [Fact, Gate]
@@ -128,14 +164,35 @@ public sealed class AkkaInternalsTests
         Assert.All(beginnings, text => Assert.True(binaries.AsSpan().IndexOf(Encoding.Unicode.GetBytes(text)) >= 0, text));
     }
 
+    private static string Loopback() => $"akka.remote.dot-netty.tcp {{ hostname = \"127.0.0.1\", port = {Ports.Free()} }}";
+
+    private static async Task<(AkkaCluster Founder, AkkaCluster Member)> JoinAsync(ActorSystem first, ActorSystem second)
+    {
+        var (founder, member) = (AkkaCluster.Get(first), AkkaCluster.Get(second));
+        await founder.JoinAsync(founder.SelfAddress).WaitAsync(Patience);
+        member.Join(founder.SelfAddress);
+        await new Poller(Patience).UntilAsync(() => founder.State.Members.Count(other => other.Status is MemberStatus.Up) == 2);
+        return (founder, member);
+    }
+
     private static ActorSystem Start(string hocon, params Setup[] setups)
     {
         var config = $$"""
             akka { actor.provider = cluster, loglevel = OFF, stdout-loglevel = OFF }
             akka.cluster { downing-provider-class = "", failure-detector.acceptable-heartbeat-pause = 1 h }
+            akka.cluster { gossip-interval = 100 ms, leader-actions-interval = 100 ms, periodic-tasks-initial-delay = 100 ms }
             akka.coordinated-shutdown.run-by-actor-system-terminate = off
             {{hocon}}
             """;
         return ActorSystem.Create("test", ActorSystemSetup.Create([BootstrapSetup.Create().WithConfig(config), .. setups]));
+    }
+
+    public sealed class LostWrites(TaskCompletionSource lost) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is AllDeadLetters letter && letter.Message.GetType().Name == "Write")
+                lost.TrySetResult();
+        }
     }
 }

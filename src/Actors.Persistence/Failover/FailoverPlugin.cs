@@ -4,13 +4,16 @@ using Akka.Dispatch;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>Sees each new actor before its first message. It puts a gate before any other mailbox, and notes where it cannot.</summary>
+/// <summary>Sees each new actor before its first message. It puts a gate before any other mailbox, and starts the repeaters.</summary>
 internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorProducerPluginBase
 {
     private static readonly FieldInfo? Queue =
         typeof(Mailbox).GetField($"<{nameof(Mailbox.MessageQueue)}>k__BackingField", BindingFlags.Instance | BindingFlags.NonPublic);
 
     private readonly string _guardian = ActorTree.GuardianOfSharding(system);
+
+    /// <summary>False when this version of Akka lacks a part that a repeater needs.</summary>
+    public static bool CanRepeat => HandOffRepeater.IsPossible && StateWriteRepeater.IsPossible;
 
     public static void Register(ActorSystem system)
     {
@@ -23,6 +26,7 @@ internal sealed class FailoverPlugin(ActorSystem system, Gates gates) : ActorPro
         gates.Coverage.NoteActor();
         var cell = (ActorCell)context;
         HandOffRepeater.StartIfWorker(actor, cell, gates.Singletons);
+        StateWriteRepeater.StartIfWriter(actor, cell);
         if (cell.Mailbox is { MessageQueue: not GatedQueue } mailbox)
             Protect(actor, cell.Self, mailbox);
     }

@@ -60,7 +60,7 @@ internal sealed class FastFailover : IExtension
         var joinPolicy = new JoinPolicy(_renewer, _members, SystemClock.Instance, IHostedNode.Of(system).IsNew);
         var joinGuard = new JoinGuard(system, joinPolicy, _members, limit => node.ClientOf(journal).StatusAsync(limit));
         _health = new FailoverHealth(_renewer, gates, _members, joinGuard, _log);
-        if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible || !HandOffRepeater.IsPossible)
+        if (!GossipAccelerator.IsPossible || !HeldJoins.IsPossible || !FailoverPlugin.CanRepeat)
             _log.Warning("failovers take some seconds longer with this version of Akka: update Actors.Persistence");
 
         _members.Dropped += OnDropped;

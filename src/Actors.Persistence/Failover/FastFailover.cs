@@ -85,6 +85,9 @@ internal sealed class FastFailover : IExtension
 
     private bool IsCutOff => Outage > _renewer.Times.CalmTimeout;
 
+    private bool IsInSecondCluster =>
+        _members.All.Count > 0 && _renewer.Roster?.RowOf(_members.Self).IsEnrolled is false && _renewer.Strangers.Any();
+
     private bool IsOver => _renewer.HasEnded || _cluster.IsTerminated;
 
     public static FastFailover Of(ActorSystem system) => system.WithExtension<FastFailover, Id>();
@@ -168,7 +171,7 @@ internal sealed class FastFailover : IExtension
         _renewer.Tick(_pool.Waits(), Debugger.IsAttached);
 
         // A quarantine keeps an evicted member from reading its verdict. And an orderly stop would wait for entities that pause.
-        if (IsCutOff && (_isQuarantined || IsStopping))
+        if ((IsCutOff && _isQuarantined) || (IsStopping && (IsCutOff || IsInSecondCluster)))
             _renewer.End();
         if (IsOver)
             return;

@@ -18,6 +18,11 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
     /// <summary>The Akka cluster must form without the journal too, because the nodes may find each other only through it.</summary>
     public static readonly TimeSpan JournalWait = 2 * DeadAfter;
 
+    /// <summary>With most of its replicas up, the journal will answer soon, unless it waits for a restore or for its directory.</summary>
+    private static readonly TimeSpan ElectionWait = 10 * JournalWait;
+
+    private TimeSpan? _foundsSince;
+
     public bool HasRecentAnswer => renewer.HasAnswer && Outage < DeadAfter;
 
     private TimeSpan Outage => clock.Elapsed - renewer.Times.AnsweredAt;
@@ -31,7 +36,7 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
         if (!HasRecentAnswer)
         {
             return UnreachedPrimary(replicas) is { } primary ? $"it does not reach {primary}, the primary of the journal"
-                : !isNew && Outage < JournalWait ? "the journal's first group has not answered yet"
+                : AwaitsAnswer(target, replicas) ? "the journal's first group has not answered yet"
                 : null;
         }
 
@@ -53,6 +58,17 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
     private static NodeId? UnreachedPrimary(IReadOnlyList<ReplicaStatus> replicas) => replicas
         .Where(replica => replica is { Role: ReplicaRole.Backup, Primary.IsNone: false, Mode.Authority: not ViewAuthority.Directory })
         .FirstOrDefault(backup => !replicas.Any(replica => replica.Node == backup.Primary))?.Primary;
+
+    // A second cluster costs a restart, so a founding waits longer. A slow start must not use that time up.
+    private bool AwaitsAnswer(string target, IReadOnlyList<ReplicaStatus> replicas)
+    {
+        if (target != Runs.EndpointOf(members.Self))
+            return !isNew && Outage < JournalWait;
+        _foundsSince ??= clock.Elapsed;
+        var waited = new TimeSpan(Math.Min(Outage.Ticks, (clock.Elapsed - _foundsSince.Value).Ticks));
+        var hasQuorum = replicas is [var any, ..] && members.Placement.HaveQuorum(any.Group, replicas.Select(replica => replica.Node));
+        return hasQuorum ? waited < ElectionWait : !isNew && waited < JournalWait;
+    }
 
     private string NamesOf(List<string> runs) => string.Join(", ", runs.Select(members.Placement.NameOf));
 }

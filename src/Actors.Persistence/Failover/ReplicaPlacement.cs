@@ -12,8 +12,10 @@ internal sealed class ReplicaPlacement(Func<RootCopy> metadata)
     public bool HasReplicas(string run) => NodeOf(run) is var node && metadata().Groups.Values.Any(group => group.Nodes.Contains(node));
 
     /// <summary>True when these runs are most of a group's nodes.</summary>
-    public bool HaveQuorum(GroupId group, IEnumerable<string> runs) =>
-        metadata() is var copy && copy.Group(copy.PresentOf(group)) is { } place && HaveQuorum(place, [.. runs.Select(NodeOf)]);
+    public bool HaveQuorum(GroupId group, IEnumerable<string> runs) => HaveQuorum(group, runs.Select(NodeOf));
+
+    public bool HaveQuorum(GroupId group, IEnumerable<NodeId> nodes) =>
+        metadata() is var copy && copy.Group(copy.PresentOf(group)) is { } place && HaveQuorum(place, [.. nodes]);
 
     /// <summary>A group of the run's node in which the other runs are no majority; null if there is none.</summary>
     public GroupId? GroupThatNeeds(string run, IEnumerable<string> others)

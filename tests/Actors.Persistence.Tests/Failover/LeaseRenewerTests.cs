@@ -1,6 +1,8 @@
 using Actors.Clustering;
+using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
+using Actors.TestKit;
 using Actors.Timing;
 
 namespace Actors.Persistence.Tests;
@@ -11,6 +13,7 @@ public sealed class LeaseRenewerTests
     private const string Self = "akka.tcp://shop@a:1#1", Other = "akka.tcp://shop@b:1#2";
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly Dictionary<string, string> Labels = [];
 
     private readonly Surroundings _world = new();
     private readonly Gates _gates;
@@ -83,6 +86,26 @@ public sealed class LeaseRenewerTests
         }
 
         Assert.Equal((holdsJournal, holdsJournal ? null : Other), (_gates.Singletons.IsOpen, _renewer.YieldedTo));
+    }
+
+    [Theory]
+    [InlineData(true, 0, 0)]
+    [InlineData(false, 1, 6)]
+    [InlineData(false, 2, 60)]
+    public void Without_an_answer_a_founding_waits_from_its_wish_and_longer_while_most_replicas_are_up(bool isNew, int up, int seconds)
+    {
+        var (journal, nodes) = (new GroupId("persistence"), SimSettings.Names(3));
+        var place = new PlaceRecord(journal, GroupOrigin.None) { Nodes = nodes };
+        _world.Metadata = RootCopy.Empty.With(new RootPage(0, 1, true, [place.ToRow()]));
+        var replicas = Array.ConvertAll(
+            nodes[..up], node => new ReplicaStatus(journal, node, ReplicaRole.Candidate, default, 0, 0, 0, default, nodes, [], "", Labels));
+        var policy = new JoinPolicy(_renewer, _world, _world, isNew);
+        var wish = _world.Elapsed += 100 * Second;
+
+        while (policy.Obstacle(Runs.EndpointOf(Self), _ => true, replicas) is not null)
+            _world.Elapsed += Second;
+
+        Assert.Equal(seconds * Second, _world.Elapsed - wish);
     }
 
     [Fact]
@@ -167,7 +190,9 @@ public sealed class LeaseRenewerTests
 
         public TimeSpan Margin => 7 * Second;
 
-        public ReplicaPlacement Placement { get; } = new(() => RootCopy.Empty);
+        public RootCopy Metadata { get; set; } = RootCopy.Empty;
+
+        public ReplicaPlacement Placement => new(() => Metadata);
 
         public bool HoldsJournal { get; set; }
 

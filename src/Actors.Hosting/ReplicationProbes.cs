@@ -1,4 +1,5 @@
 using Actors.Hosting.Clients;
+using Actors.Hosting.Monitoring;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -22,9 +23,13 @@ public static class ReplicationProbes
             .WithHealthCheck("replication-can-stop", (system, _, _) => CanStopAsync(system), tags: ["can-stop"]);
     }
 
-    internal static async Task<HealthCheckResult> ServingAsync(ActorSystem system) => IHostedNode.Of(system) is ReplicationExtension node
-        ? ResultOf(OutOfMemory.HasHappened ? [OutOfMemory.Line] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false))
-        : await ClientHealth.Ready(system).ConfigureAwait(false);
+    internal static async Task<HealthCheckResult> ServingAsync(ActorSystem system)
+    {
+        if (IHostedNode.Of(system) is not ReplicationExtension node)
+            return await ClientHealth.Ready(system).ConfigureAwait(false);
+        var fault = OutOfMemory.HasHappened ? OutOfMemory.Line : MemberReadiness.WhyShutOut(system);
+        return ResultOf(fault is not null ? [fault] : await node.Probes.WhyNotServingAsync().ConfigureAwait(false));
+    }
 
     internal static async Task<HealthCheckResult> CanStopAsync(ActorSystem system) =>
         ResultOf(IHostedNode.Of(system) is ReplicationExtension node ? await node.Probes.WhyNeededAsync().ConfigureAwait(false) : []);

@@ -91,7 +91,9 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.Found: answer.Byte(Found(context.State, reader.Byte(), isSeparate: reader.Remaining > 0)); break;
             case JournalRequest.Skip: Skip(context, reader.Block().Span, reader.Int64()); break;
             case JournalRequest.Mark: SkipMarks.Apply(ref reader, context, answer); break;
-            case JournalRequest.ChangeRoster when context.State.Level >= FourthLevel: Roster.Apply(RosterCommand.Read(ref reader), context); break;
+            case JournalRequest.ChangeRoster when context.State.Level >= FourthLevel:
+                Roster.Apply(RosterCommand.Read(ref reader), context);
+                break;
             case JournalRequest.Subscribe when context.State.Level >= FifthLevel:
                 answer.Bool(new Subscriptions(context).Subscribe(ref reader));
                 break;
@@ -101,7 +103,8 @@ internal sealed class JournalMachine : IStateMachine, ILossAware, IBackupAware, 
             case JournalRequest.DropKeptEvents when context.State.Level >= SixthLevel:
                 answer.Bool(new Subscriptions(context).Drop(reader.Text()));
                 break;
-            case JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents or JournalRequest.DropKeptEvents:
+            case JournalRequest.ChangeRoster or JournalRequest.Subscribe or JournalRequest.ExpireKeptEvents:
+            case JournalRequest.DropKeptEvents:
             case JournalRequest.ReadSlice or JournalRequest.HasKeptEvents or JournalRequest.ListHolders:
             case JournalRequest.IsSubscriptionAtRest:
                 throw new CommandRejectedException($"{request:D} is not a command of this version");

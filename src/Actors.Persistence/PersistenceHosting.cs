@@ -24,8 +24,6 @@ public static class PersistenceHosting
     private const string Sharding = "akka.cluster.sharding";
     private const string Store = "remember-entities-store";
 
-    private static readonly string[] ReadyTags = ["replication", "ready", "serving"];
-
     internal static readonly Config Defaults =
         ConfigurationFactory.FromResource("Actors.Persistence.reference.conf", typeof(PersistenceHosting).Assembly);
 
@@ -75,7 +73,7 @@ public static class PersistenceHosting
 
     /// <summary>
     /// Lets the journal decide which members are alive, so that the entities and singletons of a dead member answer again within seconds.
-    /// Each member holds a lease, and its entities and singletons pause without it. Adds two health checks.
+    /// Each member holds a lease, and its entities and singletons pause without it. Adds the health check <c>failover</c>.
     /// </summary>
     /// <remarks>An evicted process needs a restart. The application's resolver acts only while a member lacks this call.</remarks>
     /// <param name="builder">The builder, after its clustering and <see cref="WithReplicatedPersistence"/>.</param>
@@ -90,8 +88,8 @@ public static class PersistenceHosting
             .AddSetup(new FastFailover.Wanted())
             .AddSetup(new Gates(SystemClock.Instance))
             .AddSetup(new HeldJoins())
-            .WithHealthCheck("failover", (system, _, _) => Task.FromResult(FastFailover.Of(system).Health), tags: ["replication"])
-            .WithHealthCheck("failover-ready", (system, _, _) => Task.FromResult(FastFailover.Of(system).Readiness), tags: ReadyTags);
+            .AddSetup(new MemberReadiness(system => system.HasExtension<FastFailover>() ? FastFailover.Of(system).WhyShutOut : null))
+            .WithHealthCheck("failover", (system, _, _) => Task.FromResult(FastFailover.Of(system).Health), tags: ["replication"]);
     }
 
     /// <summary>True when the application has set where sharding remembers entities. Akka.Hosting adds Akka's defaults to the same configuration, and they do not count.</summary>

@@ -19,7 +19,7 @@ internal sealed record ProcessEntry(string Name, double ProcessorSeconds, double
 
 /// <summary>One member of the Akka cluster.</summary>
 /// <param name="Name">The name of the node. For a client node, its host and port.</param>
-/// <param name="Status">Akka's status of the member, such as <c>up</c>.</param>
+/// <param name="Status">Akka's status of the member, such as <c>up</c>; <c>outside</c> for a node that has not joined.</param>
 /// <param name="Lease">A word of <see cref="LeaseStates"/>.</param>
 internal sealed record AkkaMemberEntry(string Name, string Address, string Status, bool Reachable, bool Client, string Lease)
 {

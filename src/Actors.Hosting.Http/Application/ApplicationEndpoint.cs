@@ -23,13 +23,16 @@ internal sealed class ApplicationEndpoint(ActorSystem? system = null)
         if (system is not ExtendedActorSystem { Provider: var provider })
             return ApplicationDocument.Empty;
         var host = ReplicationExtension.Of(system);
-        var state = provider is IClusterActorRefProvider ? Cluster.Get(system).State : null;
+        var cluster = provider is IClusterActorRefProvider ? Cluster.Get(system) : null;
+        var state = cluster?.State;
         var members = state?.Members.ToList() ?? [];
-        var gone = members.FindAll(member => member.Status is MemberStatus.Down || state!.Unreachable.Contains(member));
 
-        // With Actors.Persistence, all nodes are members. So nobody waits for a node that Akka has removed.
+        // Both ends of a broken link are unreachable for Akka, but this node may reach them.
+        var gone = members.FindAll(member => member.Status is MemberStatus.Down || !cluster!.FailureDetector.IsAvailable(member.Address));
+
+        // With Actors.Persistence, a node that is no member is dead, unless it is connected and waits to join.
         var hasOnlyMembers = members.Count > 0 && system.Settings.Setup.Get<MemberReporter>().HasValue;
-        var nodes = hasOnlyMembers ? [] : host.Node.Nodes.Select(host.Peers.Find).OfType<Address>();
+        var nodes = host.Node.Nodes.Where(node => !hasOnlyMembers || !host.Peers.HasClosed(node)).Select(host.Peers.Find).OfType<Address>();
         var others = members.Select(member => member.Address).Union(nodes).Except(gone.Select(member => member.Address));
         var asked = others.Prepend(provider.DefaultAddress).Distinct()
             .Select(address => (Address: address, Name: address == provider.DefaultAddress ? host.Settings.Node.Value : NameOf(address)))

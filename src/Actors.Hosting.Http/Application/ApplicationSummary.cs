@@ -27,8 +27,13 @@ internal static class ApplicationSummary
 
         var failovers = own.Select(report => report.Failover).OfType<FailoverReport>().ToList();
         var leases = failovers.SelectMany(report => report.Leases).ToLookup(lease => lease.Run);
+        var outsiders =
+            from each in reports
+            where each.Report.Member is { Failover: not null } && !members.Any(member => member.Name == each.Name)
+            let run = each.Report.Member!.Run
+            select new KnownMember(run, each.Name, MemberNames.EndpointOf(run), "outside", IsReachable: true, !each.Report.IsClient);
         var entries =
-            from member in members
+            from member in members.Concat(outsiders)
             orderby member.IsNode descending, member.Name.Length, member.Name
             select EntryOf(member, own.Find(report => report.Run == member.Run), leases[member.Run].FirstOrDefault());
         return new ApplicationDocument(processes, [.. entries], Evictions(failovers));

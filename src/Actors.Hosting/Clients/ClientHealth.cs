@@ -1,4 +1,5 @@
 using Actors.Clustering;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Replication.Operations;
@@ -18,6 +19,8 @@ internal static class ClientHealth
         var client = ClientExtension.Of(system).Client;
         if (client.View is { Up: [] } view)
             return HealthCheckResult.Unhealthy(view.Trouble);
+        if (MemberReadiness.WhyShutOut(system) is { } why)
+            return HealthCheckResult.Unhealthy(why);
         var replication = client.Node.Replication;
         var checks = replication.Keyspaces.Select(name => OfKeyspaceAsync(client, (LateKeyspace)replication.Keyspace(name)))
             .Append(OfGroupsAsync(client, replication.Groups));

@@ -16,7 +16,12 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
     /// <summary>True while this process gets no lease, although other members do. Requests should go to those.</summary>
     private bool IsShutOut => !gates.Entities.IsOpen && (members.All.Count == 0 ? joinGuard.IsStuck : LivingStranger is not null);
 
-    private string? LivingStranger => renewer.Peers(JoinPolicy.DeadAfter, onlyHeard: true).Find(run => !members.All.ContainsKey(run));
+    // To an enrolled member, a stranger is one that has left. Its last reads count only as long as the roster answers.
+    private string? LivingStranger => IsAnswered && renewer.Roster?.RowOf(members.Self).IsEnrolled is false
+        ? renewer.Peers(JoinPolicy.DeadAfter, onlyHeard: true).Find(run => !members.All.ContainsKey(run))
+        : null;
+
+    private bool IsAnswered => renewer.HasAnswer && SystemClock.Instance.Elapsed - renewer.Times.AnsweredAt <= renewer.Times.Lease;
 
     public HealthCheckResult Check(long evictions)
     {
@@ -77,14 +82,14 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
             return "this member stops";
         if (joinGuard.Obstacle is { } obstacle)
             return $"this process waits to join the Akka cluster, because {obstacle}";
-        if (!renewer.HasAnswer || SystemClock.Instance.Elapsed - renewer.Times.AnsweredAt > renewer.Times.Lease)
+        if (!IsAnswered)
             return "the journal's first group does not answer";
         if (!members.All.TryGetValue(members.Self, out var self) || self.IsJoining)
             return "this member has not joined its Akka cluster";
         if (LivingStranger is { } stranger)
             return $"{NameOf(stranger)} uses this journal from another Akka cluster: different applications need different system names";
         if (renewer.Strangers.FirstOrDefault() is { } former)
-            return $"an earlier process of {NameOf(former)} may still have a lease";
+            return $"a process of {NameOf(former)} is no member, but may still have a lease";
         return gates.Entities.IsOpen ? "a downed member may still work" : "the journal's first group is too slow, or takes no writes";
     }
 }

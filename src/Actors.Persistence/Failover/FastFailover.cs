@@ -16,7 +16,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Actors.Persistence.Failover;
 
-/// <summary>Runs the <see cref="LeaseRenewer"/> of an actor system. It has its own thread, because the application may fill the pool.</summary>
+/// <summary>Runs the <see cref="LeaseRenewer"/> of an actor system on its own thread, because the application may fill the pool.</summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Late events still set it.")]
 internal sealed class FastFailover : IExtension
 {
@@ -77,7 +77,7 @@ internal sealed class FastFailover : IExtension
     public FailoverMonitor Monitor { get; }
 
     /// <summary>A pause of all members leaves each of them ready, because no other one could serve either.</summary>
-    public HealthCheckResult Readiness => Health is { Status: HealthStatus.Unhealthy } shutOut ? shutOut : HealthCheckResult.Healthy();
+    public string? WhyShutOut => Health is { Status: HealthStatus.Unhealthy } shutOut ? shutOut.Description : null;
 
     private bool IsStopping => CoordinatedShutdown.Get(_system).ShutdownReason is not null;
 

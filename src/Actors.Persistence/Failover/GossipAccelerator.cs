@@ -26,7 +26,8 @@ internal sealed class GossipAccelerator
     private readonly Action _start;
     private int _tick;
 
-    public GossipAccelerator(ExtendedActorSystem system, Jobs jobs) => (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
+    public GossipAccelerator(ExtendedActorSystem system, Jobs jobs) =>
+        (_system, _start) = (system, jobs.OnDemand("hasten a failover", TickAsync));
 
     public static bool IsPossible => Gossip is not null && LeaderActions is not null && Retry is not null;
 

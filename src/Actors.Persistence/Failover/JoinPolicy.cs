@@ -1,3 +1,4 @@
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Replication;
 using Actors.Timing;
@@ -52,7 +53,7 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
     public List<string> SeedsInPlaceOf(string target) =>
         HasRecentAnswer && renewer.Peers(DeadAfter, onlyHeard: true) is var living && !Has(living, target) ? living : [];
 
-    private static bool Has(List<string> runs, string endpoint) => runs.Exists(run => Runs.EndpointOf(run) == endpoint);
+    private static bool Has(List<string> runs, string endpoint) => runs.Exists(run => MemberNames.EndpointOf(run) == endpoint);
 
     // Without its directory, a directed group still names a dead leader.
     private static NodeId? UnreachedPrimary(IReadOnlyList<ReplicaStatus> replicas) => replicas
@@ -62,7 +63,7 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
     // A second cluster costs a restart, so a founding waits longer. A slow start must not use that time up.
     private bool AwaitsAnswer(string target, IReadOnlyList<ReplicaStatus> replicas)
     {
-        if (target != Runs.EndpointOf(members.Self))
+        if (target != MemberNames.EndpointOf(members.Self))
             return !isNew && Outage < JournalWait;
         _foundsSince ??= clock.Elapsed;
         var waited = new TimeSpan(Math.Min(Outage.Ticks, (clock.Elapsed - _foundsSince.Value).Ticks));

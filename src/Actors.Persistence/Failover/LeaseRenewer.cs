@@ -1,3 +1,4 @@
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Timing;
 
@@ -57,7 +58,8 @@ internal sealed class LeaseRenewer
         get
         {
             var awaitsVerdict = Times.Lease == AdaptiveTimeout.ShortestLease && _policy.HasSuspect;
-            return new TimeSpan(Math.Max(0, (_askedAt + (awaitsVerdict ? TrialInterval : AdaptiveTimeout.Interval) - _clock.Elapsed).Ticks));
+            var interval = awaitsVerdict ? TrialInterval : AdaptiveTimeout.Interval;
+            return new TimeSpan(Math.Max(0, (_askedAt + interval - _clock.Elapsed).Ticks));
         }
     }
 
@@ -82,7 +84,7 @@ internal sealed class LeaseRenewer
             return
             [
                 .. from run in Roster?.EnrolledBeside(Self) ?? []
-                   where Runs.EndpointOf(run) != Runs.EndpointOf(Self) && !Roster!.RowOf(run).IsRevoked
+                   where MemberNames.EndpointOf(run) != MemberNames.EndpointOf(Self) && !Roster!.RowOf(run).IsRevoked
                    where _policy.Watches.TryGetValue(run, out var watch) && watch.Silence < silence && (watch.HasRead || !onlyHeard)
                    select run,
             ];
@@ -229,7 +231,8 @@ internal sealed class LeaseRenewer
         return terms.Number == row.Terms.Number ? null : Announcement();
     }
 
-    private RosterCommand Announcement() => new(RosterAction.Announce, Self, Self) { Terms = _terms ??= new Terms(1, Times.Lease, Times.Timeout, []) };
+    private RosterCommand Announcement() =>
+        new(RosterAction.Announce, Self, Self) { Terms = _terms ??= new Terms(1, Times.Lease, Times.Timeout, []) };
 
     // The coordinators of sharding are singletons. While they pause, no shard of a run that may still work gets a second home.
     private void OpenGates(TimeSpan lease)

@@ -1,4 +1,5 @@
 using Actors.Clustering;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 
 namespace Actors.Persistence.Failover;
@@ -7,7 +8,7 @@ namespace Actors.Persistence.Failover;
 internal sealed class ReplicaPlacement(Func<RootCopy> metadata)
 {
     /// <summary>The name of the run's node. A client node has none, so it gets its host and port.</summary>
-    public string NameOf(string run) => NodeOf(run) is { IsNone: false } node ? node.Value : Runs.EndpointOf(run);
+    public string NameOf(string run) => NodeOf(run) is { IsNone: false } node ? node.Value : MemberNames.EndpointOf(run);
 
     public bool HasReplicas(string run) => NodeOf(run) is var node && metadata().Groups.Values.Any(group => group.Nodes.Contains(node));
 
@@ -27,5 +28,5 @@ internal sealed class ReplicaPlacement(Func<RootCopy> metadata)
 
     private static bool HaveQuorum(PlaceRecord group, HashSet<NodeId> nodes) => 2 * group.Nodes.Count(nodes.Contains) > group.Nodes.Count;
 
-    private NodeId NodeOf(string run) => metadata().NodeAt(Runs.EndpointOf(run));
+    private NodeId NodeOf(string run) => metadata().NodeAt(MemberNames.EndpointOf(run));
 }

@@ -68,7 +68,8 @@ internal sealed class Roster
         if (command is { Action: RosterAction.Revoke, Basis: > 0 } && command.Basis != VersionOf(context.State.Annex))
             return;
         var roster = Next(context);
-        var mayLackLeases = roster.LostAt > 0 && context.Timestamp.UtcTicks - roster.LostAt <= AdaptiveTimeout.WaitFor(AdaptiveTimeout.LongestLease).Ticks;
+        var sinceLoss = new TimeSpan(context.Timestamp.UtcTicks - roster.LostAt);
+        var mayLackLeases = roster.LostAt > 0 && sinceLoss <= AdaptiveTimeout.WaitFor(AdaptiveTimeout.LongestLease);
         if (!mayLackLeases && roster.TryApply(command))
             roster.Save(context.State);
     }

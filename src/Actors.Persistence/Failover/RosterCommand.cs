@@ -32,11 +32,12 @@ internal sealed record RosterCommand(RosterAction Action, string By, string Of, 
     /// <summary>For an announcement, the runs in the sender's Akka cluster.</summary>
     public IReadOnlyList<string> Members { get; init; } = [];
 
-    public static RosterCommand Read(ref ByteReader reader) => new((RosterAction)reader.Byte(), reader.Text(), reader.Text(), reader.Int64())
-    {
-        Terms = Terms.Read(ref reader),
-        Members = Runs.Read(ref reader),
-    };
+    public static RosterCommand Read(ref ByteReader reader) =>
+        new((RosterAction)reader.Byte(), reader.Text(), reader.Text(), reader.Int64())
+        {
+            Terms = Terms.Read(ref reader),
+            Members = Runs.Read(ref reader),
+        };
 
     public byte[] ToCommand()
     {
@@ -76,9 +77,6 @@ internal sealed record Terms(long Number, TimeSpan Lease, TimeSpan Timeout, IRea
 
 internal static class Runs
 {
-    /// <summary>The host and the port, which all runs of a node share.</summary>
-    public static string EndpointOf(string run) => run[(run.IndexOf('@', StringComparison.Ordinal) + 1)..run.LastIndexOf('#')];
-
     public static string[] Read(ref ByteReader reader) => ByteReader.Array(ref reader, sizeof(int), (ref ByteReader item) => item.Text());
 
     public static void Write(ByteWriter writer, IReadOnlyList<string> runs)

@@ -51,6 +51,16 @@ public sealed class ApplicationSummaryTests
     }
 
     [Fact]
+    public void A_node_that_waits_to_join_is_shown_with_its_reason()
+    {
+        var document = ApplicationSummary.Of(
+            Members("n1"), [Report("n1", new(true, "", AllHeld[..1], [])), Report("n2", new(false, "it does not reach n3", [], []))]);
+
+        var waiting = document.Members[1];
+        Assert.Equal(("n2", "outside", "missing", "it does not reach n3"), (waiting.Name, waiting.Status, waiting.Lease, waiting.Trouble));
+    }
+
+    [Fact]
     public void Without_a_quorum_the_lease_of_a_silent_member_is_unknown_and_troubles_name_nodes()
     {
         var document = ApplicationSummary.Of(Members("n1", "n2"), [Report("n1", new(false, $"{RunOf("n2")} is slow", [], []))]);

@@ -1,4 +1,5 @@
 using Actors.Clustering;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
@@ -102,7 +103,7 @@ public sealed class LeaseRenewerTests
         var policy = new JoinPolicy(_renewer, _world, _world, isNew);
         var wish = _world.Elapsed += 100 * Second;
 
-        while (policy.Obstacle(Runs.EndpointOf(Self), _ => true, replicas) is not null)
+        while (policy.Obstacle(MemberNames.EndpointOf(Self), _ => true, replicas) is not null)
             _world.Elapsed += Second;
 
         Assert.Equal(seconds * Second, _world.Elapsed - wish);
@@ -168,8 +169,8 @@ public sealed class LeaseRenewerTests
         return journal;
     }
 
-    private Task<GroupReply> EnrolAsync(string run) =>
-        _journal.SubmitAsync(new RosterCommand(RosterAction.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []) }.ToCommand());
+    private Task<GroupReply> EnrolAsync(string run) => _journal.SubmitAsync(
+        new RosterCommand(RosterAction.Announce, run, run) { Terms = new Terms(1, Second, 3 * Second, []) }.ToCommand());
 
     private async Task RunAsync(TimeSpan duration, TimeSpan delay = default)
     {

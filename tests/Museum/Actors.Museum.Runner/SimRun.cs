@@ -1,4 +1,5 @@
 using Actors.Clustering;
+using Actors.Hosting.Monitoring;
 using Actors.Membership;
 using Actors.Persistence.Failover;
 using Actors.Replication;
@@ -59,7 +60,7 @@ internal sealed class SimRun : IMembers
 
     private Simulation Simulation => _roster.Simulation;
 
-    public static NodeId NodeOf(string run) => new(Runs.EndpointOf(run));
+    public static NodeId NodeOf(string run) => new(MemberNames.EndpointOf(run));
 
     public void Start()
     {
@@ -125,7 +126,7 @@ internal sealed class SimRun : IMembers
             var seeds = _roster.Seeds().FindAll(seed => Reaches(seed.Self));
             var advised = policy.SeedsInPlaceOf(_context.Id.Value);
             var seed = seeds.Find(each => advised.Contains(each.Self)) ?? seeds.FirstOrDefault();
-            Obstacle = policy.Obstacle(Runs.EndpointOf((seed ?? this).Self), Reaches, replicas);
+            Obstacle = policy.Obstacle(MemberNames.EndpointOf((seed ?? this).Self), Reaches, replicas);
             if (Obstacle is null)
                 _roster.Join(this, seed?.Cluster ?? []);
         }

@@ -32,7 +32,7 @@ const samples = new Map();
  * @returns {?{ tone: string, text: string }} null when all do
  */
 export function pauseOf(application, silent) {
-  const members = application?.members.filter(member => member.status !== "joining") ?? [];
+  const members = application?.members.filter(member => member.status !== "joining" && member.status !== "outside") ?? [];
   const evicted = application?.evictions.filter(eviction => !eviction.over).map(eviction => eviction.member) ?? [];
   const isSilent = (/** @type {Member} */ member) => !member.reachable || silent.includes(member.name);
   const lacksLease = (/** @type {Member} */ member) => ["suspected", "revoked", "missing"].includes(member.lease);

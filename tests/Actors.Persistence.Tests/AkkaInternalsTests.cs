@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Hosting;
+using Actors.Hosting.Connections;
 using Actors.Persistence.Failover;
 using Actors.TestKit;
 using Actors.Timing;
@@ -81,6 +82,31 @@ public sealed class AkkaInternalsTests
         first.EventStream.Publish(new QuarantinedEvent(member.SelfAddress, member.SelfUniqueAddress.Uid));
 
         await new Poller(Patience).UntilAsync(() => observer.State.Unreachable.Count == 1 || observer.State.Members.Count == 1);
+    }
+
+    [Fact, Gate]
+    public async Task A_failed_connection_to_a_quarantined_address_begins_a_pause_and_a_new_process_there_ends_it()
+    {
+        using var system = (ExtendedActorSystem)Start(Loopback());
+        var backoff = new QuarantineBackoff(new StoppedClock());
+        backoff.Subscribe(system);
+        var port = Ports.Free();
+        var address = system.Provider.DefaultAddress.WithPort(port);
+
+        ((IRemoteActorRefProvider)system.Provider).Quarantine(address, 1);
+        await new Poller(Patience).UntilAsync(() =>
+        {
+            system.ActorSelection(new RootActorPath(address) / "user").Tell(new Identify(null));
+            return backoff.IsPaused(address);
+        });
+
+        using var successor = Start(Loopback(port));
+        await new Poller(Patience).UntilAsync(() =>
+        {
+            var isPaused = backoff.IsPaused(address);
+            successor.ActorSelection(new RootActorPath(system.Provider.DefaultAddress) / "user").Tell(new Identify(null));
+            return !isPaused;
+        });
     }
 
     [Fact, Gate]
@@ -164,7 +190,8 @@ public sealed class AkkaInternalsTests
         Assert.All(beginnings, text => Assert.True(binaries.AsSpan().IndexOf(Encoding.Unicode.GetBytes(text)) >= 0, text));
     }
 
-    private static string Loopback() => $"akka.remote.dot-netty.tcp {{ hostname = \"127.0.0.1\", port = {Ports.Free()} }}";
+    private static string Loopback(int? port = null) =>
+        $"akka.remote.dot-netty.tcp {{ hostname = \"127.0.0.1\", port = {port ?? Ports.Free()} }}";
 
     private static async Task<(AkkaCluster Founder, AkkaCluster Member)> JoinAsync(ActorSystem first, ActorSystem second)
     {

@@ -4,7 +4,6 @@ using Actors.Hosting.Http;
 using Actors.Membership;
 using Actors.Persistence;
 using Actors.Persistence.Failover;
-using Actors.Timing;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Hosting;
@@ -120,12 +119,5 @@ internal static class AccountsProgram
         return Task.WhenAll(sleepers);
 
         void SleepToTheEnd() => Thread.Sleep((int)Math.Max(0, end - Environment.TickCount64));
-    }
-
-    private sealed class StoppedClock : IClock
-    {
-        public TimeSpan Elapsed => TimeSpan.Zero;
-
-        public DateTimeOffset UtcNow => DateTimeOffset.UnixEpoch;
     }
 }

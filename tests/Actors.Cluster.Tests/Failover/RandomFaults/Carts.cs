@@ -12,9 +12,9 @@ internal sealed class Carts
 {
     private const int Shards = 50;
 
-    private readonly History<KeyValueOperation, KeyValueResult> _history;
+    private readonly History<KeyValueOperation, int> _history;
     private readonly Dictionary<string, string[]> _longest = All.ToDictionary(cart => cart, _ => Array.Empty<string>());
-    private readonly ConcurrentQueue<(HistoryEntry<KeyValueOperation, KeyValueResult> Entry, string Item)> _unanswered = [];
+    private readonly ConcurrentQueue<(HistoryEntry<KeyValueOperation, int> Entry, string Item)> _unanswered = [];
     private readonly ConcurrentQueue<string> _contradictions = [];
     private int _items;
     private int _open;
@@ -43,12 +43,12 @@ internal sealed class Carts
         {
             var position = Array.IndexOf(_longest[write.Entry.Operation.Key], write.Item) + 1;
             if (position > 0)
-                _history.Done(write.Entry, ResultOf(position));
+                _history.Done(write.Entry, position);
             else
                 _history.NotApplied(write.Entry);
         }
 
-        return Linearizability.Check(new KeyValueModel(), _history);
+        return CounterHistory.Check(_history);
     }
 
     private static string[] OneInEachShard()
@@ -56,8 +56,6 @@ internal sealed class Carts
         var extractor = HashCodeMessageExtractor.Create(Shards, _ => null);
         return [.. Enumerable.Range(0, int.MaxValue).Select(number => $"{number}").DistinctBy(id => extractor.ShardId(id)).Take(Shards)];
     }
-
-    private static KeyValueResult ResultOf(int count) => new(true, count == 0 ? null : $"{count}");
 
     private async Task<bool> RecordAsync(ShopNode node, string cart, string? item)
     {
@@ -67,7 +65,7 @@ internal sealed class Carts
         if (answer.Status == 200)
         {
             var items = JsonSerializer.Deserialize<string[]>(answer.Member("items"))!;
-            _history.Done(entry, ResultOf(item is null ? items.Length : Array.IndexOf(items, item) + 1));
+            _history.Done(entry, item is null ? items.Length : Array.IndexOf(items, item) + 1);
             Compare(cart, items);
         }
         else if (item is null || answer.Status == Answer.NotSent)

@@ -4,10 +4,12 @@ using Actors.TestKit;
 
 namespace Actors.Museum;
 
-/// <summary>Runs leases and evictions under faults. Every fourth seed has only faults that must evict nobody.</summary>
+/// <summary>Runs leases and evictions under faults.</summary>
+/// <remarks>Every fourth seed has only faults that must evict nobody. Every eighth has only races with a verdict.</remarks>
 internal sealed class FailoverSwarm
 {
     private const string Calm = "No False Eviction";
+    private const int Races = 10;
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Duration = 45 * Second, Limit = 300 * Second;
 
@@ -38,7 +40,10 @@ internal sealed class FailoverSwarm
         plan ??= options.Change(mix.Draw(simulation.RandomFor("plan")));
         try
         {
-            swarm.Run(seed % 4 == 0 ? null : plan);
+            if (seed % 8 == 7)
+                swarm.RaceVerdicts();
+            else
+                swarm.Run(seed % 4 == 0 ? null : plan);
             return SwarmRun.Of(simulation, swarm._roster.Evicted.Count, null, plan);
         }
         catch (SimulationFailedException e)
@@ -67,6 +72,20 @@ internal sealed class FailoverSwarm
 
         _simulation.Heal();
         _simulation.RunUntil(_roster.AllServe, Limit);
+    }
+
+    // A verdict is on its way over a slow link while the suspect wakes up and answers. Random faults seldom hit that moment.
+    private void RaceVerdicts()
+    {
+        var (suspect, prober) = (SimRoster.Clients[0], SimRoster.Clients[1]);
+        for (var round = 0; round < Races; round++)
+        {
+            _simulation.RunUntil(_roster.AllServe, Limit);
+            _simulation.Network.SetFaults(prober, _roster.Primary, new LinkFaults { MinDelay = 0.3 * Second, MaxDelay = 0.4 * Second });
+            _roster.ForgeRefusals(suspect, [prober], 3 * Second);
+            _simulation.Node(suspect).Pause(Second + UpTo(1.4));
+            _simulation.RunFor(4 * Second);
+        }
     }
 
     private void Disturb(SimNode node)

@@ -65,8 +65,12 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
                 yield return command;
         }
 
+        var isEnrolled = roster.RowOf(members.Self).IsEnrolled;
+        foreach (var run in isEnrolled ? [] : Leftovers(roster))
+            yield return new RosterCommand(RosterAction.Revoke, members.Self, run);
+
         // The version lets only one of two different choices count, so that no group loses two nodes at once.
-        if ((roster.RowOf(members.Self).IsEnrolled ? Troublemaker(roster) : Leftover(roster)) is { } loser)
+        if (isEnrolled && Troublemaker(roster) is { } loser)
             yield return new RosterCommand(RosterAction.Revoke, members.Self, loser, roster.Version);
     }
 
@@ -83,7 +87,10 @@ internal sealed class EvictionPolicy(IMembers members, AdaptiveTimeout times)
     }
 
     // After a crash of the journal's nodes, a client node may live on in their old Akka cluster. It would keep the new one out.
-    private string? Leftover(Roster roster) => LivingStrangers.FirstOrDefault(run => !roster.RowOf(run).IsRevoked && members.HoldsJournal);
+    // All members of that cluster go at once, because each one that restarts would join the rest again.
+    private IEnumerable<string> Leftovers(Roster roster) => LivingStrangers.Any() && members.HoldsJournal
+        ? _watches.Keys.Where(run => !members.All.ContainsKey(run) && !roster.RowOf(run).IsRevoked)
+        : [];
 
     private string? Troublemaker(Roster roster)
     {

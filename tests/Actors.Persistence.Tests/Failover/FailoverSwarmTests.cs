@@ -23,6 +23,10 @@ public sealed class FailoverSwarmTests
     });
 
     [Fact, Gate]
+    public Task A_second_cluster_with_the_journal_evicts_the_first_although_its_members_restart_quickly() =>
+        Task.Run(() => Assert.Null(Run(830387).Failure));
+
+    [Fact, Gate]
     public Task A_calm_cluster_writes_nothing_and_no_lease_lapses() => Story((simulation, roster) =>
     {
         var version = roster[Fifth].Renewer.Roster!.Version;

@@ -73,8 +73,10 @@ internal sealed class ClusterFounding
         var isItsTurn = _isNew ? _place == 0 : now - _start >= _place * Turn;
 
         // Fast failover may hold a founding back. The founder keeps its votes meanwhile, so that no second one arises.
-        var isCandidate = cluster.Length == 0 && (_hasFounded || (isItsTurn && _place < _nodes.Count && VotesFor(_self, now)));
-        return new JoinQuestion(_self, now, isCandidate);
+        if (cluster.Length > 0)
+            return new JoinQuestion(_self, now, IsCandidate: false);
+        var mayStand = isItsTurn && _place < _nodes.Count;
+        return new JoinQuestion(_self, now, _hasFounded || (mayStand && VotesFor(_self, now)));
     }
 
     /// <summary>This node's answer to a question.</summary>

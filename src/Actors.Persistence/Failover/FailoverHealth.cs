@@ -31,9 +31,9 @@ internal sealed class FailoverHealth(LeaseRenewer renewer, Gates gates, IMembers
             ["timeout"] = renewer.Times.Timeout.TotalSeconds,
             ["evictions"] = evictions,
         };
-        return Trouble() is { } trouble
-            ? new HealthCheckResult(IsShutOut ? HealthStatus.Unhealthy : HealthStatus.Degraded, trouble, data: data)
-            : HealthCheckResult.Healthy(data: data);
+        if (Trouble() is not { } trouble)
+            return HealthCheckResult.Healthy(data: data);
+        return IsShutOut ? HealthCheckResult.Unhealthy(trouble, data: data) : HealthCheckResult.Degraded(trouble, data: data);
     }
 
     public void LogChanges()

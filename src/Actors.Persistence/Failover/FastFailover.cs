@@ -171,7 +171,9 @@ internal sealed class FastFailover : IExtension
         _renewer.Tick(_pool.Waits(), Debugger.IsAttached);
 
         // A quarantine keeps an evicted member from reading its verdict. And an orderly stop would wait for entities that pause.
-        if ((IsCutOff && _isQuarantined) || (IsStopping && (IsCutOff || IsInSecondCluster)))
+        var missesVerdict = IsCutOff && _isQuarantined;
+        var stopsWithoutLease = IsStopping && (IsCutOff || IsInSecondCluster);
+        if (missesVerdict || stopsWithoutLease)
             _renewer.End();
         if (IsOver)
             return;

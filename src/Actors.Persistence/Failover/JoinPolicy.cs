@@ -28,7 +28,7 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
 
     private TimeSpan Outage => clock.Elapsed - renewer.Times.AnsweredAt;
 
-    /// <summary>Why the process must wait; null when it may go on.</summary>
+    /// <summary>Why this process must wait; null when it may join or found the cluster.</summary>
     /// <param name="target">The host and port at which Akka wants to join. They are this process's own for a founding.</param>
     /// <param name="reaches">True for a run that has answered this process.</param>
     /// <param name="replicas">The journal's replicas that answer. They count only without a recent answer of the roster.</param>
@@ -50,8 +50,11 @@ internal sealed class JoinPolicy(LeaseRenewer renewer, IMembers members, IClock 
     }
 
     /// <summary>The living members that Akka should ask in place of the target. Empty when the target is one of them.</summary>
-    public List<string> SeedsInPlaceOf(string target) =>
-        HasRecentAnswer && renewer.Peers(DeadAfter, onlyHeard: true) is var living && !Has(living, target) ? living : [];
+    public List<string> SeedsInPlaceOf(string target)
+    {
+        var living = HasRecentAnswer ? renewer.Peers(DeadAfter, onlyHeard: true) : [];
+        return Has(living, target) ? [] : living;
+    }
 
     private static bool Has(List<string> runs, string endpoint) => runs.Exists(run => MemberNames.EndpointOf(run) == endpoint);
 

@@ -41,7 +41,7 @@ internal sealed class LeaseRenewer
     /// <summary>True when this member has given up its lease for ever.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>The living run whose Akka cluster this member must join after a restart; usually null.</summary>
+    /// <summary>A member of the other Akka cluster, when this member has ended because of that cluster; usually null.</summary>
     public string? YieldedTo { get; private set; }
 
     public bool IsPoolBlocked => _poolWait >= Times.BlockedAfter;
@@ -151,7 +151,7 @@ internal sealed class LeaseRenewer
         }
     }
 
-    /// <summary>Gives up the lease for ever. The command spares the others their wait.</summary>
+    /// <summary>Gives up the lease for ever. With the returned command, the other members need not wait for its end.</summary>
     public RosterCommand End()
     {
         lock (_lock)

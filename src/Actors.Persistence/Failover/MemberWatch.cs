@@ -37,7 +37,7 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
 
     private bool Refuses => members.RefusesSince(run) > _aliveAt;
 
-    /// <summary>A run whose port has refused gets no extra time. After an outage, the port may belong to a new process.</summary>
+    /// <summary>Remembers a refusal of the run's port, because a new process may take that port before the roster answers.</summary>
     public void NoteRefusal() => _hasRefused |= Refuses;
 
     /// <param name="askedBefore">When the read before this answer's was sent.</param>
@@ -55,7 +55,8 @@ internal sealed class MemberWatch(string run, IMembers members, AdaptiveTimeout 
 
         // A run that has not enrolled cannot ask for time yet, and a start is slow.
         var row = roster.RowOf(run);
-        _timeout = Max(times.Timeout, row.IsEnrolled ? row.Terms.Timeout : (HasRead ? 2 : AdaptiveTimeout.MaxStretch) * times.CalmTimeout);
+        var startTimeout = (HasRead ? 2 : AdaptiveTimeout.MaxStretch) * times.CalmTimeout;
+        _timeout = Max(times.Timeout, row.IsEnrolled ? row.Terms.Timeout : startTimeout);
         Blocked = roster.IsBlocked(run) ? Blocked + passed : TimeSpan.Zero;
         _missed = MissesLink(roster) ? _missed + passed : TimeSpan.Zero;
         if (row.Suspicion != _suspicion)

@@ -8,10 +8,16 @@ namespace Actors.Backups;
 /// <summary>Downloads and checks the chunks of a backup. It marks each bad one in the target, so that no new backup uses it.</summary>
 internal sealed class ChunkReader(BackupRepository repository, Manifest manifest, StepMeter meter, CancellationToken cancellation)
 {
-    private const int MostDownloads = 4;
+    private const int MostDownloads = 8;
 
     private readonly ByteWriter _chunk = new();
     private readonly BackupCipher _cipher = repository.CipherOf(manifest);
+
+    /// <summary>Gets the first key of each chunk, by its name.</summary>
+    public Dictionary<string, byte[]>? FirstKeys { get; init; }
+
+    /// <summary>Null for all keys. Other keys are neither passed on nor counted.</summary>
+    public Func<ReadOnlyMemory<byte>, bool>? IsWanted { get; set; }
 
     /// <summary>Reads chunks in order.</summary>
     /// <param name="take">Gets the pairs of each chunk; null to check only.</param>
@@ -57,7 +63,7 @@ internal sealed class ChunkReader(BackupRepository repository, Manifest manifest
         {
             if (await download.ConfigureAwait(false) is not { } file)
                 return $"lacks the chunk {PathOf(name)}: use another backup";
-            if (_cipher.TryOpen(name, file, _chunk) && TrySplit(pairs))
+            if (_cipher.TryOpen(name, file, _chunk) && TrySplit(name, pairs))
                 return null;
         }
         catch (OperationFailedException e) when (e.Outcome is Outcome.Failed)
@@ -74,7 +80,7 @@ internal sealed class ChunkReader(BackupRepository repository, Manifest manifest
 
     private string PathOf(string name) => $"{manifest.ChunkFolder}/{name}";
 
-    private bool TrySplit(List<KeyValuePair<byte[], byte[]>>? pairs)
+    private bool TrySplit(string name, List<KeyValuePair<byte[], byte[]>>? pairs)
     {
         var bytes = 0;
         try
@@ -84,6 +90,10 @@ internal sealed class ChunkReader(BackupRepository repository, Manifest manifest
                 var (key, value) = (r.Block(), r.Block());
                 if (key.Span is not [StateSpace.MachineSpace, ..])
                     return false;
+                if (bytes == 0)
+                    FirstKeys?.TryAdd(name, key.ToArray());
+                if (IsWanted?.Invoke(key) is false)
+                    continue;
                 pairs?.Add(new(key.ToArray(), value.ToArray()));
                 bytes += key.Length + value.Length;
             }

@@ -4,10 +4,12 @@ namespace Actors.Backups;
 internal sealed class StepMeter(string step, long total, IProgress<BackupProgress>? progress, TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
+    private readonly Lock _lock = new();
     private long _bytes;
 
     public void Add(long bytes)
     {
+        using var inOrder = _lock.EnterScope();
         _bytes += bytes;
         var all = Math.Max(total, _bytes);
         var seconds = time.GetElapsedTime(_start).TotalSeconds * (all - _bytes) / Math.Max(_bytes, 1);

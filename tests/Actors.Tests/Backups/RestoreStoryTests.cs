@@ -1,3 +1,4 @@
+using Actors.Backups;
 using Actors.Clustering;
 using Actors.Membership;
 using Actors.Replication;
@@ -30,6 +31,31 @@ public sealed class RestoreStoryTests : BackupStory
         Cluster.ShouldRead("saved");
         Assert.Equal(large, Get("orders", "large"));
         Assert.All(names, name => Assert.True(Put(name, "k1", "new") > lost));
+    }
+
+    [Fact, Gate]
+    public void A_restore_fills_several_shards_at_once_and_gives_each_key_to_one_of_them()
+    {
+        string[] keys = [.. Enumerable.Range(0, 300).Select(number => $"key{number}")];
+        Begin();
+        Array.ForEach(keys, key => Put("orders", key, key));
+        var saved = Cluster.Await(BackUp(new() { Selection = Orders }));
+        Begin((ClusterStory.Shop(3) with { Keyspaces = [] }).WithKeyspace("orders", 8));
+        var (readAt, progress) = (new List<TimeSpan>(), new LastProgress());
+        Bucket.OnRequest = (_, path) =>
+        {
+            readAt.AddRange(IsChunk(path) ? [Cluster.Simulation.Now] : []);
+            return TimeSpan.FromMilliseconds(100);
+        };
+
+        var source = Bucket.From(Cluster.Simulation, Cluster["n1"].Node.Time);
+        Cluster.Await(Cluster["n1"].Admin.RestoreAsync(source, new() { Selection = Orders }, progress));
+
+        var filling = readAt[Chunks.Count..];
+        Assert.InRange(filling.Count(time => time == filling[0]), 16, 32);      // one lane has eight downloads
+        Assert.InRange(filling.Count, Chunks.Count, Chunks.Count + 7);
+        Assert.Equal(saved.Bytes, progress.Last?.Bytes);
+        Assert.All(keys, key => Assert.Equal(key, Get("orders", key)));
     }
 
     [Fact, Gate]
@@ -176,5 +202,12 @@ public sealed class RestoreStoryTests : BackupStory
             if (await keys.IncrementAsync("k1").ConfigureAwait(false) is { Outcome: Outcome.Ok } counted)
                 counts.Add(counted.Number);
         }
+    }
+
+    private sealed class LastProgress : IProgress<BackupProgress>
+    {
+        public BackupProgress? Last { get; private set; }
+
+        public void Report(BackupProgress value) => Last = value;
     }
 }

@@ -15,6 +15,7 @@ internal sealed class RestoreRun(
     private readonly Dictionary<string, RetiredGroup> _retired =
         RetiredGroup.In(metadata.Local.Copy).Where(each => each.IsRetired).DistinctBy(each => each.Name).ToDictionary(each => each.Name);
 
+    private readonly Dictionary<string, byte[]> _firstKeys = [];        // of each chunk, from the check before the fill
     private Manifest _manifest = null!;
     private List<RestoreTarget> _targets = [];
 
@@ -111,7 +112,8 @@ internal sealed class RestoreRun(
         var isFirst = earlier.Key == RestoreRecord.First;
         var definitions = missing.ConvertAll(target => SavedDefinitions.For(self, catalog, target, AdviceFor(target)));
         await Task.WhenAll(_targets.Select(CheckAsync)).ConfigureAwait(false);
-        await ReaderFor("checking").ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
+        var checker = new ChunkReader(repository, _manifest, MeterOf("checking"), stop) { FirstKeys = _firstKeys };
+        await checker.ReadAsync(_targets.SelectMany(target => target.Part.Chunks)).ConfigureAwait(false);
         if (_targets.Exists(target => target.IsCopy))
         {
             // The record comes before the copy, which would otherwise count for readiness at first.
@@ -246,9 +248,7 @@ internal sealed class RestoreRun(
         {
             await ReviewTokensAsync(record).ConfigureAwait(false);
             record = await RestoreBoundariesAsync(record).ConfigureAwait(false);
-            var reader = ReaderFor("restoring");
-            foreach (var target in _targets)
-                await target.FillAsync(reader, record.Id).ConfigureAwait(false);
+            await FillAsync(record.Id).ConfigureAwait(false);
         }
 
         await RecordAsync(record with { Phase = RestorePhase.Ending }).ConfigureAwait(false);
@@ -256,6 +256,15 @@ internal sealed class RestoreRun(
         var formerCopies = _targets.Where(target => !target.IsCopy && RestoredCopy.In(Root, target.Name) is not null);
         await RecordAsync(record with { Phase = RestorePhase.Done }, formerCopies.Select(target => RestoredCopy.TombstoneOf(target.Name)))
             .ConfigureAwait(false);
+    }
+
+    private Task FillAsync(UInt128 id)
+    {
+        var meter = MeterOf("restoring");
+        var ranges = _targets.SelectMany(target => ParallelFill.RangesOf(target, OwnersOfChunks(target)));
+        return ParallelFill.RunAsync(ranges, end => new ChunkReader(repository, _manifest, meter, end), id, stop);
+
+        List<int> OwnersOfChunks(RestoreTarget target) => [.. target.Part.Chunks.Select(chunk => target.OwnerOf(_firstKeys[chunk]))];
     }
 
     private async Task WarnOfPausedAsync()
@@ -267,8 +276,7 @@ internal sealed class RestoreRun(
             _warnings.Add("restored messages, timers or effects are paused: see 'actors status', then run or drop them");
     }
 
-    private ChunkReader ReaderFor(string step) =>
-        new(repository, _manifest, new StepMeter(step, _targets.Sum(target => target.Part.Bytes), progress, self.Time), stop);
+    private StepMeter MeterOf(string step) => new(step, _targets.Sum(target => target.Part.Bytes), progress, self.Time);
 
     private Task RecordAsync(RestoreRecord record, params IEnumerable<RootRow> rows) =>
         held.ChangeAsync(same => same, [record.ToRow(), .. rows]);

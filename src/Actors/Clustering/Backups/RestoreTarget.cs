@@ -165,13 +165,17 @@ internal sealed class RestoreTarget(
     /// <summary>Stores the successor of <see cref="Map"/>, unless the map has changed. The new shards must be closed next.</summary>
     public Task ReplaceMapAsync(ShardMap next) => Table.ChangeAsync(map => map.Version == _set.Map!.Version ? next : map);
 
+    /// <summary>The number of the group that gets a full key.</summary>
+    public int OwnerOf(ReadOnlySpan<byte> key) => _set.Map?.Find(key[1..]) ?? 0;
+
     /// <summary>Sends each key to its owner. Each try cuts the same chunks, so a group gets only those that it lacks.</summary>
-    public async Task FillAsync(ChunkReader reader, UInt128 id)
+    public async Task FillAsync(FillRange range, ChunkReader reader, UInt128 id)
     {
-        var (owner, feed) = (0, FeedOf(0));
-        await reader.ReadAsync(part.Chunks, async pairs =>
+        var (owner, feed) = (range.FirstOwner, FeedOf(range.FirstOwner));
+        reader.IsWanted = key => OwnerOf(key.Span) is var own && own >= range.FirstOwner && own < range.EndOwner;
+        await reader.ReadAsync(range.Chunks, async pairs =>
         {
-            foreach (var owned in pairs.GroupBy(pair => _set.Map?.Find(pair.Key.AsSpan(1)) ?? 0))
+            foreach (var owned in pairs.GroupBy(pair => OwnerOf(pair.Key)))
             {
                 if (owned.Key != owner)
                 {
